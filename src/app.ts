@@ -159,8 +159,8 @@ export function webServers(
     renderProcessMetrics: processMetrics(config.labels),
   },
 ): WebServers {
-  async function* render({ scraper }: RenderOptions = {}) {
-    yield* cluster.render({ scraper })
+  async function* render({ scraper, mayOverwrite }: RenderOptions = {}) {
+    yield* cluster.render({ scraper, mayOverwrite })
     yield await renderProcessMetrics()
   }
   return listeners(config, logger, {

@@ -464,7 +464,8 @@ export function viewOf(
       const families = [...currentFamilies(), ...withoutCollisions(ofMntr, labels)]
       const shown = Object.entries(labels).filter(([name]) => name !== 'kafka_cluster' || !options?.omitsClusterLabel)
       const common = Object.fromEntries(shown)
-      return render(families, state, labelText(common), labelText({ ...common, ...kafkaExporterLabels }))
+      const ofKafkaExporter = labelText({ ...common, ...kafkaExporterLabels })
+      return render(families, state, labelText(common), ofKafkaExporter, options?.mayOverwrite)
     },
     readiness: () => {
       const awaited = hasStarted ? [] : awaitedPolls(store.state)

@@ -14,6 +14,7 @@ export class MemberJournal {
   #clusterId: string | undefined
   #topics = new MembershipTracker<string>()
   #brokers = new MembershipTracker<number>()
+  #lastTopics: Listing['topics'] | undefined
 
   entries(before: State, after: State): readonly Entry[] {
     const listing = newListing(before, after)
@@ -32,8 +33,10 @@ export class MemberJournal {
     ]
   }
 
-  #deletedTopics({ topics: names, deniedTopics }: Listing): readonly Entry[] {
-    const { gone } = this.#topics.next(names)
+  #deletedTopics({ topics: listed, deniedTopics }: Listing): readonly Entry[] {
+    if (listed === this.#lastTopics && this.#topics.isSettled) return []
+    this.#lastTopics = listed
+    const { gone } = this.#topics.next(listed.filter(({ internal }) => !internal).map(({ name }) => name))
     const [topic, ...others] = gone
     // A topic also vanishes from the metadata when its ACL is revoked. To detect that, the topology source requests
     // some of the missing topics by name. If Kafka denies any of them, log no deletions, because all may still exist.
@@ -49,6 +52,11 @@ export class MemberJournal {
 class MembershipTracker<T> {
   #known: ReadonlySet<T> | undefined
   #missing: ReadonlySet<T> = new Set()
+
+  /** Whether the same list again would change nothing. */
+  get isSettled(): boolean {
+    return this.#known !== undefined && this.#missing.size === 0
+  }
 
   /**
    * An item is `gone` once it is missing from two responses in a row. One response is not enough, because a broker that

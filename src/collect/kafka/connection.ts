@@ -227,7 +227,7 @@ export class Connection extends RequestConnection {
 }
 
 /** Encodes a request with its size prefix and header. */
-function frame(call: Call<unknown>, correlationId: number, clientId: string): Buffer {
+function frame(call: Call<unknown>, correlationId: number, clientId: string): readonly Buffer[] {
   const header = new Writer()
     .int32(0)
     .int16(apiKeys[call.api])
@@ -237,5 +237,5 @@ function frame(call: Call<unknown>, correlationId: number, clientId: string): Bu
     .tags(call.flexible)
     .finish()
   header.writeInt32BE(header.length - 4 + call.body.length, 0)
-  return Buffer.concat([header, call.body])
+  return [header, call.body]
 }

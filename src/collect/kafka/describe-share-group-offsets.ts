@@ -57,7 +57,7 @@ export function decodeDescribeShareGroupOffsets(
 ): Result<ShareGroupOffsets> {
   return readResponse(`DescribeShareGroupOffsets v${version}`, response, true, (reader) => {
     reader.skip(4) // throttle_time_ms
-    const rows = new OffsetRows(response, minPartitionBytes)
+    const rows = new OffsetRows(Math.floor(response.length / minPartitionBytes))
     const lags = new Float64Array(Math.floor(response.length / minPartitionBytes))
     const groups = reader.list(true, 6, maxGroups, (): GroupRows => {
       const group = reader.string(true)

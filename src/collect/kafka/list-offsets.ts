@@ -5,9 +5,10 @@
  *     Response v1-v9  (v2+) throttle_time_ms [name [partition_index error_code timestamp offset (v4+) leader_epoch]]
  */
 import type { Result } from '../../model/helpers/result.ts'
-import type { Layout } from '../../model/facts/topology.ts'
+import { findRow, topicsByName, type Layout } from '../../model/facts/topology.ts'
 import type { Writer } from '../net/writer.ts'
 import { apiKeys, commonVersion, newestCall, readResponse, type ApiVersions, type Call } from './api.ts'
+import type { Reader } from '../net/reader.ts'
 
 /** Kafka's special timestamps that request the high watermark and the log start offset. */
 export const latest = -1
@@ -84,6 +85,18 @@ export interface ListedTopic {
   readonly end: number
 }
 
+/** For each partition of a response, its row in `layout`, or -1. */
+export function rowsOf({ topics, partitions }: ListedOffsets, layout: Layout): Int32Array {
+  const known = topicsByName(layout)
+  const rows = new Int32Array(partitions.length).fill(-1)
+  for (const { topic: name, first, end } of topics) {
+    const topic = known.get(name)
+    if (topic === undefined) continue
+    for (let i = first; i < end; i++) rows[i] = findRow(layout, topic, partitions[i] ?? -1)
+  }
+  return rows
+}
+
 /** Fills the columns of a response row by row. */
 export class OffsetRows {
   /** The number of rows added so far. */
@@ -93,9 +106,7 @@ export class OffsetRows {
   readonly #offsets: Float64Array
   readonly #errorCodes: Int16Array
 
-  /** Sizes the columns for the worst case, in which every partition takes only `minBytes` of the response. */
-  constructor(response: Buffer, minBytes: number) {
-    const maxRows = Math.floor(response.length / minBytes)
+  constructor(maxRows: number) {
     this.#partitions = new Int32Array(maxRows)
     this.#offsets = new Float64Array(maxRows)
     this.#errorCodes = new Int16Array(maxRows)
@@ -143,51 +154,66 @@ export function listOffsetsCall(
   at: Position | Times,
 ): Call<ListedOffsets> | undefined {
   const [position, times] = typeof at === 'number' ? [at] : ([latest, at] as const)
-  const starts = topicStarts(layout, rows)
-  const names = starts.slice(0, -1).map((start) => topicNameOf(layout, rows[start] ?? 0))
+  const topics = topicsOf(layout, rows)
   const isNewest = position === newestTimestamp
   const replicaId = position === replicaLogEnd || isNewest ? debuggingReplicaId : consumerReplicaId
   const isolationLevel = position === lastStable ? 1 : 0 // read_committed or read_uncommitted
   const timestamp = isNewest ? maxTimestamp : position === lastStable || position === replicaLogEnd ? latest : position
   const needed = neededVersions[position]
-  const write = (body: Writer, version: number, flexible: boolean): void => {
+  const write = (body: Writer, version: number): void => {
     body.int32(replicaId)
     if (version >= 2) body.int8(isolationLevel)
-    body.count(starts.length - 1, flexible)
-    for (let t = 0; t + 1 < starts.length; t++) {
-      const [from = 0, to = 0] = [starts[t], starts[t + 1]]
-      body.string(names[t] ?? '', flexible).count(to - from, flexible)
-      for (let i = from; i < to; i++) {
-        body.int32(layout.partition[rows[i] ?? 0] ?? 0)
-        if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
-        // A position is a small int64. Writing it in two halves saves a BigInt for each partition.
-        if (times === undefined) body.int32(timestamp < 0 ? -1 : 0).int32(timestamp)
-        else body.int64(BigInt(Math.round(Math.max(0, times[i] ?? 0))))
-        body.tags(flexible)
-      }
-      body.tags(flexible)
-    }
+    writeTopics(body, version, { layout, rows, ...topics, at: times ?? timestamp })
   }
   return newestCall(
     versions,
     'ListOffsets',
     needed === undefined ? supportedBy(versions) : { ...supported, oldest: needed, newest: needed },
     write,
-    (response, version) => decodeListOffsets(response, version, names, isNewest || position === oldestTimestamp),
+    (response, version) => decodeListOffsets(response, version, topics.names, isNewest || position === oldestTimestamp),
   )
 }
 
-function topicNameOf(layout: Layout, row: number): string {
-  return layout.topics[layout.topicOf[row] ?? 0]?.name ?? ''
+interface RequestedTopics {
+  readonly layout: Layout
+  readonly rows: Int32Array
+  readonly names: readonly string[]
+  /** The index in `rows` at which each topic starts, followed by the number of rows. */
+  readonly starts: readonly number[]
+  readonly at: number | Times
 }
 
-/** Returns the index in `rows` at which each topic starts, followed by the number of rows. */
-function topicStarts(layout: Layout, rows: Int32Array): readonly number[] {
+function topicsOf({ topics, topicOf }: Layout, rows: Int32Array): Pick<RequestedTopics, 'names' | 'starts'> {
+  const names: string[] = []
   const starts: number[] = []
-  for (let i = 0; i < rows.length; i++) {
-    if (i === 0 || layout.topicOf[rows[i] ?? 0] !== layout.topicOf[rows[i - 1] ?? 0]) starts.push(i)
+  for (let i = 0, last = -1; i < rows.length; i++) {
+    const topic = topicOf[rows[i] ?? 0] ?? 0
+    if (topic === last) continue
+    last = topic
+    names.push(topics[topic]?.name ?? '')
+    starts.push(i)
   }
-  return [...starts, rows.length]
+  starts.push(rows.length)
+  return { names, starts }
+}
+
+function writeTopics(body: Writer, version: number, { layout, rows, names, starts, at }: RequestedTopics): void {
+  const flexible = version >= supported.flexibleFrom
+  body.count(names.length, flexible)
+  for (let t = 0; t < names.length; t++) {
+    const from = starts[t] ?? 0
+    const to = starts[t + 1] ?? 0
+    body.string(names[t] ?? '', flexible).count(to - from, flexible)
+    for (let i = from; i < to; i++) {
+      body.int32(layout.partition[rows[i] ?? 0] ?? 0)
+      if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
+      // A position is a small int64. Writing it in two halves saves a BigInt for each partition.
+      if (typeof at === 'number') body.int32(at < 0 ? -1 : 0).int32(at)
+      else body.int64(BigInt(Math.round(Math.max(0, at[i] ?? 0))))
+      body.tags(flexible)
+    }
+    body.tags(flexible)
+  }
 }
 
 /**
@@ -201,27 +227,38 @@ export function decodeListOffsets(
   isTime = false,
 ): Result<ListedOffsets> {
   const flexible = version >= supported.flexibleFrom
-  return readResponse(`ListOffsets v${version}`, response, flexible, (reader) => {
-    if (version >= 2) reader.skip(4) // throttle_time_ms
-    const rows = new OffsetRows(response, minPartitionBytes)
-    const leaderEpochs = new Int32Array(Math.floor(response.length / minPartitionBytes))
-    const topics = reader.count(flexible, flexible ? 3 : 6, requested?.length)
-    for (let t = 0; t < topics && reader.ok(); t++) {
-      const topic = reader.expectedString(flexible, requested?.[t] ?? '')
-      const first = rows.count
-      const count = reader.count(flexible, minPartitionBytes)
-      for (let p = 0; p < count && reader.ok(); p++) {
-        const partition = reader.int32()
-        const errorCode = reader.int16()
-        if (!isTime) reader.skip(8) // timestamp
-        rows.add(partition, reader.int64(), errorCode)
-        if (isTime) reader.skip(8) // offset
-        if (version >= 4) leaderEpochs[rows.count - 1] = reader.int32()
-        reader.tags(flexible)
-      }
+  return readResponse(`ListOffsets v${version}`, response, flexible, (reader) =>
+    readOffsets(reader, version, requested, isTime),
+  )
+}
+
+function readOffsets(
+  reader: Reader,
+  version: number,
+  requested: readonly string[] | undefined,
+  isTime: boolean,
+): ListedOffsets {
+  const flexible = version >= supported.flexibleFrom
+  const maxRows = Math.floor(reader.remaining / minPartitionBytes)
+  const rows = new OffsetRows(maxRows)
+  const leaderEpochs = new Int32Array(maxRows)
+  if (version >= 2) reader.skip(4) // throttle_time_ms
+  const topics = reader.count(flexible, flexible ? 3 : 6, requested?.length)
+  for (let t = 0; t < topics && reader.ok(); t++) {
+    const topic = reader.expectedString(flexible, requested?.[t] ?? '')
+    const first = rows.count
+    const count = reader.count(flexible, minPartitionBytes)
+    for (let p = 0; p < count && reader.ok(); p++) {
+      const partition = reader.int32()
+      const errorCode = reader.int16()
+      if (!isTime) reader.skip(8) // timestamp
+      rows.add(partition, reader.int64(), errorCode)
+      if (isTime) reader.skip(8) // offset
+      if (version >= 4) leaderEpochs[rows.count - 1] = reader.int32()
       reader.tags(flexible)
-      rows.topics.push({ topic, first, end: rows.count })
     }
-    return { ...rows.finish(), ...(version >= 4 && { leaderEpochs: leaderEpochs.subarray(0, rows.count) }) }
-  })
+    reader.tags(flexible)
+    rows.topics.push({ topic, first, end: rows.count })
+  }
+  return { ...rows.finish(), ...(version >= 4 && { leaderEpochs: leaderEpochs.subarray(0, rows.count) }) }
 }

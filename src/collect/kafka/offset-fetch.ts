@@ -76,7 +76,7 @@ export function decodeOffsetFetch(
   const flexible = version >= supported.flexibleFrom
   return readResponse(`OffsetFetch v${version}`, response, flexible, (reader) => {
     if (version >= 3) reader.skip(4) // throttle_time_ms
-    const rows = new OffsetRows(response, minPartitionBytes)
+    const rows = new OffsetRows(Math.floor(response.length / minPartitionBytes))
     const groups: GroupRows[] = []
     const count = version >= firstBatchedVersion ? reader.count(flexible, 5, requestedGroups.length) : 1
     for (let g = 0; g < count && reader.ok(); g++) {
@@ -92,17 +92,19 @@ export function decodeOffsetFetch(
 
 function readTopics(reader: Reader, rows: OffsetRows, version: number): void {
   const flexible = version >= supported.flexibleFrom
-  reader.each(flexible, flexible ? 3 : 6, undefined, () => {
+  for (let topics = reader.count(flexible, flexible ? 3 : 6); topics > 0 && reader.ok(); topics--) {
     const topic = reader.string(flexible)
     const first = rows.count
-    reader.each(flexible, minPartitionBytes, undefined, () => {
+    for (let left = reader.count(flexible, minPartitionBytes); left > 0 && reader.ok(); left--) {
       const partition = reader.int32()
       const offset = reader.int64()
       if (version >= 5) reader.skip(4) // committed_leader_epoch
       reader.skipString(flexible) // metadata
       rows.add(partition, offset, reader.int16())
-    })
+      reader.tags(flexible)
+    }
+    reader.tags(flexible)
     // Drop topics without partitions. A real broker never sends any, but a malformed response could hold millions.
     if (rows.count > first) rows.topics.push({ topic, first, end: rows.count })
-  })
+  }
 }

@@ -12,13 +12,16 @@ export const frameLimit = 256 * 1024 * 1024
 /** Frames up to this size need no budget, so that probes still work while other responses have used it up. */
 const smallFrameBytes = unauthenticatedFrameLimit
 
+/** A socket delivers up to 64 KiB at a time, so a frame of 1 MiB usually needs one buffer, and one of 16 MiB two. */
+const growth = 16
+
 /** Limits the memory that the incomplete frames of many connections take together. */
 export interface FrameBudget {
   readonly maxBytes: number
   usedBytes: number
 }
 
-/** Without a budget, allocates memory only for bytes that have arrived, whatever size the peer announces. */
+/** Without a budget, allocates memory only in proportion to the bytes that have arrived, whatever size the peer announces. */
 export class Framer {
   limit: number
   budget: FrameBudget | undefined
@@ -98,8 +101,8 @@ export class Framer {
     const length = this.#length + bytes.length
     if (length > this.#part.length) {
       // A frame that the budget has room for is allocated at once, which saves copying it again and again.
-      const larger = Buffer.allocUnsafe(Math.min(wanted, Math.max(2 * length, this.#reservedBytes)))
-      this.#part.copy(larger)
+      const larger = Buffer.allocUnsafe(Math.min(wanted, Math.max(growth * length, this.#reservedBytes)))
+      this.#part.copy(larger, 0, 0, this.#length)
       this.#part = larger
     }
     bytes.copy(this.#part, this.#length)

@@ -80,14 +80,21 @@ export abstract class RequestConnection {
 
   /**
    * Sends a request and returns the whole response frame. Fails with `hung` at the deadline, but still accepts a late
-   * response.
+   * response. The parts of the request go out in one write, without being copied.
    */
-  protected async exchange(what: string, deadlineMs: number, request: (id: number) => Buffer): Promise<Result<Buffer>> {
+  protected async exchange(
+    what: string,
+    deadlineMs: number,
+    request: (id: number) => readonly Buffer[],
+  ): Promise<Result<Buffer>> {
     const id = this.nextId()
     const response = new Promise<Result<Buffer>>((settle) => {
       this.pending.set(id, { what, sentAt: performance.now(), isExpired: false, settle })
     })
-    this.socket.write(request(id))
+    const parts = request(id)
+    this.socket.cork()
+    for (const part of parts) this.socket.write(part)
+    this.socket.uncork()
     const inTime = await deadline(response, deadlineMs)
     if (inTime !== undefined) return inTime
     const late = this.pending.get(id)

@@ -21,12 +21,7 @@ import { addressText, type Address } from '../../model/helpers/address.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { sameInts } from '../../model/helpers/int-lists.ts'
 import {
-  findRow,
-  isBehind,
-  mapRows,
   noLeader,
-  pendingHighWatermark,
-  topicsByName,
   withNamedLeaders,
   type Commits,
   type Layout,
@@ -41,6 +36,17 @@ import { requestMarginMs, timed, type Poll, type Counters, type Source } from '.
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { LogEndSupport } from './log-end-support.ts'
+import {
+  lastKnown,
+  lastRefusals,
+  ledOffsets,
+  noCommits,
+  rowsBehind,
+  storeHighWatermarks,
+  storeLogEnds,
+  storeOffsets,
+  storeRefusals,
+} from './offset-columns.ts'
 
 /** A request for more partitions is split, so that decoding a response does not block the event loop for long. */
 const rowsPerRequest = 50_000
@@ -62,19 +68,6 @@ interface OffsetsSetup extends TimedBrokerSetup {
   /** Waits before the second look. Default: a timer. */
   readonly wait?: (ms: number) => Promise<void>
 }
-
-/**
- * The errors of a new leader that does not know its high watermark yet: OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE
- * before ListOffsets v5. After these errors the last known high watermark stays valid, because consumers cannot read
- * past it until the leader is ready.
- */
-const highWatermarkPendingErrors: ReadonlySet<number> = new Set([
-  errorCodes.offsetNotAvailable,
-  errorCodes.leaderNotAvailable,
-])
-
-/** The broker has no working log as the partition's leader: its disk has failed, or the log has another topic id. */
-const notServingErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
 
 export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<Offsets> {
   readonly apis = ['ApiVersions', 'ListOffsets']
@@ -137,11 +130,12 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
 
     const now = clock().mono
     const { leader } = request
+    const ledEnds = timed(counters, () => ledOffsets(ends.value, partitions, leader))
     const errors = timed(counters, () => {
-      const startErrors = storeOffsets(columns, 'earliest', starts.value, partitions, leader, now)
-      return new Set([...startErrors, ...storeOffsets(columns, 'latest', ends.value, partitions, leader, now)])
+      const startErrors = storeOffsets(columns, 'earliest', ledOffsets(starts.value, partitions, leader), now)
+      return new Set([...startErrors, ...storeOffsets(columns, 'latest', ledEnds, now)])
     })
-    if (columns.refusedSince) storeRefusals(columns.refusedSince, ends.value, partitions, leader, now)
+    if (columns.refusedSince) storeRefusals(columns.refusedSince, ledEnds, now)
     if (errors.delete(errorCodes.notLeaderOrFollower)) this.setup.topologyIsStale()
     for (const error of errors) {
       counters.failed(addressText(address), failed('protocol', `ListOffsets: partitions with error ${error}`).failure)
@@ -149,9 +143,9 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
     if (commits === undefined || logEnds?.ok !== true) return true
 
     const behind = timed(counters, () => {
-      storeHighWatermarks(commits, ends.value, partitions, leader, requestedAt)
-      storeLogEnds(commits, logEnds.value, partitions, leader)
-      return request.rows.filter((row) => isBehind(commits, row))
+      storeHighWatermarks(commits, ledEnds, requestedAt)
+      storeLogEnds(commits, ledOffsets(logEnds.value, partitions, leader))
+      return rowsBehind(commits, request.rows)
     })
     if (behind.length > 0) {
       const secondLook = offsetsRequest(leader, partitions.layout, behind)
@@ -175,84 +169,9 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
     if (requestedAt >= until) return
     const ends = await listOffsets(this.pool, counters, address, request, latest, until - requestedAt)
     if (ends.ok)
-      timed(counters, () => storeHighWatermarks(commits, ends.value, partitions, request.leader, requestedAt))
-  }
-}
-
-/** The errors that consumers get too. Others, such as a missing ACL, prove neither an outage nor its end. */
-const outageErrors: ReadonlySet<number> = new Set([
-  errorCodes.notLeaderOrFollower,
-  errorCodes.leaderNotAvailable,
-  errorCodes.storageError,
-  errorCodes.requestTimedOut,
-])
-
-function lastRefusals(last: Offsets | undefined, layout: Layout): Map<number, number> {
-  if (last?.refusedSince === undefined || last.refusedSince.size === 0) return new Map()
-  const rowsNow = mapRows(layout, last.layout)
-  const refusals = new Map([...last.refusedSince].map(([row, since]) => [rowsNow[row] ?? -1, since]))
-  refusals.delete(-1)
-  return refusals
-}
-
-function storeRefusals(
-  refusedSince: Map<number, number>,
-  listed: ListedOffsets,
-  partitions: Partitions,
-  leader: number,
-  now: number,
-): void {
-  forEachLedRow(listed, partitions, leader, (row, i) => {
-    const error = listed.errors[i] ?? 0
-    if (error === 0) refusedSince.delete(row)
-    else if (outageErrors.has(error) && !refusedSince.has(row)) refusedSince.set(row, now)
-  })
-}
-
-function noCommits({ partition: { length } }: Layout): Commits {
-  const unknown = (): Float64Array => new Float64Array(length).fill(Number.NaN)
-  return { logEnd: unknown(), highWatermark: unknown(), requestedAt: unknown(), refused: new Set() }
-}
-
-function storeHighWatermarks(
-  commits: Commits,
-  listed: ListedOffsets,
-  partitions: Partitions,
-  leader: number,
-  requestedAt: number,
-): void {
-  forEachLedRow(listed, partitions, leader, (row, i) => {
-    const isPending = highWatermarkPendingErrors.has(listed.errors[i] ?? 0)
-    const highWatermark = isPending ? pendingHighWatermark : (listed.offsets[i] ?? Number.NaN)
-    commits.highWatermark[row] = highWatermark
-    commits.requestedAt[row] = requestedAt
-    if (Number.isNaN(highWatermark)) commits.logEnd[row] = Number.NaN
-    if (notServingErrors.has(listed.errors[i] ?? 0)) commits.refused?.add(row)
-  })
-}
-
-/** Followers report a log end offset too. Only a broker that also reported the high watermark is still the leader. */
-function storeLogEnds(commits: Commits, listed: ListedOffsets, partitions: Partitions, leader: number): void {
-  forEachLedRow(listed, partitions, leader, (row, i) => {
-    if (!Number.isNaN(commits.highWatermark[row])) commits.logEnd[row] = listed.offsets[i] ?? Number.NaN
-  })
-}
-
-/** Visits the partitions of a response that `leader` leads, with their row and their index in the response. */
-function forEachLedRow(
-  listed: ListedOffsets,
-  { layout, leader: leaders }: Pick<Partitions, 'layout' | 'leader'>,
-  leader: number,
-  visit: (row: number, index: number) => void,
-): void {
-  const known = topicsByName(layout)
-  for (const { topic: name, first, end } of listed.topics) {
-    const topic = known.get(name)
-    if (topic === undefined) continue
-    for (let i = first; i < end; i++) {
-      const row = findRow(layout, topic, listed.partitions[i] ?? -1)
-      if (row >= 0 && leaders[row] === leader) visit(row, i)
-    }
+      timed(counters, () =>
+        storeHighWatermarks(commits, ledOffsets(ends.value, partitions, request.leader), requestedAt),
+      )
   }
 }
 
@@ -289,6 +208,7 @@ export async function readFromLeaders(
   brokers: readonly AnsweringBroker[],
   columns: Offsets,
 ): Promise<boolean> {
+  const partitions = { layout: columns.layout, leader: leaders }
   const answered = await Promise.all(
     requests.map(async (request) => {
       const { leader } = request
@@ -296,64 +216,11 @@ export async function readFromLeaders(
       if (broker === undefined) return false
       const ends = await listOffsets(pool, counters, broker.address, request, position, pace.deadlineMs / 4)
       if (ends.ok)
-        timed(counters, () => storeOffsets(columns, 'latest', ends.value, { leader: leaders }, leader, clock().mono))
+        timed(counters, () => storeOffsets(columns, 'latest', ledOffsets(ends.value, partitions, leader), clock().mono))
       return ends.ok
     }),
   )
   return answered.includes(true)
-}
-
-/** Creates the offset arrays for the partitions in `layout`, filled with each partition's last known offsets. */
-export function lastKnown(last: Offsets | undefined, layout: Layout): Omit<Offsets, 'refusedSince'> {
-  const { length } = layout.partition
-  const columns: Offsets = {
-    layout,
-    latest: new Float64Array(length).fill(Number.NaN),
-    earliest: new Float64Array(length).fill(Number.NaN),
-    answeredBy: new Int32Array(length).fill(-1),
-    // -Infinity marks a partition whose offsets were never read. It is older than any age limit.
-    observedAt: new Float64Array(length).fill(-Infinity),
-    leaderEpoch: new Int32Array(length).fill(-1),
-  }
-  if (last === undefined) return columns
-  const rows = last.layout === layout ? undefined : mapRows(last.layout, layout)
-  for (const name of ['latest', 'earliest', 'answeredBy', 'observedAt'] as const) {
-    const [from, to] = [last[name], columns[name]]
-    if (rows === undefined) to.set(from)
-    else for (let row = 0; row < length; row++) to[row] = from[rows[row] ?? -1] ?? to[row] ?? 0
-  }
-  return columns
-}
-
-/**
- * Stores a leader's response in `columns[column]`, and returns the partitions' error codes. A partition with an error
- * keeps its earlier offsets, but they are marked as unconfirmed.
- */
-export function storeOffsets(
-  columns: Offsets,
-  column: 'latest' | 'earliest',
-  listed: ListedOffsets,
-  { leader: leaders }: Pick<Partitions, 'leader'>,
-  leader: number,
-  mono: number,
-): ReadonlySet<number> {
-  const { layout, answeredBy, observedAt } = columns
-  const values = columns[column]
-  const epochs = column === 'latest' ? columns.leaderEpoch : undefined
-  const errors = new Set<number>()
-  forEachLedRow(listed, { layout, leader: leaders }, leader, (row, i) => {
-    const error = listed.errors[i] ?? 0
-    if (epochs !== undefined) epochs[row] = error === 0 ? (listed.leaderEpochs?.[i] ?? -1) : -1
-    if (error === 0) values[row] = listed.offsets[i] ?? Number.NaN
-    else if (!highWatermarkPendingErrors.has(error)) {
-      errors.add(error)
-      answeredBy[row] = -1
-      return
-    }
-    answeredBy[row] = leader
-    observedAt[row] = mono
-  })
-  return errors
 }
 
 interface OffsetsRequest {

@@ -2,14 +2,15 @@
  * The source `replicas`: asks each replica of the partitions that replica-selection.ts selects for its log end offset.
  * While every partition is healthy, no request is sent.
  */
-import { latest, listOffsetsCall, newestTimestamp, replicaLogEnd } from '../kafka/list-offsets.ts'
+import { rowsOf, latest, listOffsetsCall, newestTimestamp, replicaLogEnd } from '../kafka/list-offsets.ts'
 import type { ListedOffsets, Position } from '../kafka/list-offsets.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { findRow, noLeader, topicsByName, type Layout, type ReplicaEnds } from '../../model/facts/topology.ts'
+import { noLeader, type Layout, type ReplicaEnds } from '../../model/facts/topology.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource } from './broker-source.ts'
 import { ReplicaSelection } from './replica-selection.ts'
 import { inSlices, requestMarginMs, rowsPerSlice, timed, type Poll, type Source } from './source.ts'
+import { indexOfRow } from '../../model/helpers/int-lists.ts'
 
 /**
  * The newest record timestamp is requested for at most this many partitions per broker, because each lookup may cost a
@@ -79,25 +80,9 @@ export class ReplicasSource extends BrokerSource implements Source<ReplicaEnds> 
 }
 
 function storeOffsets(listed: ListedOffsets, layout: Layout, rows: Int32Array, ends: Float64Array): void {
-  const topics = topicsByName(layout)
-  for (const { topic: name, first, end } of listed.topics) {
-    const topic = topics.get(name)
-    if (topic === undefined) continue
-    for (let i = first; i < end; i++) {
-      const index = indexOfRow(rows, findRow(layout, topic, listed.partitions[i] ?? -1))
-      if (index >= 0) ends[index] = listed.offsets[i] ?? Number.NaN
-    }
+  const listedRows = rowsOf(listed, layout)
+  for (let i = 0; i < listedRows.length; i++) {
+    const index = indexOfRow(rows, listedRows[i] ?? -1)
+    if (index >= 0) ends[index] = listed.offsets[i] ?? Number.NaN
   }
-}
-
-/** A binary search in ascending rows, because filling a Map for each broker would block the event loop. -1: absent. */
-function indexOfRow(rows: Int32Array, row: number): number {
-  let low = 0
-  let high = rows.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((rows[middle] ?? row) < row) low = middle + 1
-    else high = middle
-  }
-  return rows[low] === row ? low : -1
 }

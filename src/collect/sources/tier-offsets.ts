@@ -1,8 +1,8 @@
 /** Asks leaders where their local and remote logs begin and end. They answer from memory, without reading remote storage. */
-import { listOffsetsCall, type ListedOffsets, type Position } from '../kafka/list-offsets.ts'
+import { rowsOf, listOffsetsCall, type ListedOffsets, type Position } from '../kafka/list-offsets.ts'
 import type { Pool } from '../kafka/pool.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
-import { findRow, topicsByName, type Layout, type Partitions } from '../../model/facts/topology.ts'
+import type { Layout, Partitions } from '../../model/facts/topology.ts'
 import type { AnsweringBroker } from './answering-brokers.ts'
 
 /** Keeps each request small. Further rows stay unknown. */
@@ -37,18 +37,11 @@ export async function tierOffsets(
 }
 
 /** Row -> offset, or -1 if there is no such offset. A row with an error is missing. */
-export function offsetsByRow(
-  { topics, partitions, offsets, errors }: ListedOffsets,
-  layout: Layout,
-): ReadonlyMap<number, number> {
+export function offsetsByRow(listed: ListedOffsets, layout: Layout): ReadonlyMap<number, number> {
   const found = new Map<number, number>()
-  for (const { topic: name, first, end } of topics) {
-    const topic = topicsByName(layout).get(name)
-    if (topic === undefined) continue
-    for (let i = first; i < end; i++) {
-      const offset = offsets[i] ?? Number.NaN
-      if (errors[i] === 0) found.set(findRow(layout, topic, partitions[i] ?? -1), Number.isNaN(offset) ? -1 : offset)
-    }
-  }
+  rowsOf(listed, layout).forEach((row, i) => {
+    const offset = listed.offsets[i] ?? Number.NaN
+    if (row >= 0 && listed.errors[i] === 0) found.set(row, Number.isNaN(offset) ? -1 : offset)
+  })
   return found
 }

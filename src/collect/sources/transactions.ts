@@ -12,8 +12,9 @@ import { findRow, mapRows, topicsByName, type Layout, type Offsets, type Topic }
 import { transactionTopic, type BlockedPartition, type Transactions } from '../../model/facts/transactions.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
-import { readFromLeaders, lastKnown, offsetsRequests } from './offsets.ts'
+import { readFromLeaders, offsetsRequests } from './offsets.ts'
 import { forEachRowInSlices, timed, type Poll, type Source } from './source.ts'
+import { lastKnown } from './offset-columns.ts'
 
 /** A transaction that blocks a partition for less than this is normal, and is not investigated. */
 const minBlockedMs = 60_000

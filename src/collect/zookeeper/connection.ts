@@ -100,7 +100,7 @@ export class SessionConnection extends RequestConnection {
   async request<T>(query: Query<T>, deadlineMs: number): Promise<Result<T | undefined>> {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }
     this.#events.sent(query.op)
-    const reply = await this.exchange(`${query.op} ${query.path}`, deadlineMs, (xid) => queryFrame(query, xid))
+    const reply = await this.exchange(`${query.op} ${query.path}`, deadlineMs, (xid) => [queryFrame(query, xid)])
     if (!reply.ok) return reply
     const body = new Reader(reply.value)
     const { errorCode } = readHeader(body)
@@ -114,7 +114,7 @@ export class SessionConnection extends RequestConnection {
   /** Sends one length-prefixed SASL token, and returns the server's length-prefixed token. Rejects on failure. */
   async sasl(message: Buffer, deadlineMs: number): Promise<Buffer> {
     this.#events.sent('sasl')
-    const reply = await this.exchange('SASL authentication', deadlineMs, (xid) => saslFrame(message, xid))
+    const reply = await this.exchange('SASL authentication', deadlineMs, (xid) => [saslFrame(message, xid)])
     if (!reply.ok) throw new Error(reply.failure.detail)
     return reply.value.subarray(replyHeaderBytes)
   }

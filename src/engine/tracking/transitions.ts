@@ -8,6 +8,7 @@ import { isNonBrokerSession, type SessionHistory } from '../subjects/brokers/ses
 import { isRebuilt, isReplaced } from '../subjects/data-loss/rebuilt-cluster.ts'
 import { withUnreadOrigins } from '../questions/log-files.ts'
 import type { Situation } from '../situation.ts'
+import type { Topic } from '../../model/facts/topology.ts'
 
 /** The first response of a broker after none had responded. undefined if nothing has changed in that respect. */
 export function firstResponse(
@@ -32,6 +33,8 @@ export interface ProbeChange {
  * reported a second time once its broker id is known.
  */
 export function changedProbes(before: Situation, after: Situation): readonly ProbeChange[] {
+  if (after.history.liveness === before.history.liveness && after.view.knownBrokers === before.view.knownBrokers)
+    return []
   const known = before.history.liveness?.targets
   const [idsBefore, ids] = [brokersByAddress(before), brokersByAddress(after)]
   return [...(after.history.liveness?.targets ?? [])].flatMap(([address, target]) => {
@@ -64,8 +67,8 @@ export interface Listing {
   readonly isRebuilt: boolean
   /** The brokers that are registered or have replicas. */
   readonly brokers: readonly number[]
-  /** Without the internal topics. */
-  readonly topics: readonly string[]
+  /** The same array for as long as the topics stay the same. */
+  readonly topics: readonly Topic[]
   /** Topics that were requested by name, and that the ACLs hide. */
   readonly deniedTopics: readonly string[]
 }
@@ -81,7 +84,7 @@ export function newListing(before: Situation, after: Situation): Listing | undef
     clusterId,
     isRebuilt: isRebuilt(before.history, topology.value, before.view.canaryTopic),
     brokers: [...knownBrokers].flatMap(([id, broker]) => (broker.lastListedAt === lastListedAt ? [id] : [])),
-    topics: partitions.layout.topics.flatMap(({ name, internal }) => (internal ? [] : [name])),
+    topics: partitions.layout.topics,
     deniedTopics,
   }
 }

@@ -3,6 +3,7 @@
  * (typed arrays) with one row per partition, and a `Layout` maps rows to partitions.
  */
 import type { IntLists } from '../helpers/int-lists.ts'
+import { indexOfRow } from '../helpers/int-lists.ts'
 
 /** A broker as the cluster metadata lists it. */
 export interface BrokerNode {
@@ -253,14 +254,7 @@ export function replicaEndsIn(layout: Layout, ends: ReplicaEnds): ReplicaEnds {
 /** The log end offset of one broker's replica of the partition in `row`. NaN if it was not read. */
 export function replicaLogEndOf({ byBroker }: ReplicaEnds, broker: number, row: number): number {
   const ends = byBroker.get(broker)
-  if (ends === undefined) return Number.NaN
-  let [low, high] = [0, ends.rows.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((ends.rows[middle] ?? row) < row) low = middle + 1
-    else high = middle
-  }
-  return ends.rows[low] === row ? (ends.logEndOffset[low] ?? Number.NaN) : Number.NaN
+  return ends?.logEndOffset[indexOfRow(ends.rows, row)] ?? Number.NaN
 }
 
 /** One partition that is being reassigned. */

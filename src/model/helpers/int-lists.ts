@@ -85,3 +85,15 @@ export function countIds(ids: Int32Array): ReadonlyMap<number, number> {
   for (const [id, count] of rest) counts.set(id, count)
   return counts
 }
+
+/** A binary search in ascending rows, because filling a Map for each broker would block the event loop. -1: absent. */
+export function indexOfRow(rows: Int32Array, row: number): number {
+  let low = 0
+  let high = rows.length
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((rows[middle] ?? row) < row) low = middle + 1
+    else high = middle
+  }
+  return rows[low] === row ? low : -1
+}

@@ -42,9 +42,13 @@ export class Bytes {
     return this.#buffer.length - padding - this.#length
   }
 
-  /** The bytes written so far. Later writes do not change them. */
+  /** The bytes written so far. They stay as they are until `clear`. */
   get written(): Buffer {
     return this.#buffer.subarray(0, this.#length)
+  }
+
+  clear(): void {
+    this.#length = 0
   }
 
   text(text: string): void {
@@ -69,7 +73,8 @@ export class Bytes {
   /** Writes the same text as `String(value)`, without allocating for integers. */
   number(value: number): void {
     if (!Number.isSafeInteger(value)) {
-      this.text(String(value))
+      const text = String(value)
+      for (let i = 0; i < text.length; i++) this.byte(text.charCodeAt(i))
       return
     }
     if (value < 0) this.byte(minus)

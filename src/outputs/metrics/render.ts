@@ -16,18 +16,24 @@ const chunkBytes = { first: 128 * 1024, max: 512 * 1024 }
 /**
  * Renders the families that have series, as UTF-8 chunks of whole lines. A chunk holds at most 512 KiB, unless a single
  * line is longer. Chunks are produced on demand from the same state, so a slow reader blocks nothing. `common` is
- * label text that comes first in every series. kafka_exporter's families get `ofKafkaExporter` instead.
+ * label text that comes first in every series. kafka_exporter's families get `ofKafkaExporter` instead. With
+ * `mayOverwrite`, a chunk is valid only until the next one is requested.
  */
 export function* render(
   families: readonly Family[],
   state: State,
   common = '',
   ofKafkaExporter = common,
+  mayOverwrite = false,
 ): Generator<Buffer> {
-  let chunks = 0
-  const nextChunk = (minBytes = 0): Bytes =>
-    new Bytes(Math.max(minBytes, Math.min(++chunks * chunkBytes.first, chunkBytes.max)))
-  let chunk = nextChunk()
+  let chunks = 1
+  let chunk = new Bytes(chunkBytes.first)
+  const nextChunk = (minBytes: number): Bytes => {
+    const size = Math.max(minBytes, Math.min(++chunks * chunkBytes.first, chunkBytes.max))
+    if (!mayOverwrite || size !== chunk.length + chunk.room) return new Bytes(size)
+    chunk.clear()
+    return chunk
+  }
   for (const family of families) {
     const constant = /^kafka_(?!ha_)/.test(family.name) ? ofKafkaExporter : common
     if (family.columns === undefined) {

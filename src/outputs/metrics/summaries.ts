@@ -87,10 +87,15 @@ function downBrokers(state: State): number | undefined {
 function stalledWrites(state: State): number | undefined {
   const { health, stalls, reachable } = state.judgement
   if (health === undefined) return undefined
-  let count = 0
-  for (const writes of health.writes) if (writes === writeStates.stalled || writes === writeStates.waiting) count++
+  const count = countOf(health.writes, writeStates.stalled) + countOf(health.writes, writeStates.waiting)
   const isWatched = reachable === true && stalls !== undefined && health.unreachableIsr !== undefined
   return countIf(isWatched && faultsOf(state, ['writes_stalled']).every(({ holds }) => holds === false), count)
+}
+
+function countOf(states: Uint8Array, wanted: number): number {
+  let count = 0
+  for (let row = states.indexOf(wanted); row >= 0; row = states.indexOf(wanted, row + 1)) count++
+  return count
 }
 
 function groupsOverLimit(state: State): readonly Row[] {

@@ -22,6 +22,11 @@ export interface RenderOptions {
   /** Leaves the constant label `kafka_cluster` out, because the scraper adds it as a target label. */
   readonly omitsClusterLabel?: boolean
   readonly scraper?: Scraper | undefined
+  /**
+   * The caller is done with each chunk before it requests the next, so one buffer can hold them all. With a new buffer for
+   * each chunk, an exposition of 100 MB causes two full garbage collections.
+   */
+  readonly mayOverwrite?: boolean | undefined
 }
 
 /** The web server's dependencies. The server itself has no access to Kafka, the sources or the configuration. */

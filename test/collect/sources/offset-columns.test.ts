@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Offsets } from '../../../src/model/facts/topology.ts'
 import { apiKeys } from '../../../src/collect/kafka/api.ts'
 import { decodeListOffsets, earliest, latest } from '../../../src/collect/kafka/list-offsets.ts'
-import { lastKnown, storeOffsets } from '../../../src/collect/sources/offsets.ts'
+import { lastKnown, ledOffsets, storeOffsets } from '../../../src/collect/sources/offset-columns.ts'
 import { offsetsRequests } from '../../../src/collect/sources/offsets.ts'
 import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 import { listOffsetsBody } from '../../../testbed/fake-kafka/protocol/replies.ts'
@@ -77,7 +77,12 @@ describe("a leader's response", () => {
 
   it('is stored only for the partitions that the broker leads', () => {
     const columns = lastKnown(undefined, layout)
-    const errors = storeOffsets(columns, 'latest', reported, { leader: Int32Array.of(1, 2, 1) }, 1, 33)
+    const errors = storeOffsets(
+      columns,
+      'latest',
+      ledOffsets(reported, { layout: columns.layout, leader: Int32Array.of(1, 2, 1) }, 1),
+      33,
+    )
     expect(byName(columns)).toEqual({
       'a-0': [4, Number.NaN, 1, 33],
       'a-1': unknown,

@@ -181,7 +181,8 @@ export function* committedColumns(
 function groupRows({ group, response, index }: GroupCommits, topics: WantedTopics): GroupRows | undefined {
   if (response === undefined) return undefined
   const mapped = mapResponse(response, topics)
-  const [from = 0, to = 0] = mapped.starts.subarray(index, index + 2)
+  const from = mapped.starts[index] ?? 0
+  const to = mapped.starts[index + 1] ?? 0
   const uncommitted = uncommittedRows(group, mapped.partitionOf.subarray(from, to), topics)
   return { response, mapped, from, to, uncommitted }
 }
@@ -224,10 +225,12 @@ function assignedRows(reads: Assignment, { layout, byName }: WantedTopics): Int3
   return rows
 }
 
+const noRows = new Int32Array()
+
 /** The topology indexes of the partitions that are assigned to the group's members but have no committed offset. */
 function uncommittedRows({ assignment: reads }: Group, committed: Int32Array, topics: WantedTopics): Int32Array {
-  const assigned = reads === undefined ? new Int32Array() : assignedRows(reads, topics)
-  if (assigned.length === 0 || sameInts(assigned, committed)) return new Int32Array()
+  const assigned = reads === undefined ? noRows : assignedRows(reads, topics)
+  if (assigned.length === 0 || sameInts(assigned, committed)) return noRows
   const known = new Set(committed)
   return assigned.filter((row) => !known.has(row))
 }

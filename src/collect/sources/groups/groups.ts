@@ -29,9 +29,10 @@ import {
   type GroupCommits,
   type WantedTopics,
 } from './commits.ts'
-import { readFromLeaders, lastKnown, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
+import { readFromLeaders, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
 import { OldestRecords } from './oldest-records.ts'
 import { inSlices, forEachRowInSlices, timed, type Poll, type Counters, type Source } from '../source.ts'
+import { lastKnown } from '../offset-columns.ts'
 
 /**
  * The maximum number of committed offsets that the exporter tracks. Each offset takes about 300 bytes of memory,
@@ -234,8 +235,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     known: Offsets,
     brokers: readonly AnsweringBroker[],
   ): Promise<Offsets> {
-    const leader = new Int32Array(partitions.leader.length).fill(-1)
-    for (const row of layout.partitionOf) leader[row] = partitions.leader[row] ?? -1
+    const leader = leadersOfConsumed(layout, partitions)
     this.#requests = offsetsRequests(this.#requests, { layout: partitions.layout, leader })
     const columns = {
       ...known,
@@ -245,6 +245,13 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
     return columns
   }
+}
+
+/** By partition: its leader, or -1 if no group consumes it. */
+function leadersOfConsumed({ partitionOf }: GroupLayout, partitions: Partitions): Int32Array {
+  const leader = new Int32Array(partitions.leader.length).fill(-1)
+  for (const row of partitionOf) leader[row] = partitions.leader[row] ?? -1
+  return leader
 }
 
 /** False while a share coordinator is down or loading. */

@@ -205,11 +205,17 @@ export class OldestRecords {
       pendingRows.length,
       (n) => void this.#fillRow(columns, commits, pendingRows[n] ?? 0, mono),
     )
-    for (const partition of this.#partitions) {
-      for (const [position, { usedAt }] of partition?.positions ?? [])
-        if (usedAt < mono - positionTtlMs) partition?.positions?.delete(position)
-    }
+    this.#forgetPositions(mono - positionTtlMs)
     return columns
+  }
+
+  #forgetPositions(usedBefore: number): void {
+    for (const partition of this.#partitions) {
+      if (partition?.positions === undefined) continue
+      const { positions } = partition
+      for (const [position, { usedAt }] of positions) if (usedAt < usedBefore) positions.delete(position)
+      if (positions.size === 0) partition.positions = undefined
+    }
   }
 
   /** Call after `find`. Fills in `writtenAt` for the records that neither the history nor a Fetch can date. */

@@ -74,9 +74,12 @@ export class RecordTimes {
   estimate(offset: number): number | undefined {
     const next = this.#firstAbove(offset)
     if (next === 0 || next === this.#count) return undefined
-    // Index the array directly: creating a subarray would cost more than the rest of this function.
-    const mark = (at: number): number => this.#marks[this.#base + (next - 1) * markSize + at] ?? 0
-    const [from, after, to, before] = [mark(0), mark(2), mark(3), mark(4)]
+    const marks = this.#marks
+    const previous = this.#base + (next - 1) * markSize
+    const from = marks[previous] ?? 0
+    const after = marks[previous + 2] ?? 0
+    const to = marks[previous + markSize] ?? 0
+    const before = marks[previous + markSize + 1] ?? 0
     return after + ((offset - from + 1) / (to - from)) * (before - after)
   }
 
@@ -91,12 +94,16 @@ export class RecordTimes {
    * estimated record ages.
    */
   #dropOne(now: number): void {
-    let [minError, victim] = [Infinity, 1]
+    let minError = Infinity
+    let victim = 1
     for (let i = 1; i < this.#count - 1; i++) {
       const after = this.#marks[this.#base + (i - 1) * markSize + 2] ?? 0
       const before = this.#marks[this.#base + (i + 1) * markSize + 1] ?? 0
       const error = (before - after) / (now - after)
-      if (error < minError) [minError, victim] = [error, i]
+      if (error < minError) {
+        minError = error
+        victim = i
+      }
     }
     const at = this.#base + victim * markSize
     this.#marks.copyWithin(at, at + markSize, this.#base + this.#count * markSize)

@@ -266,7 +266,8 @@ export function summarizeProbes(knownBrokers: KnownBrokers, liveness: Liveness |
       advertised !== undefined && (answering.get(id) === advertised || liveness?.lastAddresses?.get(id) === advertised)
     )
   })
-  const registered = new Set([...answers.values()].flatMap(({ brokerIds }) => brokerIds))
+  const registered = new Set<number>()
+  for (const { brokerIds } of answers.values()) for (const id of brokerIds) registered.add(id)
   return { liveness, answers, answering, isListenerUsed, registered }
 }
 

@@ -57,10 +57,10 @@ export function nextUnsettled(
   for (const [id, broker] of brokers) {
     if (broker.state !== 'down') continue
     const isInSync = sharingAnIsr(partitions).has(id)
-    const isNamed = isInSync || partitions.leader.includes(id)
     const stateBefore = last.brokers.get(id)?.state
     let wait = before.get(id)
-    if (stateBefore === 'up' && hasClosedPort(broker) && isNamed) wait = { awaits: 'metadata', since: now }
+    const hasJustClosed = stateBefore === 'up' && hasClosedPort(broker)
+    if (hasJustClosed && (isInSync || partitions.leader.includes(id))) wait = { awaits: 'metadata', since: now }
     if (stateBefore === 'down' && isInSync && hasJoinedAndLeads(id, last, partitions))
       wait = { awaits: 'probe', since: now }
     if (wait === undefined || isOver(wait, now)) continue

@@ -174,10 +174,12 @@ function withoutRows(ends: StoredEnds, rows: readonly number[]): StoredEnds {
  * true while the topology stays the same, because a response from the former leader may arrive late.
  */
 function hasOutdatedWatermark({ watermarks, placement }: StoredEnds): boolean {
-  return watermarks.epoch.some(
-    (epoch, row) =>
-      epoch !== noEpoch && epoch < (placement.leaderEpoch[row] ?? noEpoch) && (placement.leader[row] ?? -1) >= 0,
-  )
+  const { leader, leaderEpoch } = placement
+  for (let row = 0; row < watermarks.epoch.length; row++) {
+    const epoch = watermarks.epoch[row] ?? noEpoch
+    if (epoch !== noEpoch && epoch < (leaderEpoch[row] ?? noEpoch) && (leader[row] ?? -1) >= 0) return true
+  }
+  return false
 }
 
 /** `mono` ms at which a broker last came back from being down. */

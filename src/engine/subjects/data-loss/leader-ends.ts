@@ -1,6 +1,6 @@
 /** Remembers the last offsets of each partition's leader. The loss of an unclean election is measured against them. */
-import type { View, FactName } from '../../../model/view.ts'
-import { noLeader } from '../../../model/facts/topology.ts'
+import type { View, FactName, Observed } from '../../../model/view.ts'
+import { noLeader, type BrokerEnds, type Offsets } from '../../../model/facts/topology.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import type { PartitionMemory } from '../partitions/partition-memory.ts'
 
@@ -61,29 +61,40 @@ function keptEnds(
 }
 
 function withReportedEnds(before: LeaderEnds, memory: PartitionMemory, view: View, arrived: FactName): LeaderEnds {
-  const { leader, epoch } = memory
   const { offsets, replicas } = view
+  if (arrived === 'replicas' && replicas?.value.byBroker.size === 0) return before
   const next = { end: before.end.slice(), committed: before.committed.slice(), epoch: before.epoch.slice() }
-  const take = (row: number, offset: number): void => {
-    const now = epoch[row] ?? -1
-    // Keep the larger offset within one leader epoch, because the log only grows then. In a later epoch take the new
-    // offset, because the log may be shorter.
-    const isSameLog = now >= 0 && next.epoch[row] === now
-    next.end[row] = isSameLog ? Math.max(offset, next.end[row] ?? offset) : offset
-    next.epoch[row] = now
-  }
   if (arrived === 'replicas') {
-    for (const [id, { rows, logEndOffset: end }] of replicas?.value.byBroker ?? []) {
-      rows.forEach((row, i) => leader[row] === id && !Number.isNaN(end[i]) && take(row, end[i] ?? 0))
-    }
-  } else if (offsets !== undefined) {
-    const { latest, answeredBy, observedAt } = offsets.value
-    latest.forEach((offset, row) => {
-      const isNew = observedAt[row] !== undefined && observedAt[row] >= offsets.at.mono
-      if (!isNew || Number.isNaN(offset) || leader[row] === noLeader || answeredBy[row] !== leader[row]) return
-      next.committed[row] = offset
-      take(row, offset)
-    })
-  }
+    for (const [id, ends] of replicas?.value.byBroker ?? []) takeLogEnds(next, memory, id, ends)
+  } else if (offsets !== undefined) takeHighWatermarks(next, memory, offsets)
   return next
+}
+
+function takeLogEnds(next: LeaderEnds, memory: PartitionMemory, id: number, { rows, logEndOffset }: BrokerEnds): void {
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i] ?? -1
+    const offset = logEndOffset[i] ?? Number.NaN
+    if (memory.leader[row] === id && !Number.isNaN(offset)) takeEnd(next, memory, row, offset)
+  }
+}
+
+function takeHighWatermarks(next: LeaderEnds, memory: PartitionMemory, { value, at }: Observed<Offsets>): void {
+  const { leader } = memory
+  const { latest, answeredBy, observedAt } = value
+  for (let row = 0; row < latest.length; row++) {
+    const offset = latest[row] ?? Number.NaN
+    const isNew = (observedAt[row] ?? -Infinity) >= at.mono
+    if (!isNew || Number.isNaN(offset) || leader[row] === noLeader || answeredBy[row] !== leader[row]) continue
+    next.committed[row] = offset
+    takeEnd(next, memory, row, offset)
+  }
+}
+
+function takeEnd(next: LeaderEnds, { epoch }: PartitionMemory, row: number, offset: number): void {
+  const now = epoch[row] ?? -1
+  // Keep the larger offset within one leader epoch, because the log only grows then. In a later epoch take the new
+  // offset, because the log may be shorter.
+  const isSameLog = now >= 0 && next.epoch[row] === now
+  next.end[row] = isSameLog ? Math.max(offset, next.end[row] ?? offset) : offset
+  next.epoch[row] = now
 }

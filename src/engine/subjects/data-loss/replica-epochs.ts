@@ -4,7 +4,7 @@
  * that offset. Beyond it, the replica may have copied newer records, or may have old records that no later leader has.
  */
 import { listHas } from '../../../model/helpers/int-lists.ts'
-import { noLeader, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import { replicaLogEndOf, noLeader, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
 import { noEpoch } from './watermarks.ts'
 
 /** What has happened to a replica's log since the last epoch in which it matched the leader's log. */
@@ -170,20 +170,20 @@ export function followFetches(
   isChecked: Following['isChecked'],
 ): ReplicaEpochs {
   if (last.ends.layout !== ends.layout || ends.byBroker.size === 0) return before
-  const next = copyReplicaEpochs(before)
-  for (const [broker, { rows, logEndOffset: end }] of ends.byBroker) {
-    const earlier = last.ends.byBroker.get(broker)
-    const endBefore = new Map(
-      Array.from(earlier?.rows ?? [], (row, i) => [row, earlier?.logEndOffset[i] ?? Number.NaN]),
-    )
-    rows.forEach((row, i) => {
+  let next = before
+  for (const [broker, { rows, logEndOffset }] of ends.byBroker) {
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i] ?? -1
       const epoch = partitions.leaderEpoch[row] ?? noEpoch
-      const hasMoved = Math.abs((end[i] ?? Number.NaN) - (endBefore.get(row) ?? Number.NaN)) > 0
-      const isSameEpoch = partitions.leader[row] !== noLeader && last.partitions.leaderEpoch[row] === epoch
-      if (!hasMoved || !isSameEpoch || !isChecked(row, epoch)) return
       const slot = slotOf(partitions, row, broker)
-      if (slot >= 0 && (next.epoch[slot] ?? noEpoch) < epoch) setReplica(next, slot, epoch, replicaStates.unchanged)
-    })
+      if (slot < 0 || (next.epoch[slot] ?? noEpoch) >= epoch) continue
+      const endBefore = replicaLogEndOf(last.ends, broker, row)
+      const hasMoved = Math.abs((logEndOffset[i] ?? Number.NaN) - endBefore) > 0
+      const isSameEpoch = partitions.leader[row] !== noLeader && last.partitions.leaderEpoch[row] === epoch
+      if (!hasMoved || !isSameEpoch || !isChecked(row, epoch)) continue
+      if (next === before) next = copyReplicaEpochs(before)
+      setReplica(next, slot, epoch, replicaStates.unchanged)
+    }
   }
   return next
 }

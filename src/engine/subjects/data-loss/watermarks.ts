@@ -166,11 +166,13 @@ function contradictsTopology({ offsets, partitions }: OffsetsPoll, row: number, 
  */
 export function rolledBackRows({ epoch, seenAt }: Watermarks, poll: OffsetsPoll): readonly number[] {
   const rows: number[] = []
-  poll.offsets.leaderEpoch?.forEach((answered, row) => {
+  const { leaderEpoch = [] } = poll.offsets
+  for (let row = 0; row < leaderEpoch.length; row++) {
+    const answered = leaderEpoch[row] ?? noEpoch
     const isEarlier = answered >= 0 && answered < (epoch[row] ?? noEpoch)
-    if (!isEarlier || answered !== poll.partitions.leaderEpoch[row]) return
+    if (!isEarlier || answered !== poll.partitions.leaderEpoch[row]) continue
     if (poll.startedAt - (seenAt[row] ?? 0) >= maxOutdatedMs) rows.push(row)
-  })
+  }
   return rows
 }
 

@@ -134,7 +134,8 @@ function followReplicas(
 ): FollowerTrack {
   const { at, partitions, isMember } = inputs
   const track = emptyTrack(at, rows, logEndOffset)
-  const indexBefore = ascendingLookup(last?.rows)
+  const rowsBefore = last?.rows ?? new Int32Array()
+  let cursor = 0
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i] ?? -1
     const leader = partitions.leader[row] ?? -1
@@ -143,7 +144,8 @@ function followReplicas(
     const isInSync = listHas(partitions.isr, row, follower)
     const leaderEnd = valueAt(leaders.logEndOffset, row)
     const isUncommitted = valueAt(leaders.highWatermark, row) < Math.min(end, leaderEnd)
-    const index = indexBefore(row)
+    while (cursor < rowsBefore.length && (rowsBefore[cursor] ?? row) < row) cursor++
+    const index = rowsBefore[cursor] === row ? cursor : -1
     const link = links.of(follower, leader)
     if (index >= 0 && last?.leader[index] === leader && end > valueAt(last.logEndOffset, index)) {
       link.copiedAfter = Math.max(link.copiedAfter, last.at)
@@ -272,16 +274,6 @@ function hasWaitedTooLong(
   if (!isBehind(reading)) return now - since >= notRejoiningMs
   // A fetch response has a size limit, so the replicas of a follower that catches up take turns.
   return now - Math.max(since, link.caughtUpAfter) >= stuckOutOfSyncMs
-}
-
-/** Returns a function that finds a row's index in `rows`, or -1. It must be called with ascending rows. */
-function ascendingLookup(rows: Int32Array | undefined): (row: number) => number {
-  let index = 0
-  return (row) => {
-    if (rows === undefined) return -1
-    while (index < rows.length && (rows[index] ?? row) < row) index++
-    return rows[index] === row ? index : -1
-  }
 }
 
 /** Renumbers the rows of the last readings after topics were created or deleted. A deleted partition becomes -1. */

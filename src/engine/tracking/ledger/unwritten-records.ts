@@ -143,13 +143,14 @@ function sampleOf(last: ViewAndHistory, { view, history }: ViewAndHistory): Samp
   if (leaderEnds === undefined || partitions === undefined || leaderEnds === before) return undefined
   const { layout } = partitions.memory
   const ends = new Float64Array(layout.topics.length)
-  leaderEnds.committed.forEach((end, row) => {
+  for (let row = 0; row < leaderEnds.committed.length; row++) {
+    const end = leaderEnds.committed[row] ?? Number.NaN
     // Use NaN if an end offset went down or was not known before, because the log may have been truncated or the topic
     // re-created.
     const isSameLog = end >= (before?.committed[row] ?? Number.NaN)
     const topic = layout.topicOf[row] ?? -1
     ends[topic] = (ends[topic] ?? 0) + (isSameLog ? end : Number.NaN)
-  })
+  }
   return { at: view.offsets.at.mono, layout, ends }
 }
 

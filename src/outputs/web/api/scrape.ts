@@ -6,7 +6,7 @@ import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
 import type { Scraper } from '../../../model/sources.ts'
 import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
-import { gzipped } from '../http/gzip.ts'
+import { compressesAtOnce, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
 
 /** An exposition that does not fill its first chunk is done in one slice, and needs no precedence. */
@@ -66,12 +66,14 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   let chunks: AsyncGenerator<string | Buffer> | undefined
   try {
     const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
-    chunks = inSlices(deps.render({ omitsClusterLabel, scraper: scraperOf(request) }), deps, controller.signal)
+    const isGzip = request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
+    const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: isGzip && compressesAtOnce }
+    chunks = inSlices(deps.render(options), deps, controller.signal)
     // Send no headers before the first chunk, so that an early error can still become a 500.
     const first = await Promise.race([chunks.next(), once(controller.signal, 'abort')])
     if (Array.isArray(first)) throw controller.signal.reason as Error
     const body = first.done ? [] : startingWith(first.value, chunks)
-    if (request.acceptsEncodings(['gzip', 'identity']) === 'gzip') {
+    if (isGzip) {
       response.set('Content-Encoding', 'gzip')
       await pipeline(gzipped(body), response, { signal: controller.signal })
     } else {

@@ -11,11 +11,15 @@ const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255])
 /** The fastest level already compresses the metrics about 20 to 1. After a sync flush, the next chunk's blocks can follow. */
 const options = { level: constants.Z_BEST_SPEED, finishFlush: constants.Z_SYNC_FLUSH }
 
+/** Node 21 to 22.1 have no crc32. */
+const { crc32 } = zlib as Partial<typeof zlib>
+
+/** Whether `gzipped` is done with each chunk before it requests the next. Node's gzip stream reads ahead. */
+export const compressesAtOnce = crc32 !== undefined
+
 export async function* gzipped(
   chunks: AsyncIterable<string | Buffer> | Iterable<string | Buffer>,
 ): AsyncGenerator<Buffer> {
-  // Node 21 to 22.1 have no crc32.
-  const { crc32 } = zlib as Partial<typeof zlib>
   if (crc32 === undefined) {
     yield* pipeline(
       Readable.from(chunks),
