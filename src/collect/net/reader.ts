@@ -232,9 +232,9 @@ export class Reader {
    * Reads an array of int32. A null array, which brokers send when a feature is disabled, is returned as an empty list.
    */
   ids(maxCount: number, flexible = true): readonly number[] {
-    const ids = new Int32Array(this.count(flexible, 4, maxCount))
+    const ids = new Array<number>(this.count(flexible, 4, maxCount))
     for (let i = 0; i < ids.length; i++) ids[i] = this.int32()
-    return [...ids]
+    return ids
   }
 
   /**

@@ -3,7 +3,7 @@
  * (typed arrays) with one row per partition, and a `Layout` maps rows to partitions.
  */
 import type { IntLists } from '../helpers/int-lists.ts'
-import { indexOfRow } from '../helpers/int-lists.ts'
+import { sameInts, indexOfRow } from '../helpers/int-lists.ts'
 
 /** A broker as the cluster metadata lists it. */
 export interface BrokerNode {
@@ -113,8 +113,7 @@ export function sameLayout(a: Layout, b: Layout): boolean {
     if (left === undefined || right === undefined || !sameTopic(left, right)) return false
     if (left.count !== right.count || left.internal !== right.internal) return false
   }
-  for (let row = 0; row < a.partition.length; row++) if (a.partition[row] !== b.partition[row]) return false
-  return true
+  return sameInts(a.partition, b.partition)
 }
 
 /**

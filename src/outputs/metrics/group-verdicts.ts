@@ -10,17 +10,19 @@ import { aggregation, counter, gauge, series, type Family, type Row } from './fa
 
 const levels = groupLevels.toReversed()
 
-const forEachGroup =
-  (rowsOf: (verdict: GroupVerdict, situation: Situation) => readonly Row[]): Family['rows'] =>
-  (state) =>
-    (judgeGroups(state) ?? []).flatMap((verdict) => rowsOf(verdict, state))
+const forEachGroup = (rowsOf: (verdict: GroupVerdict, situation: Situation) => readonly Row[]): Family['rows'] =>
+  function* (state) {
+    for (const verdict of judgeGroups(state) ?? []) for (const row of rowsOf(verdict, state)) yield row
+  }
 
 /** A value that is not finite has no series. */
 const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => number): Family['rows'] =>
-  forEachGroup((verdict, situation) => {
-    const value = valueOf(verdict, situation)
-    return Number.isFinite(value) ? [series({ consumergroup: verdict.id }, value)] : []
-  })
+  function* (state) {
+    for (const verdict of judgeGroups(state) ?? []) {
+      const value = valueOf(verdict, state)
+      if (Number.isFinite(value)) yield series({ consumergroup: verdict.id }, value)
+    }
+  }
 
 /** Each reading of the two clocks differs by a millisecond, which would pass for progress. One serves until the clock is set. */
 let clockReading: Instant | undefined

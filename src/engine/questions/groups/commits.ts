@@ -2,10 +2,7 @@
  * Decides which of the reported consumer groups and committed offsets are still valid, and what one committed offset
  * means: the age of its lag, and how close that lag is to deletion.
  */
-import type { Configs } from '../../../model/facts/configs.ts'
 import { topicNameAt, type Commits, type Group, type Groups } from '../../../model/facts/groups.ts'
-import { memoize } from '../../../model/helpers/memoize.ts'
-import type { Layout } from '../../../model/facts/topology.ts'
 import type { BrokerVerdicts } from '../../subjects/brokers/brokers.ts'
 import type { Situation } from '../../situation.ts'
 
@@ -59,13 +56,9 @@ export function lagSeconds({ lag, writtenAt }: Commits, row: number, { view, at 
 }
 
 /** The lag as a share of the retained records. NaN if it is not known, or if retention is unlimited. */
-export function retentionUsed(
-  { layout, lag, end, start, writtenAt }: Commits,
-  row: number,
-  { view, at }: Situation,
-): number {
-  const topic = layout.partitions.topicOf[layout.partitionOf[row] ?? -1] ?? -1
-  const retentionMs = view.configs && retentions(view.configs.value, layout.partitions)[topic]
+export function retentionUsed(commits: Commits, row: number, { view, at }: Situation): number {
+  const { lag, end, start, writtenAt } = commits
+  const retentionMs = view.configs?.value.topics.get(topicNameAt(commits, row))?.retentionMs
   const isRetentionUnlimited = retentionMs === Infinity
   if (isRetentionUnlimited) return Number.NaN
   const hasNothingToRead = writtenAt[row] === Infinity
@@ -85,8 +78,3 @@ export function retentionUsed(
 function valueAt(column: Float64Array, row: number): number {
   return column[row] ?? Number.NaN
 }
-
-/** Each topic's retention time, by topic index. Undefined if the topic's configs are unknown. */
-const retentions = memoize(({ topics: configs }: Configs, { topics }: Layout) =>
-  topics.map(({ name }) => configs.get(name)?.retentionMs),
-)
