@@ -9,6 +9,7 @@ import { HELP as COMMANDS } from './session.ts'
 
 export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers), a producer,
 three consumer groups and the exporter.
+Without Java or Maven, it starts a fake Kafka with fewer faults, unless a flag asks for real Kafka.
 You break the cluster with the commands below, and the demo prints every change on /metrics.
 Without a terminal, it runs the commands on its input and exits. If none arrives within 5 s, it runs the tour.
 
@@ -38,6 +39,8 @@ ${COMMANDS}
 
 export interface DemoOptions {
   readonly cluster: Pick<ClusterOptions, 'kafka' | 'mode' | 'controllers' | 'plan' | 'freezableDisks'>
+  /** A flag asks for something that the fake Kafka does not have. */
+  readonly needsRealKafka: boolean
   /** Undefined: read commands from the prompt. */
   readonly script: readonly Command[] | undefined
   readonly exporter: string
@@ -84,6 +87,8 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
   const script = values.script === undefined ? undefined : parseScript(values.script, rolesOf(mode, isSeparate))
   return {
     cluster,
+    needsRealKafka:
+      values.kafka !== undefined || isKraft || values.canary || values.namespaces || values['freezable-disks'],
     script,
     exporter: values.exporter,
     withMonitoring: values['with-monitoring'],

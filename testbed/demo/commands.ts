@@ -33,7 +33,8 @@ export type Command =
   | { readonly kind: 'tour'; readonly text: string }
   | { readonly kind: 'status' | 'help' | 'quit' }
 
-export const NODES = 3
+export const BROKER_IDS = [1, 2, 3] as const
+export const NODES = BROKER_IDS.length
 const WORDS: readonly string[] = [
   ...ACTS,
   ...Object.keys(FAULTS),
@@ -107,7 +108,7 @@ function unitOf(text: string, unit: string, roles: readonly Role[]): Unit {
     membersOf(unit, NODES, roles)
   } catch {
     const known = [...roles.toReversed(), 'node']
-    const units = known.flatMap((role) => [1, 2, 3].map((id) => `${role}${id}`))
+    const units = known.flatMap((role) => BROKER_IDS.map((id) => `${role}${id}`))
     throw new Error(`${text}: no unit ${unit}; ${didYouMean(unit, units)}`)
   }
   return unit as Unit

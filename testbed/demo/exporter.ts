@@ -12,7 +12,7 @@ const DEFAULT_PORT = 10_308
 const READY_DEADLINE_MS = 60_000
 const SCRAPE_DEADLINE_MS = 10_000
 
-export const exporterLogOf = (cluster: Cluster): string => join(cluster.directory, 'exporter.txt')
+export const exporterLogOf = (cluster: Pick<Cluster, 'directory'>): string => join(cluster.directory, 'exporter.txt')
 
 /** The exporter gets the cluster's addresses, a sidecar for each node, and the `further` flags. Resolves after its first scrape. */
 export async function startExporter(
@@ -24,7 +24,17 @@ export async function startExporter(
   // All nodes share one host, so only the ids in the logs' first lines tell their servers apart.
   const sidecars = await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, ['--logs.from-start'])))
   const logs = sidecars.map(({ url }) => `--logs.sidecar=${url}`)
-  const exporter = await Exporter.launch([...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further], {
+  return launchExporter(cluster, program, [...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further], webhook)
+}
+
+/** The exporter gets only `flags`. Resolves after its first scrape. */
+export async function launchExporter(
+  cluster: Pick<Cluster, 'directory'>,
+  program: string,
+  flags: readonly string[],
+  webhook?: string,
+): Promise<Exporter> {
+  const exporter = await Exporter.launch(flags, {
     command: commandOf(program),
     port: (await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : undefined,
     output: exporterLogOf(cluster),

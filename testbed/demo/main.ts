@@ -1,12 +1,12 @@
 /**
- * `npm run demo`: starts a real cluster and the exporter, lets the user break the cluster, and prints what the exporter
- * reports.
+ * `npm run demo`: starts a cluster and the exporter, lets the user break the cluster, and prints what the exporter
+ * reports. The cluster is real Kafka, or the fake if this machine cannot run Kafka.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { startCluster } from '../cluster.ts'
-import { getDistribution } from '../servers/distribution.ts'
+import { getDistribution, missingTools } from '../servers/distribution.ts'
 import { BUILT, type Exporter } from '../exporter/exporter.ts'
 import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
@@ -19,7 +19,8 @@ import { startApplications } from './applications.ts'
 import { HELP, parseCommandLine, type DemoOptions } from './command-line.ts'
 import type { Command } from './commands.ts'
 import { messageOf, openConversation, type Conversation } from './conversation.ts'
-import { startExporter } from './exporter.ts'
+import { launchExporter, startExporter } from './exporter.ts'
+import { isFake, startFakeKafka, type FakeKafka } from './fake/kafka.ts'
 import { EXPORTER_SETTINGS } from './groups.ts'
 import { introduction } from './introduction.ts'
 import { perform, type Session } from './session.ts'
@@ -52,28 +53,19 @@ async function main(): Promise<number> {
     const code = await reexecInObserver([options.cluster.kafka])
     if (code !== undefined) return code
   }
-  await getDistribution(options.cluster.kafka)
-  console.log(`Starting ${serversOf(options.cluster)}, Kafka ${options.cluster.kafka} ...`)
   if (options.webhook !== undefined) console.log('The alerts of this demo will be sent to your webhook.')
-  const cluster = await startCluster({
-    ...options.cluster,
-    brokerConfig: BROKER_CONFIG,
-    interBrokerListener: true,
-    quickStart: true,
-  })
+  const cluster = await startKafka(options)
   try {
     console.log('Starting a producer, its consumers and the exporter ...')
-    await createTestTopic(cluster)
-    const applications = await startApplications(cluster)
+    if (!isFake(cluster)) await createTestTopic(cluster)
+    const applications = isFake(cluster) ? cluster.applications : await startApplications(cluster)
     // Without the applications, the groups that the entries name would be reported as missing.
     const settings = applications.failure() === undefined ? EXPORTER_SETTINGS : {}
     writeFileSync(configFileOf(cluster), stringify(settings))
-    const exporter = await startExporter(
-      cluster,
-      options.exporter,
-      [`--config.file=${configFileOf(cluster)}`, ...(options.withCanary ? CANARY_FLAGS : [])],
-      options.webhook,
-    )
+    const flags = [`--config.file=${configFileOf(cluster)}`, ...(options.withCanary ? CANARY_FLAGS : [])]
+    const exporter = isFake(cluster)
+      ? await launchExporter(cluster, options.exporter, [...cluster.flags, ...flags], options.webhook)
+      : await startExporter(cluster, options.exporter, flags, options.webhook)
     try {
       const monitoring = options.withMonitoring ? await monitor(cluster, exporter) : undefined
       try {
@@ -90,7 +82,20 @@ async function main(): Promise<number> {
   }
 }
 
-function configFileOf({ directory }: Cluster): string {
+async function startKafka({ cluster, needsRealKafka }: DemoOptions): Promise<Cluster | FakeKafka> {
+  const missing = needsRealKafka ? undefined : await missingTools(cluster.kafka)
+  if (missing !== undefined) {
+    console.log(
+      `This machine cannot run Kafka, so the demo uses a fake Kafka. The exporter is the real one.\n${missing}`,
+    )
+    return startFakeKafka()
+  }
+  await getDistribution(cluster.kafka)
+  console.log(`Starting ${serversOf(cluster)}, Kafka ${cluster.kafka} ...`)
+  return startCluster({ ...cluster, brokerConfig: BROKER_CONFIG, interBrokerListener: true, quickStart: true })
+}
+
+function configFileOf({ directory }: Cluster | FakeKafka): string {
   return join(directory, 'exporter.yaml')
 }
 
@@ -99,7 +104,7 @@ function serversOf({ mode, controllers }: DemoOptions['cluster']): string {
   return controllers === 'separate' ? '3 controllers and 3 brokers' : '3 combined brokers and controllers'
 }
 
-async function monitor(cluster: Cluster, exporter: Exporter): Promise<Monitoring | undefined> {
+async function monitor(cluster: Cluster | FakeKafka, exporter: Exporter): Promise<Monitoring | undefined> {
   const programs = findPrograms()
   const missing = missingPrograms(programs)
   if (missing !== undefined) console.log(missing)

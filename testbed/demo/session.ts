@@ -4,24 +4,32 @@ import { statusText } from '../../src/answers/status/text.ts'
 import type { Exporter } from '../exporter/exporter.ts'
 import type { Cluster, Unit } from '../types.ts'
 import type { Applications } from './applications.ts'
-import type { Command, Fault } from './commands.ts'
+import { BROKER_IDS, type Command, type Fault } from './commands.ts'
 import { failoverTest } from './failover-test.ts'
+import { isFake, type FakeKafka } from './fake/kafka.ts'
 import { tour } from './tour.ts'
 import { readStatus, type Watch } from './watch.ts'
 
-export const HELP = `  kill kafka1      crash it (kill -9)              start kafka1     start it again
+const BASIC_HELP = `  kill kafka1      crash it (kill -9)              start kafka1     start it again
   stop kafka2      shut it down (SIGTERM)          pause kafka3     suspend it (SIGSTOP)
   resume kafka3    continue it (SIGCONT)           wait 20          wait for 20 s
   tour             crash two brokers, block a consumer, and repair both
   status           show the servers and the exporter's status
   help             show this text                  quit             stop everything and exit
 
-  failover-test kill kafka2   crash it (or stop, pause), bring it back, and measure the failover. Use --canary.
-
 Faults of consumer groups, each undone by repair, as in: repair checkout
   break checkout        a bad record blocks one partition
   break shipping        its only consumer exits
-  break reports         it reads more slowly than the producer writes
+  break reports         it reads more slowly than the producer writes`
+
+const FAKE_HELP = `${BASIC_HELP}
+
+A command can take several brokers: start kafka1 kafka2 kafka3
+The other faults need real Kafka. To list them: npm run demo -- --help`
+
+export const HELP = `${BASIC_HELP}
+
+  failover-test kill kafka2   crash it (or stop, pause), bring it back, and measure the failover. Use --canary.
 
 Faults that leave a broker alive. They show best with --canary, which writes through every broker:
   slow kafka3           delay it by up to 400 ms                 undo: unslow
@@ -36,8 +44,8 @@ To check whether a broker may stop, run this in another terminal, with the URL o
   node dist/main.js may-stop 2 --ask --url=URL`
 
 export interface Session {
-  readonly cluster: Cluster
-  readonly applications: Applications
+  readonly cluster: Cluster | FakeKafka
+  readonly applications: Pick<Applications, 'failure' | 'act'>
   readonly exporter: Exporter
   readonly watch: Watch
   readonly say: (line: string) => void
@@ -56,6 +64,7 @@ export async function perform(command: Command, session: Session): Promise<boole
       say(`${watch.elapsed()} ${command.text}: done`)
       return true
     case 'fault':
+      if (isFake(cluster)) throw needsRealKafka(command.text)
       watch.restartClock()
       await inject(command.fault, command.brokers, cluster)
       say(`${watch.elapsed()} ${command.text}: done`)
@@ -67,6 +76,7 @@ export async function perform(command: Command, session: Session): Promise<boole
       say(`${watch.elapsed()} ${command.text}: done`)
       return true
     case 'failover-test':
+      if (isFake(cluster)) throw needsRealKafka(command.text)
       watch.restartClock()
       await failoverTest(command.act, command.broker, session)
       return true
@@ -80,12 +90,14 @@ export async function perform(command: Command, session: Session): Promise<boole
       say(await status(session))
       return true
     case 'help':
-      say(HELP)
+      say(isFake(cluster) ? FAKE_HELP : HELP)
       return true
     case 'quit':
       return false
   }
 }
+
+const needsRealKafka = (text: string): Error => new Error(`${text}: needs real Kafka. Type help for the fake's faults.`)
 
 async function inject(fault: Fault, [broker = 0, peer = 0]: readonly number[], cluster: Cluster): Promise<void> {
   const { faults } = cluster
@@ -111,7 +123,7 @@ async function inject(fault: Fault, [broker = 0, peer = 0]: readonly number[], c
 async function status({ cluster, exporter }: Session): Promise<string> {
   const units = cluster.roles
     .toReversed()
-    .flatMap((role) => cluster.brokers.map(({ id }) => `${role}${id}` as const satisfies Unit))
+    .flatMap((role) => BROKER_IDS.map((id) => `${role}${id}` as const satisfies Unit))
   const servers = units.map((unit) => `${unit} ${cluster.isRunning(unit) ? 'is running' : 'is down'}`)
   return `${servers.join(', ')}\n${statusText(await readStatus(exporter.url))}`
 }

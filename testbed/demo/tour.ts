@@ -2,34 +2,61 @@
  * The demo's `tour`: an outage and a stuck consumer, shown in the exporter's verdicts. It waits only for the effects of
  * its own acts, because the user's topics and groups may have faults of their own, and it undoes them if it fails.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
 import { startWithWrongSetting } from '../servers/failed-start.ts'
-import { NODES } from './commands.ts'
+import type { Cluster } from '../types.ts'
+import { advisedStarts } from './advised-starts.ts'
+import { BROKER_IDS, NODES } from './commands.ts'
+import { isFake } from './fake/kafka.ts'
 import { GROUPS } from './groups.ts'
 import type { Session } from './session.ts'
 
 const STAGE_DEADLINE_MS = 120_000
-const KILLED = ['kafka2', 'kafka1'] as const
+/** Enough to switch to the browser, and to read the verdict and the next steps. */
+const LOOK_S = 12
+const KILLED = [2, 1] as const
 const GROUP = 'checkout'
 
-export async function tour(session: Session, failStart = startWithWrongSetting): Promise<void> {
-  const { cluster, applications, exporter, watch, say } = session
+interface Stage {
+  readonly title: string
+  /** Resolves when the page shows the result. */
+  readonly play: (session: Session) => Promise<void>
+}
+
+export async function tour(session: Session): Promise<void> {
+  const { cluster, applications, exporter, watch, say, signal } = session
   const isUp = (id: number): boolean => cluster.isRunning(`node${id}`) && watch.sample?.get(brokerUp(id)) === 1
   await watch.settle()
-  if (!cluster.brokers.every(({ id }) => isUp(id))) throw new Error('tour: start or resume all servers first')
+  if (!BROKER_IDS.every(isUp)) throw new Error('tour: start or resume all servers first')
+
+  const failure = applications.failure()
+  if (failure !== undefined) say(`The tour skips the consumer groups. ${failure}`)
+  const stages = [
+    failover,
+    ...(isFake(cluster) ? [] : [failedStartOf(cluster)]),
+    outage,
+    recovery,
+    ...(failure === undefined ? [stuckGroup, repairedGroup] : []),
+  ]
 
   watch.printsSeries = false
   watch.printsGroups = false
   try {
-    await showOutage(session, failStart)
-    const failure = applications.failure()
-    if (failure === undefined) await showStuckGroup(session)
-    else say(`\nThe tour skips the consumer groups. ${failure}`)
+    for (const [index, { title, play }] of stages.entries()) {
+      if (index > 0) {
+        say(`Look at ${new URL('/', exporter.url).href} now. The tour continues in ${LOOK_S} s.`)
+        await sleep(LOOK_S * 1_000, undefined, { signal })
+      }
+      say(`\n${index + 1}/${stages.length} ${title}`)
+      watch.restartClock()
+      await play(session)
+    }
     say(
       `\nThe tour is over. While the demo runs, the outage's report is at ${new URL('/incidents', exporter.url).href}`,
     )
   } catch (error) {
-    if (!session.signal.aborted) await undo(session)
+    if (!signal.aborted) await undo(session)
     throw error
   } finally {
     watch.printsSeries = true
@@ -37,62 +64,90 @@ export async function tour(session: Session, failStart = startWithWrongSetting):
   }
 }
 
-async function showOutage(session: Session, failStart: typeof startWithWrongSetting): Promise<void> {
-  const { cluster, watch } = session
-  const is = (series: string, value: number): boolean => watch.sample?.get(series) === value
-
-  announce(session, '1/6 kill kafka1: the exporter sees the crash at once, Kafka only when the session expires.')
-  await cluster.act('kill', 'kafka1')
-  await until(
-    session,
-    'the failover',
-    () => is('kafka_brokers', NODES - 1) && is('kafka_ha_unreachable_leader_partitions', 0),
-  )
-
-  announce(session, "2/6 start kafka1 with a wrong setting: the node's sidecar reads the error in its log.")
-  await failStart(cluster, 1)
-  await until(session, 'the logged error', async () =>
-    (await session.exporter.text('/api/v1/status')).includes('cannot start'),
-  )
-
-  announce(session, '3/6 kill kafka2: one partition of test-topic loses its last replica.')
-  await cluster.act('kill', 'kafka2')
-  await until(session, 'the outage', () => is(brokerUp(2), 0) && watch.level === 'critical')
-
-  announce(session, '4/6 start kafka2 kafka1: the cluster recovers.')
-  await Promise.all(KILLED.map((unit) => cluster.act('start', unit)))
-  const faults = ['kafka_ha_unavailable_partitions', 'kafka_ha_under_replicated_partitions']
-  await until(session, 'the recovery', () => is('kafka_brokers', NODES) && faults.every((count) => is(count, 0)))
+const failover: Stage = {
+  title: 'kill kafka1: the exporter sees the crash at once, Kafka only when the session expires.',
+  async play(session) {
+    await session.cluster.act('kill', 'kafka1')
+    await untilSeries(session, 'the failover', { kafka_brokers: NODES - 1, kafka_ha_unreachable_leader_partitions: 0 })
+  },
 }
 
-async function showStuckGroup(session: Session): Promise<void> {
-  const { applications, exporter, watch, say } = session
-  const { team, maxLag } = GROUPS[GROUP]
-  const is = (diagnosis: string): boolean => watch.groups.get(GROUP)?.diagnosis === diagnosis
-  const repair = async (): Promise<void> => {
-    applications.act('repair', GROUP)
-    await until(session, `the recovery of ${GROUP}`, () => is('keeping_up'))
-  }
-  // The group may still be behind after the outage, or the user has broken it.
-  await repair()
-  watch.printsGroups = true
+const failedStartOf = (cluster: Cluster): Stage => ({
+  title: "start kafka1 with a wrong setting: the node's sidecar reads the error in its log.",
+  async play(session) {
+    await startWithWrongSetting(cluster, 1)
+    await until(session, 'the logged error', async () =>
+      (await session.exporter.text('/api/v1/status')).includes('cannot start'),
+    )
+  },
+})
 
-  announce(
-    session,
-    `5/6 break ${GROUP}: a bad record blocks one partition. The team ${team} allows a lag of ${maxLag}.`,
-  )
-  say(`The group's page is ${new URL(`/groups?group=${GROUP}`, exporter.url).href}`)
-  applications.act('break', GROUP)
-  await until(session, 'the stuck partition', () => is('stuck') && watch.groups.get(GROUP)?.isOverLimit === true)
+const outage: Stage = {
+  title: 'kill kafka2: one partition of test-topic loses its last replica.',
+  async play(session) {
+    const { cluster, watch } = session
+    await cluster.act('kill', 'kafka2')
+    const isLeaderless = (): boolean => (watch.sample?.get('kafka_ha_leaderless_partitions') ?? 0) > 0
+    // Two combined KRaft nodes take the quorum with them, and then no controller removes the dead leader.
+    const isQuorumLost = (): boolean => watch.sample?.get('kafka_ha_quorum_available{kind="kraft"}') === 0
+    await until(session, 'the outage', () => isLeaderless() || isQuorumLost())
+  },
+}
 
-  announce(session, `6/6 repair ${GROUP}: the consumer handles the record and catches up.`)
-  await repair()
+const recovery: Stage = {
+  title: 'start both brokers, when and in the order that the exporter advises.',
+  async play(session) {
+    const { cluster, watch, say } = session
+    const down = (): number[] => KILLED.filter((id) => !cluster.isRunning(`kafka${id}`))
+    const advised = (): number[] => advisedStarts(watch.nextSteps, down())
+    const start = async (id: number): Promise<void> => {
+      const needsFix = watch.nextSteps.some(({ action, targets }) => action === 'repair' && targets.includes(`${id}`))
+      say(`${watch.elapsed()} > start kafka${id}${needsFix ? ', with its setting corrected' : ''}`)
+      await cluster.act('start', `kafka${id}`)
+      await untilSeries(session, `broker ${id}`, { [brokerUp(id)]: 1 })
+    }
+    while (down().length > 0) {
+      await until(session, 'the advice to start a broker', () => advised().length > 0)
+      await Promise.all(advised().map(start))
+    }
+    await untilSeries(session, 'the recovery', {
+      kafka_brokers: NODES,
+      kafka_ha_unavailable_partitions: 0,
+      kafka_ha_under_replicated_partitions: 0,
+    })
+  },
+}
+
+const stuckGroup: Stage = {
+  title: `break ${GROUP}: a bad record blocks one partition. The team ${GROUPS[GROUP].team} allows a lag of ${GROUPS[GROUP].maxLag}.`,
+  async play(session) {
+    const { applications, exporter, watch, say } = session
+    say(`The group's page is ${new URL(`/groups?group=${GROUP}`, exporter.url).href}`)
+    // The group may still be behind after the outage, or the user has broken it.
+    await repairedGroup.play(session)
+    watch.printsGroups = true
+    watch.restartClock()
+    applications.act('break', GROUP)
+    await until(session, 'the stuck partition', () => {
+      const group = watch.groups.get(GROUP)
+      return group?.diagnosis === 'stuck' && group.isOverLimit === true
+    })
+  },
+}
+
+const repairedGroup: Stage = {
+  title: `repair ${GROUP}: the consumer handles the record and catches up.`,
+  async play(session) {
+    session.applications.act('repair', GROUP)
+    await until(session, `the recovery of ${GROUP}`, () => session.watch.groups.get(GROUP)?.diagnosis === 'keeping_up')
+  },
 }
 
 async function undo({ cluster, applications, say }: Session): Promise<void> {
   say('\nThe tour has failed, and is undoing its faults ...')
   if (applications.failure() === undefined) applications.act('repair', GROUP)
-  const starts = KILLED.filter((unit) => !cluster.isRunning(unit)).map((unit) =>
+  const down = KILLED.map((id) => `kafka${id}` as const).filter((unit) => !cluster.isRunning(unit))
+  const starts = down.map((unit) =>
     cluster.act('start', unit).catch((error: unknown) => say(`${unit} is still down: ${String(error)}`)),
   )
   await Promise.all(starts)
@@ -100,9 +155,10 @@ async function undo({ cluster, applications, say }: Session): Promise<void> {
 
 const brokerUp = (id: number): string => `kafka_ha_broker_up{broker="${id}"}`
 
-function announce({ watch, say }: Session, text: string): void {
-  say(`\n${text}`)
-  watch.restartClock()
+function untilSeries(session: Session, what: string, values: Readonly<Record<string, number>>): Promise<void> {
+  return until(session, what, () =>
+    Object.entries(values).every(([series, value]) => session.watch.sample?.get(series) === value),
+  )
 }
 
 async function until({ watch, signal }: Session, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {

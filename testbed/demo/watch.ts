@@ -20,6 +20,7 @@ export class Watch {
   #groups: Diagnoses = new Map()
   #verdict = ''
   #level: Status['level'] = 'unknown'
+  #nextSteps: Status['nextSteps'] = []
   #since = performance.now()
   #isSilent = false
   #timer: NodeJS.Timeout | undefined
@@ -38,8 +39,8 @@ export class Watch {
     return this.#groups
   }
 
-  get level(): Status['level'] {
-    return this.#level
+  get nextSteps(): Status['nextSteps'] {
+    return this.#nextSteps
   }
 
   /** Waits until there is a verdict and the metrics have not changed for a second, or gives up. */
@@ -80,6 +81,7 @@ export class Watch {
         readDiagnoses(this.#url, SCRAPE_DEADLINE_MS),
       ])
       this.#level = status.level
+      this.#nextSteps = status.nextSteps
       this.#printChanges(sample, groups, verdictLine(status))
     } catch (error) {
       if (!this.#isSilent && !this.#isOver)

@@ -72,7 +72,9 @@ function isWatched({ family, labels }: Series): boolean {
 }
 
 function textOf({ name, labels }: Series): string {
-  const pairs = Object.entries(labels).map(([label, value]) => `${label}=${JSON.stringify(value)}`)
+  // The demo has one cluster, so its name would only make each line longer.
+  const own = Object.entries(labels).filter(([label]) => label !== 'kafka_cluster')
+  const pairs = own.map(([label, value]) => `${label}=${JSON.stringify(value)}`)
   return pairs.length === 0 ? name : `${name}{${pairs.join(',')}}`
 }
 

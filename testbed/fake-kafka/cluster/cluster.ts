@@ -4,7 +4,8 @@ import { apiVersionsBody } from '../protocol/replies.ts'
 import { requestedTopicCount, type Request } from '../protocol/requests.ts'
 import { configsBody, reassignmentsBody, MetadataReplies, OffsetsReplies } from './replies.ts'
 import { GroupReplies, type FakeGroups } from './groups.ts'
-import { ClusterState, clusterIdOf, healthyTopics, type Shape } from './state.ts'
+import { NamedGroupReplies, type NamedGroup } from './named-groups.ts'
+import { ClusterState, clusterIdOf, healthyTopics, type Shape, type TopicState } from './state.ts'
 import { Listener, type Pieces } from './listener.ts'
 
 const implemented: readonly ApiName[] = [
@@ -44,13 +45,16 @@ export interface FakeClusterOptions extends Shape, Partial<FakeGroups> {
   readonly host?: string
   /** Gives each cluster of a fleet its own cluster id. */
   readonly index?: number
+  /** These replace the generated topics and groups. */
+  readonly topics?: readonly TopicState[]
+  readonly namedGroups?: readonly NamedGroup[]
 }
 
 interface FakeBroker {
   readonly id: number
   readonly listener: Listener
   readonly offsets: OffsetsReplies
-  readonly groups: GroupReplies
+  readonly groups: GroupReplies | NamedGroupReplies
   /** Requests answered, by api key. */
   readonly counts: Map<number, number>
   /** This broker's view of the cluster. */
@@ -67,14 +71,16 @@ export class FakeCluster {
 
   private constructor(options: FakeClusterOptions) {
     this.#options = options
-    this.state = new ClusterState(healthyTopics(options), clusterIdOf(options.index ?? 0))
+    this.state = new ClusterState(options.topics ?? healthyTopics(options), clusterIdOf(options.index ?? 0))
     this.brokers = Array.from({ length: options.brokers }, (_, i) => {
       const port = options.port === 0 ? 0 : options.port + i
       const broker: FakeBroker = {
         id: i + 1,
         listener: new Listener(options.host ?? '127.0.0.1', port, (request) => this.#answer(broker, request)),
         offsets: new OffsetsReplies(i + 1),
-        groups: new GroupReplies(options, i + 1, options.brokers),
+        groups: options.namedGroups
+          ? new NamedGroupReplies(options.namedGroups, i + 1)
+          : new GroupReplies(options, i + 1, options.brokers),
         counts: new Map(),
         state: this.state,
       }
@@ -130,7 +136,7 @@ export class FakeCluster {
       case apiKeys.OffsetFetch:
         return [broker.groups.commits(version, body, broker.state)]
       case apiKeys.Fetch:
-        return [broker.groups.batches(body)]
+        return [broker.groups.batches(body, broker.state)]
       case apiKeys.DescribeConfigs:
         return [configsBody(version, body, broker.state, broker.id)]
       default:
@@ -145,7 +151,9 @@ export class FakeCluster {
 
   #ranges(): Readonly<Record<number, readonly [number, number]>> {
     const ranges = versionRanges[this.#options.versions]
-    return (this.#options.groups ?? 0) === 0 ? ranges : { ...ranges, ...groupRanges }
+    return (this.#options.namedGroups?.length ?? this.#options.groups ?? 0) === 0
+      ? ranges
+      : { ...ranges, ...groupRanges }
   }
 
   #metadataOf(state: ClusterState): MetadataReplies {

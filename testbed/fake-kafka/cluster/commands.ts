@@ -77,13 +77,12 @@ function changeTopics(
  * Simulates the controller after brokers were killed: removes them from the metadata and the ISRs, and elects in-sync
  * replicas. A partition without one goes offline.
  */
-function elect({ state, brokers }: FakeCluster): number {
-  const alive = new Set(brokers.filter(({ listener }) => listener.alive).map(({ id }) => id))
+export function elect(state: ClusterState, alive: ReadonlySet<number>): number {
   state.brokers = state.brokers.filter(({ id }) => alive.has(id))
   if (!alive.has(state.controllerId)) state.controllerId = state.brokers[0]?.id ?? -1
   return changeEach(state, undefined, (partition) => {
     const dead = partition.replicas.filter((id) => !alive.has(id))
-    if (dead.length === partition.offline.length) return false
+    if (dead.join() === partition.offline.join()) return false
     const inSync = partition.isr.filter((id) => alive.has(id))
     partition.offline = dead
     if (!alive.has(partition.leader)) {
@@ -96,7 +95,7 @@ function elect({ state, brokers }: FakeCluster): number {
   })
 }
 
-function changeEach(
+export function changeEach(
   state: ClusterState,
   name: string | undefined,
   change: (partition: PartitionState, topic: TopicState) => boolean,
@@ -168,9 +167,11 @@ export async function run(cluster: FakeCluster, line: string): Promise<Readonly<
       return { changed: changePartitions(state, request.where, request.set) }
     case 'topics':
       return { changed: changeTopics(state, request.topic, request.set) }
-    case 'kill':
+    case 'kill': {
       find(cluster, request.broker).listener.kill()
-      return request.elect ? { changed: elect(cluster) } : {}
+      const alive = cluster.brokers.filter(({ listener }) => listener.alive).map(({ id }) => id)
+      return request.elect ? { changed: elect(state, new Set(alive)) } : {}
+    }
     case 'revive':
       await find(cluster, request.broker).listener.revive()
       state.brokers = cluster.brokers.flatMap(({ id, listener }) =>

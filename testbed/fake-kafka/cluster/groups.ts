@@ -17,6 +17,25 @@ export function groupName(number: number): string {
   return `team-${number % 17}.group-${String(number).padStart(6, '0')}`
 }
 
+/** The groups in a DescribeGroups request. */
+export function groupsToDescribe(flexible: boolean, body: Buffer): string[] {
+  const reader = new Reader(body)
+  return Array.from({ length: reader.count(flexible, 1) }, () => reader.string(flexible))
+}
+
+/** The groups in an OffsetFetch request. */
+export function groupsToFetch(version: number, body: Buffer): string[] {
+  const reader = new Reader(body)
+  const readGroup = (): string => {
+    const group = reader.string(true)
+    reader.skipString(true) // memberId
+    reader.skip(5) // memberEpoch, and a null list of topics
+    reader.tags(true)
+    return group
+  }
+  return version < 8 ? [reader.string(version >= 6)] : Array.from({ length: reader.count(true, 1) }, readGroup)
+}
+
 /** One broker's responses about the groups that it coordinates. */
 export class GroupReplies {
   readonly #groups: number
@@ -43,12 +62,10 @@ export class GroupReplies {
   }
 
   describe(version: number, flexible: boolean, body: Buffer, state: ClusterState): Buffer {
-    const reader = new Reader(body)
-    const requested = Array.from({ length: reader.count(flexible, 1) }, () => reader.string(flexible))
     return describeGroupsBody(
       'classic',
       version,
-      requested.map((group) => {
+      groupsToDescribe(flexible, body).map((group) => {
         const reads = this.#read(group, state).map(({ name, partitions }) => [
           name,
           partitions.map((entry) => entry.partition),
@@ -60,18 +77,8 @@ export class GroupReplies {
 
   /** The OffsetFetch response, with all topics of each group. Versions before v8 are for one group. */
   commits(version: number, body: Buffer, state: ClusterState): Buffer {
-    const reader = new Reader(body)
-    const readGroup = (): string => {
-      const group = reader.string(true)
-      reader.skipString(true) // memberId
-      reader.skip(5) // memberEpoch, and a null list of topics
-      reader.tags(true)
-      return group
-    }
-    const requested =
-      version < 8 ? [reader.string(version >= 6)] : Array.from({ length: reader.count(true, 1) }, readGroup)
     const offsetOf = (partition: number): bigint => BigInt(logEnd(partition, state.advanced) - lag)
-    const committed = requested.map((group) => ({
+    const committed = groupsToFetch(version, body).map((group) => ({
       group,
       topics: this.#read(group, state).map(({ name: topic, partitions }) => ({
         topic,

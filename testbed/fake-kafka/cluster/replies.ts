@@ -152,6 +152,8 @@ export class OffsetsReplies {
     if (!mayRespond) return { partition, offset: -1n, error: errors.notLeaderOrFollower }
     if (known.offsetError !== 0) return { partition, offset: -1n, error: known.offsetError }
     if (known.log !== undefined && isSearch(timestamp)) return { partition, ...searchLog(known.log, timestamp) }
+    if (known.records !== undefined)
+      return { partition, offset: BigInt(timestamp === latest ? known.records.length : 0), leaderEpoch: known.epoch }
     if (timestamp !== latest) return { partition, offset: BigInt(logStart(partition)) }
     const offset = logEnd(partition, advanced) + (isReplica === true ? uncommitted : 0)
     return { partition, offset: BigInt(offset), leaderEpoch: known.epoch }

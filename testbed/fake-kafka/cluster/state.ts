@@ -1,5 +1,5 @@
 /** The topics, partitions and offsets of a fake cluster. */
-import type { FakeLog } from '../protocol/log-search.ts'
+import type { FakeLog, FakeRecord } from '../protocol/log-search.ts'
 import type { FakeNode, FakePartition, FakeTopic } from '../protocol/replies.ts'
 
 /** A partition that commands may change; lists are replaced, never changed in place. */
@@ -15,6 +15,8 @@ export interface PartitionState extends FakePartition {
   offsetError: number
   /** What a search by time looks at. Without it, every search finds the log start. */
   log?: FakeLog
+  /** Every record from offset 0. With them, the partition has its own offsets, and `advanced` does not apply. */
+  records?: FakeRecord[]
   /** The replicas that a reassignment adds and removes. */
   adding: readonly number[]
   removing: readonly number[]
@@ -123,7 +125,7 @@ export function healthyTopics({ brokers, partitions, topicPartitions, replicas }
 
 const nothing: readonly number[] = []
 
-function healthyPartition(partition: number, replicas: readonly number[] = []): PartitionState {
+export function healthyPartition(partition: number, replicas: readonly number[] = []): PartitionState {
   const leader = replicas[0] ?? -1
   return {
     partition,
