@@ -3,7 +3,7 @@
 name: kafka-ha
 
 x-kafka: &kafka
-  image: apache/kafka:4.1.1
+  image: apache/kafka:4.4.0
   restart: unless-stopped
   mem_limit: 1g
 x-kafka-settings: &kafka-settings
@@ -98,7 +98,8 @@ services:
       - prometheus:/prometheus
 
   alertmanager:
-    image: prom/alertmanager:v0.28.1
+    # Avoid 0.30 to 0.33, which drop a PagerDuty page that contains double braces.
+    image: prom/alertmanager:v0.34.2
     restart: unless-stopped
     ports: ['127.0.0.1:9093:9093']
     volumes:
