@@ -73,6 +73,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['integration-security',  'all',  'paired', 'TLS, authentication and addresses',         integration('addresses ca-files certificates connections hostile java-parsers kerberos logins named secured')],
   ['integration-zookeeper', 'all',  'paired', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
   ['integration-alerts',    'all',  'paired', 'alerts and consumer lag',                   integration('alerts groups lag-alert')],
+  ['integration-routing',   'all',  'paired', "the guide's Alertmanager route",            manual(integration('one-incident'))],
   ['integration-features',  'all',  'alone',  "the canary, and Kafka's newer features",    integration('canary failover-test kafka4 other-servers settings tiered')],
   ['integration-checks',    'all',  'paired', 'check, logs and the testbed',               integration('check check-fixes log-faults log-rotation logs testbed')],
   ['sidecars',              'all',  'paired', 'exit causes through sidecars',              root(shell('npm run trial -- sidecars'))],

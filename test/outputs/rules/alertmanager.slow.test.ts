@@ -10,6 +10,7 @@ import { messageOf, openingsOf } from '../../../testbed/monitoring/transcripts/m
 import { redirected, startReceivers, type Receivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
 import { alertmanagerFile } from './receivers.ts'
 import { printedRules, rules } from './rules.ts'
+import { outageRoute } from '../../suites/docs/outage-route.ts'
 import { textOfPage } from '../../suites/docs/saved-files.ts'
 
 type Labels = Readonly<Record<string, string>>
@@ -79,6 +80,19 @@ describe('amtool', () => {
     const others = ['alertname=DiskFull component=kafka', 'alertname=KafkaRunningOutOfSpace']
     const alerts = [own, ...others].flatMap((labels) => [`${labels} severity=critical`, `${labels} severity=warning`])
     expect(receiversOf(shared, alerts)).toEqual(['page', 'chat', 'ops', 'default', 'ops', 'default'])
+  })
+
+  it.each([
+    ['alertname=KafkaPartitionsLeaderless component=kafka severity=critical', 'page'],
+    ['alertname=KafkaQuorumLost component=quorum severity=critical', 'page'],
+    ['alertname=KafkaBrokerDown component=kafka severity=warning', 'default'],
+    ['alertname=KafkaRecordsTruncated component=kafka severity=critical', 'default'],
+    ['alertname=KafkaConsumerGroupBehind component=kafka severity=critical consumergroup=g', 'default'],
+    ['alertname=KafkaHaNoExporter component=exporter severity=critical', 'default'],
+    ['alertname=DiskFull component=kafka severity=critical', 'default'],
+  ])("with the manual's route for outages, %s goes to %s", (labels, receiver) => {
+    const route = { receiver: 'default', routes: [outageRoute()] }
+    expect(receiversOf({ route, receivers: [{ name: 'default' }, { name: 'page' }] }, [labels])).toEqual([receiver])
   })
 
   it("the manual's route takes a team's alerts, and no others", () => {
