@@ -9,11 +9,8 @@ import { billOfMaterials, bundledPackages, licenseNotices, readJson } from './bu
 const { build } = await import('esbuild').catch(stopWithoutEsbuild)
 const project = readJson('package.json')
 const { version, peerDependencies } = project
-const { metafile } = await build({
-  // The Dockerfile, the chart and bcrypt.ts refer to these output files by name.
-  entryPoints: ['src/main.ts', 'src/commands/cli/healthcheck.ts', 'src/outputs/web/http/bcrypt-thread.js'],
+const options = {
   entryNames: '[name]',
-  inject: ['scripts/source-lines.mjs'],
   outdir: 'dist',
   bundle: true,
   splitting: true,
@@ -42,9 +39,23 @@ const { metafile } = await build({
   sourcesContent: false,
   legalComments: 'none',
   metafile: true,
+}
+const commands = await build({
+  ...options,
+  // The Dockerfile, the chart and bcrypt.ts refer to these output files by name.
+  entryPoints: ['src/main.ts', 'src/commands/cli/healthcheck.ts', 'src/outputs/web/http/bcrypt-thread.js'],
+  inject: ['scripts/source-lines.mjs'],
+  plugins: [...options.plugins, leaveOutExporter()],
 })
+// esbuild makes a file for each set of commands that share code, and each file takes Node a millisecond or two. Bundled
+// together with the other commands, the exporter would load more than 50 files before it listens.
+const exporter = await build({ ...options, entryPoints: ['src/commands/cli/exporter.ts'] })
+const metafile = {
+  inputs: { ...commands.metafile.inputs, ...exporter.metafile.inputs },
+  outputs: { ...commands.metafile.outputs, ...exporter.metafile.outputs },
+}
 chmodSync('dist/main.js', 0o755)
-for (const path of Object.keys(metafile.outputs)) if (/serve-\w+\.js$/.test(path)) escapeNonAscii(path)
+for (const path of Object.keys(exporter.metafile.outputs)) if (path.endsWith('.js')) escapeNonAscii(path)
 
 const packages = bundledPackages(metafile)
 const sbom = billOfMaterials({ project, lock: readJson('package-lock.json'), metafile, packages })
@@ -72,17 +83,26 @@ function stopWithoutEsbuild() {
   process.exit(script === 'prepare' && !isEmpty && (isBuilt || command !== 'pack') ? 0 : 1)
 }
 
+function leaveOutExporter() {
+  return {
+    name: 'leave-out-exporter',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /\/cli\/exporter\.ts$/ }, () => ({ path: './exporter.js', external: true })),
+  }
+}
+
 /**
  * Loads Node's own modules with `require`. An `import` evaluates every lazy export: on Node 22 and newer, importing
- * `node:http` loads `WebSocket` and with it the whole of undici.
+ * `node:http` loads `WebSocket` and with it the whole of undici. The suffix makes a stub for each importer's name,
+ * because one that all share would become one more file to load.
  */
 function requireBuiltIns() {
   const namespace = 'built-in'
   return {
     name: 'require-built-ins',
     setup({ onResolve, onLoad }) {
-      onResolve({ filter: /^node:/ }, ({ path, kind }) =>
-        kind === 'import-statement' ? { path, namespace } : undefined,
+      onResolve({ filter: /^node:/ }, ({ path, kind, importer }) =>
+        kind === 'import-statement' ? { path, namespace, suffix: `?${basename(importer)}` } : undefined,
       )
       onLoad({ filter: /^node:/, namespace }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
     },
@@ -99,7 +119,7 @@ function omitLegacyCharsets() {
 }
 
 /**
- * One character outside ASCII doubles the memory that the text of the largest file takes. esbuild leaves such characters
+ * One character outside ASCII doubles the memory that the text of a file takes. esbuild leaves such characters
  * in regular expressions and tagged templates, where an escape means the same, except with `String.raw`.
  */
 function escapeNonAscii(path) {

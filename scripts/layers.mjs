@@ -127,6 +127,8 @@ const mayImport = {
   // Only these files map the configuration to sources. The sources themselves do not depend on config/.
   'server/create-sources.ts': [sources, ...protocols, 'config/', 'server/log-files.ts'],
   'server/log-files.ts': [sources, 'collect/logs/', 'config/'],
+  'server/web-port.ts': ['config/', 'outputs/web/http/server.ts', 'server/web-access.ts'],
+  'server/preload.ts': [store, journal, 'outputs/metrics/', 'server/create-sources.ts', 'server/cluster.ts'],
   'server/web-access.ts': ['config/', 'outputs/web/'],
   'server/cluster.ts': [
     ...judged,
@@ -147,7 +149,7 @@ const mayImport = {
   'server/reload/': ['config/', net, journal, 'outputs/web/fleet-contract.ts'],
 
   'app.ts': [
-    ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/', 'server/web-access.ts'],
+    ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/', 'server/web-access.ts', 'server/web-port.ts'],
     ...['collect/kubernetes/pods.ts', 'config/', journal, 'outputs/metrics/', 'outputs/web/'],
   ],
 
@@ -168,7 +170,7 @@ const mayImport = {
     ...['server/running-sources.ts', 'server/create-sources.ts'],
   ],
   'commands/cli/': [
-    ...['app.ts', 'commands/check/', 'server/reload/', 'config/', net],
+    ...['app.ts', 'commands/check/', 'server/reload/', 'server/preload.ts', 'server/web-port.ts', 'config/', net],
     ...[...decisions, journal, status, failoverTest],
     ...['outputs/alerts/', 'outputs/rules/', 'outputs/report/'],
   ],

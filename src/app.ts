@@ -22,6 +22,7 @@ import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
 import { portRules, rolesText, type Access } from './outputs/web/http/access.ts'
 import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
+import { createWebPort, type WebPort } from './server/web-port.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
 import type { Authenticate, RenderOptions, WebDeps } from './outputs/web/contract.ts'
 import { onlyVerifiedCallers } from './outputs/web/evictions/eviction-callers.ts'
@@ -50,7 +51,14 @@ export interface ConfigSource extends Pick<ReloaderDeps, 'warningsOf'> {
   readonly files: ConfigFiles
 }
 
-export function createApp(config: Config, logger: Logger, build: BuildInfo, source?: ConfigSource): App {
+/** Pass `webPort` if the process already listens. */
+export function createApp(
+  config: Config,
+  logger: Logger,
+  build: BuildInfo,
+  source?: ConfigSource,
+  webPort?: WebPort,
+): App {
   const clusters = source?.files.loaded.ok === true ? source.files.loaded.clusters : undefined
   const { podNamespaces } = config.kubernetes
   const podReader = podNamespaces.length === 0 ? undefined : new PodWatch(podNamespaces, logger)
@@ -84,6 +92,7 @@ export function createApp(config: Config, logger: Logger, build: BuildInfo, sour
     reloadFailedAt: () => reloader?.failedAt,
     podReader,
     service,
+    webPort,
   }
   const only = fleet.clusters.get('')
   const web: WebServers = only
@@ -147,6 +156,7 @@ interface WebServers extends Pick<WebServer, 'start' | 'stop'> {
 
 interface ProcessDeps extends Pick<WebDeps, 'reload' | 'reloadFailedAt'>, Pick<WebhookDeps, 'podReader'> {
   readonly service?: WebhookService | undefined
+  readonly webPort?: WebPort | undefined
   readonly renderProcessMetrics: () => Promise<string>
 }
 
@@ -155,7 +165,7 @@ export function webServers(
   config: Config,
   cluster: ClusterView,
   logger: Logger,
-  { renderProcessMetrics, reload, reloadFailedAt, podReader, service }: ProcessDeps = {
+  { renderProcessMetrics, reload, reloadFailedAt, podReader, service, webPort }: ProcessDeps = {
     renderProcessMetrics: processMetrics(config.labels),
   },
 ): WebServers {
@@ -167,6 +177,7 @@ export function webServers(
     pages: (common) => routes({ ...cluster, ...common, render, reload, reloadFailedAt }),
     evictions: ({ onError }) => evictionWebhook({ ...cluster, onError, logger, podReader, service }),
     service,
+    server: webPort ?? createWebPort(config.web, false),
   })
 }
 
@@ -175,7 +186,7 @@ function fleetWebServers(
   fleet: Fleet,
   logger: Logger,
   { version }: BuildInfo,
-  { renderProcessMetrics, reload, reloadFailedAt, podReader, service }: ProcessDeps,
+  { renderProcessMetrics, reload, reloadFailedAt, podReader, service, webPort }: ProcessDeps,
 ): WebServers {
   const { externalUrl, tls } = config.web
   const clusters = () => fleet.clusters
@@ -196,7 +207,7 @@ function fleetWebServers(
       }),
     evictions: ({ onError }) => fleetEvictionWebhook({ clusters, onError, logger, podReader, service }),
     service,
-    isFleet: true,
+    server: webPort ?? createWebPort(config.web, true),
   })
 }
 
@@ -206,11 +217,11 @@ interface Handlers {
   readonly pages: (common: CommonDeps) => RequestListener
   readonly evictions: Handlers['pages']
   readonly service: WebhookService | undefined
-  readonly isFleet?: boolean
+  readonly server: WebPort
 }
 
 /** The main web server, plus a separate server for the eviction webhook if that is configured. */
-function listeners(config: Config, logger: Logger, { isFleet = false, service, ...handlers }: Handlers): WebServers {
+function listeners(config: Config, logger: Logger, { server, service, ...handlers }: Handlers): WebServers {
   const { web, evictions } = config
   const onError = errorLog(logger)
   const gated = (listener: RequestListener): RequestListener => service?.gate(listener) ?? listener
@@ -228,13 +239,6 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
     onError,
   }
   const handler = gated(handlers.pages(common))
-  const server = createWebServer({
-    listen: web.listen,
-    tls: web.tls && serverTlsOf(web.tls),
-    handler,
-    onError,
-    isFleet,
-  })
   const webhook =
     evictions &&
     createWebServer({
@@ -248,6 +252,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
     async start() {
       await webhook?.start()
       const listening = await server.start()
+      server.serve(handler, onError)
       for (const { port, isOpen, text } of portRules(access()))
         if (isOpen)
           logger.info({ listener: port, detail: text }, 'every client of a port may take a turn to stop a server')

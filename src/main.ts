@@ -5,7 +5,6 @@ import { surviveHangups } from './commands/cli/signals.ts'
 
 const [argv, env] = [process.argv.slice(2), process.env]
 const [name = '', ...rest] = argv
-const badConfiguration = 2
 
 /** Each command imports its modules lazily, so that `status` and `may-stop` start quickly. */
 const commands: Readonly<Record<string, () => Promise<number>>> = {
@@ -72,35 +71,15 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
   async '/opt/kafka-exporter/kafka_exporter_run.sh'() {
     const onHangup = surviveHangups()
     const { strimziEnvironment } = await import('./commands/cli/strimzi.ts')
-    const { run } = await loadExporter()
-    return run([], strimziEnvironment(env), onHangup)
+    const { runExporter } = await import('./commands/cli/exporter.ts')
+    return runExporter([], strimziEnvironment(env), onHangup)
   },
 }
 
-async function loadExporter() {
-  const { startWithSmallHeap } = await import('./commands/cli/heap.ts')
-  startWithSmallHeap()
-  return import('./commands/cli/serve.ts')
-}
-
-async function runExporter(): Promise<number> {
+async function defaultCommand(): Promise<number> {
   const onHangup = surviveHangups()
-  const { parseFlags } = await import('./config/input/flags.ts')
-  const { expandArgumentFiles } = await import('./config/input/argument-files.ts')
-  const expanded = expandArgumentFiles(argv)
-  if ('problem' in expanded) {
-    process.stderr.write(`${expanded.problem}\n`)
-    return badConfiguration
-  }
-  const { info } = parseFlags(expanded.flags)
-  if (info) {
-    const { fullHelpText, helpText, versionText } = await import('./config/help.ts')
-    const help = info === 'help' ? helpText : fullHelpText
-    process.stdout.write(info === 'version' ? `${versionText(buildInfo)}\n` : help())
-    return 0
-  }
-  const { run } = await loadExporter()
-  return run(expanded.flags, env, onHangup)
+  const { runExporter } = await import('./commands/cli/exporter.ts')
+  return runExporter(argv, env, onHangup)
 }
 
-process.exitCode = await (Object.hasOwn(commands, name) ? commands[name]?.() : runExporter())
+process.exitCode = await (Object.hasOwn(commands, name) ? commands[name]?.() : defaultCommand())

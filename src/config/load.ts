@@ -77,7 +77,10 @@ export function loadConfig(
     action: top.settings['config.check'] ? 'check' : 'run',
     config,
     clusters,
-    file: asConfigFile(top, entries),
+    // Only `--config.check` prints it, and rendering it would delay every start.
+    get file() {
+      return asConfigFile(top, entries)
+    },
     warnings: findings.warnings,
   }
 }

@@ -1,58 +1,56 @@
 /**
- * The default command: runs the exporter until it receives a stop signal, or only validates the configuration
- * (`--config.check`).
+ * The default command, after start.ts: runs the exporter until it receives a stop signal, or only prints the
+ * configuration (`--config.check`).
  */
 import { setFlagsFromString } from 'node:v8'
 import { createApp, labelWarnings, type App } from '../../app.ts'
 import { buildInfo } from './build-info.ts'
 import type { Config } from '../../config/config.ts'
 import { destinationsOf } from '../../config/destinations.ts'
-import { loadConfig } from '../../config/load.ts'
 import { errorLog } from '../../answers/journal/error-log.ts'
 import { createLogger, type Logger } from '../../answers/journal/logger.ts'
 import { logStartupMessage } from '../../answers/journal/released-wording.ts'
 import { checkOutput } from '../../config/redacted.ts'
-import { unknownAdminsProblem } from '../../config/security/roles.ts'
 import { proxyWarnings } from '../../collect/net/proxy.ts'
-import { ConfigFiles, type Valid } from '../../server/reload/config-files.ts'
+import type { ConfigFiles, Valid } from '../../server/reload/config-files.ts'
 import { clustersOf } from '../../server/reload/restart-only.ts'
 import { serveReloads } from '../../server/reload/socket.ts'
+import type { WebPort } from '../../server/web-port.ts'
+import { exitCodes } from './exporter-exit-codes.ts'
 import { growHeapAsNeeded } from './heap.ts'
-import { stopSignal, type OnHangup } from './signals.ts'
+import type { OnHangup } from './signals.ts'
 
-const exitCodes = { ok: 0, failed: 1, badConfiguration: 2 } as const
 /** The process exits with a failure if a graceful shutdown takes longer than this. */
 const shutdownTimeoutMs = 10_000
 
-/** Resolves with the exit code. */
-export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHangup: OnHangup): Promise<number> {
-  const files = new ConfigFiles((...disk) => loadConfig(argv, env, ...disk))
-  const { loaded } = files
-  if (!loaded.ok) return refuse(loaded.message, ...systemdHints(files, env))
+/** What start.ts has prepared. */
+interface Prepared {
+  readonly files: ConfigFiles
+  readonly loaded: Valid
+  readonly env: NodeJS.ProcessEnv
+  readonly webPort: WebPort
+  readonly stopRequested: Promise<NodeJS.Signals>
+  readonly onHangup: OnHangup
+}
+
+export function printCheck(loaded: Valid, env: NodeJS.ProcessEnv): void {
+  const ofLabels = perCluster(loaded, (cluster) => labelWarnings(cluster, buildInfo))
+  for (const warning of [...configWarnings(loaded, env), ...ofLabels]) process.stderr.write(`warning: ${warning}\n`)
+  process.stdout.write(checkOutput(loaded))
+}
+
+export async function serve({ files, loaded, env, webPort, stopRequested, onHangup }: Prepared): Promise<never> {
   const { config } = loaded
-  const problem = unknownAdminsProblem(config.web)
-  if (problem !== undefined) return refuse(problem)
-  const warningsOf = (valid: Valid): readonly string[] => [
-    ...valid.warnings,
-    ...perCluster(valid, (cluster) => proxyWarnings(destinationsOf(cluster), env)),
-  ]
-  const warnings = warningsOf(loaded)
-  if (loaded.action === 'check') {
-    for (const warning of [...warnings, ...perCluster(loaded, (cluster) => labelWarnings(cluster, buildInfo))])
-      process.stderr.write(`warning: ${warning}\n`)
-    process.stdout.write(checkOutput(loaded))
-    return exitCodes.ok
-  }
+  const warningsOf = (valid: Valid): readonly string[] => configWarnings(valid, env)
   // Make Node 20 wait longer before it JIT-compiles a function, as newer versions do by default. Compiling code that
   // runs only twice a second costs more CPU than it saves.
   if (process.version.startsWith('v20.') && !process.execArgv.some((flag) => /interrupt[-_]budget=/.test(flag)))
     setFlagsFromString('--interrupt-budget=500000')
   growHeapAsNeeded(loaded.clusters !== undefined)
   const logger = createLogger(config.log)
-  for (const warning of warnings) logStartupMessage(logger, 'warn', warning)
-  const app = createApp(config, logger, buildInfo, { files, warningsOf })
+  for (const warning of warningsOf(loaded)) logStartupMessage(logger, 'warn', warning)
+  const app = createApp(config, logger, buildInfo, { files, warningsOf }, webPort)
   if (loaded.clusters !== undefined) surviveErrors(logger)
-  const stopRequested = stopSignal(exitCodes.failed)
   let closeSocket: (() => void) | undefined
   try {
     const { port } = await app.start()
@@ -74,22 +72,13 @@ export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHan
   process.exit(exitCodes.ok)
 }
 
-function refuse(...lines: readonly string[]): number {
-  process.stderr.write(`${lines.join('\n')}\n`)
-  return exitCodes.badConfiguration
-}
-
-/** The unit's user is transient, so the usual remedy, chown, does not work. */
-function systemdHints({ contents }: ConfigFiles, env: NodeJS.ProcessEnv): readonly string[] {
-  const isDenied = [...contents.values()].some((content) => 'code' in content && content.code === 'EACCES')
-  return isDenied && env['SYSTEMD_EXEC_PID'] === String(process.pid)
-    ? ['If only root may read the file, pass it with LoadCredential=: see docs/install.md#systemd']
-    : []
-}
-
 async function openReloadSocket({ reloader }: App, { reload }: Config): Promise<(() => void) | undefined> {
   if (reloader === undefined || reload.socket === undefined) return undefined
   return serveReloads(reload.socket, () => reloader.reload('socket'))
+}
+
+function configWarnings(loaded: Valid, env: NodeJS.ProcessEnv): readonly string[] {
+  return [...loaded.warnings, ...perCluster(loaded, (cluster) => proxyWarnings(destinationsOf(cluster), env))]
 }
 
 /** Clusters that share a setting give the same warning, which is listed once. */

@@ -40,6 +40,8 @@ const missingInGo: readonly (readonly [message: RegExp, cause: string])[] = [
 
 /** A pattern that is invalid in Go is retried as a mix of Go and JavaScript syntax. */
 export function parseGoRegex(text: string): Pattern | Invalid {
+  // The defaults need no validation, and the first use of RE2JS delays the start.
+  if (text === '.*' || text === '^$') return new RegExp(text, 'u')
   try {
     const pattern = new GoPattern(text)
     return isSimple.test(text) ? (parseMixedRegex(text) ?? pattern) : pattern

@@ -393,7 +393,9 @@ function hasScheme(text: string): boolean {
 /** HOST, HOST:PORT or [IPV6]:PORT. */
 export function parseAddress(text: string, defaultPort: number): Address | Invalid {
   if (hasScheme(text)) return { problem: `${show(text)} has a scheme: write HOST:PORT only` }
-  if (isIPv6(text)) return { problem: `${show(text)} is ambiguous: put IPv6 in brackets, as in [::1]:${defaultPort}` }
+  // Count the colons first, because `isIPv6` compiles a large regex, which delays the start.
+  if (text.split(':').length > 2 && isIPv6(text))
+    return { problem: `${show(text)} is ambiguous: put IPv6 in brackets, as in [::1]:${defaultPort}` }
   const parts = splitHostAndPort(text)
   // What follows the colon may be a password, as in USER:PASSWORD.
   if (!parts)
