@@ -26,10 +26,11 @@ export async function start(argv: readonly string[], env: NodeJS.ProcessEnv, onH
   }
   const stopRequested = stopSignal(exitCodes.failed)
   const webPort = createWebPort(config.web, loaded.clusters !== undefined)
-  // If both servers are given the same port, the webhook gets it, and the error names --web.listen-address.
-  const isContested = config.evictions?.listen.port === config.web.listen.port
+  // The eviction webhook must listen first: a pod whose readiness probe is the health check would otherwise join the
+  // webhook's Service while that port is still closed.
+  const listensEarly = config.evictions === undefined
   // There is no logger yet. `serve` gets the same error from the port, and logs it.
-  if (!isContested) await webPort.start().catch(() => undefined)
+  if (listensEarly) await webPort.start().catch(() => undefined)
   // Not earlier: once a flag is set, V8 rejects the precompiled code of Node's own modules.
   startWithSmallHeap()
   await preload()
