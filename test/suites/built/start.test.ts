@@ -23,7 +23,9 @@ it('loads no routes, Kafka client or logger before it listens', () => {
 
 async function justListening(): Promise<Exporter> {
   const exporter = await Exporter.launch(['--kafka.server=127.0.0.1:1'])
-  onTestFinished(async () => void (await exporter.stop()))
+  onTestFinished(async () => {
+    await exporter.stop()
+  })
   await exporter.waitUntilReady(() => exporter.text('/healthz'), 60_000, 5)
   return exporter
 }
