@@ -26,6 +26,10 @@ export async function runExporter(
     process.stdout.write(info === 'version' ? `${versionText(buildInfo)}\n` : help())
     return exitCodes.ok
   }
+  // Once a flag is set, V8 rejects the precompiled code of Node's own modules. So load those that listening needs first.
+  for (const name of ['http', 'https', 'cluster', 'dns', 'fs/promises']) process.getBuiltinModule(name)
+  const { startWithSmallHeap } = await import('./heap.ts')
+  startWithSmallHeap()
   const { start } = await import('./start.ts')
   return start(expanded.flags, env, onHangup)
 }

@@ -8,7 +8,6 @@ import { preload, yieldToProbes } from '../../server/preload.ts'
 import { ConfigFiles } from '../../server/reload/config-files.ts'
 import { createWebPort } from '../../server/web-port.ts'
 import { exitCodes } from './exporter-exit-codes.ts'
-import { startWithSmallHeap } from './heap.ts'
 import { stopSignal, type OnHangup } from './signals.ts'
 
 /** Resolves with the exit code. */
@@ -31,8 +30,6 @@ export async function start(argv: readonly string[], env: NodeJS.ProcessEnv, onH
   const listensEarly = config.evictions === undefined
   // There is no logger yet. `serve` gets the same error from the port, and logs it.
   if (listensEarly) await webPort.start().catch(() => undefined)
-  // Not earlier: once a flag is set, V8 rejects the precompiled code of Node's own modules.
-  startWithSmallHeap()
   await preload()
   const { serve } = await import('./serve.ts')
   await yieldToProbes()

@@ -67,8 +67,8 @@ const clientAuthByName: Readonly<Record<string, ClientAuth>> = {
 }
 const minVersionByName = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const
 
-/** A function, because building a schema delays the start, and most exporters have no such file. */
-const fileSchema = () =>
+/** Lazy, because building a schema delays the start, and most exporters have no such file. */
+const fileSchema = z.lazy(() =>
   z.strictObject({
     tls_server_config: z
       .strictObject({
@@ -80,7 +80,8 @@ const fileSchema = () =>
       })
       .optional(),
     basic_auth_users: z.record(z.string(), z.string()).default({}),
-  })
+  }),
+)
 /** Keys that exporter-toolkit knows and this exporter does not support. */
 const notSupported =
   /^(cert|key|client_ca|client_allowed_sans|max_version|cipher_suites|prefer_server_cipher_suites|curve_preferences|http_server_config|rate_limit)$/
@@ -102,7 +103,7 @@ function readWebConfigFile(validator: Validator, path: string): WebAccess {
     return nothing
   }
   const { content, warnings } = withoutIrrelevant(yaml.value ?? {})
-  const parsed = fileSchema().safeParse(content, { reportInput: true })
+  const parsed = fileSchema.safeParse(content, { reportInput: true })
   const { tls_server_config: tls, basic_auth_users: users = {} } = parsed.data ?? {}
   const hashes = Object.entries(users)
   const problems =
@@ -125,7 +126,7 @@ function readWebConfigFile(validator: Validator, path: string): WebAccess {
 
 function tlsFromFile(
   validator: Validator,
-  section: NonNullable<z.infer<ReturnType<typeof fileSchema>>['tls_server_config']>,
+  section: NonNullable<z.infer<typeof fileSchema>['tls_server_config']>,
   directory: string,
 ): WebTls | undefined {
   const clientAuth = clientAuthByName[section.client_auth_type] ?? 'require_and_verify'
@@ -181,7 +182,7 @@ function describe(issue: z.core.$ZodIssue): readonly string[] {
     return ['basic_auth_users has a user without a hash: write USER: HASH, with a space after the colon']
   const at = issue.path.map((key) => showName(String(key))).join('.')
   if (issue.code === 'unrecognized_keys') {
-    const { shape } = fileSchema()
+    const { shape } = fileSchema.unwrap()
     const validKeys = Object.keys(at === '' ? shape : shape.tls_server_config.def.innerType.shape)
     return issue.keys.map((key) => {
       const name = at === '' ? showName(key) : `${at}.${showName(key)}`
