@@ -7,17 +7,19 @@
  */
 import { setFlagsFromString } from 'node:v8'
 
-/**
- * A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. With
- * 2,000 groups, the small heap still saves a third of the memory for a tenth more CPU.
- */
+/** A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. */
 const largeRssBytes = 240 * 2 ** 20
 const checkEveryMs = 2_000
 
 const rates = {
-  small: { young: 1, oldPercent: 20 },
+  small: { young: 1, oldPercent: 30 },
+  /**
+   * Most of a large cluster's garbage is buffers, which count against the old generation until the young one is collected.
+   * With 50,000 partitions, these rates take less memory than those for a fleet, and cause fewer full collections.
+   */
+  large: { young: 1, oldPercent: 70 },
   /** V8's own percentage takes 170 MiB more for 100 clusters. */
-  large: { young: 2, oldPercent: 30 },
+  fleet: { young: 2, oldPercent: 30 },
 } as const
 
 export interface Runtime {
@@ -45,7 +47,7 @@ export function startWithSmallHeap(runtime = thisProcess): void {
 /** Lets the heap grow: at once for a fleet, and for a single cluster when it turns out to be large. */
 export function growHeapAsNeeded(isFleet: boolean, runtime = thisProcess): void {
   if (isFleet) {
-    setRates('large', runtime)
+    setRates('fleet', runtime)
     return
   }
   const timer = setInterval(() => {

@@ -24,11 +24,11 @@ function start({ nodeFlags = '', isFleet = false, mebibytes = (): number => 110 
 it('keeps the heap small until the process is large, and then lets it grow', () => {
   let size = 110
   const rates = start({ mebibytes: () => size })
-  expect(rates()).toEqual([1, 20])
+  expect(rates()).toEqual([1, 30])
   size = 300
-  expect(rates()).toEqual([2, 30])
+  expect(rates()).toEqual([1, 70])
   size = 110
-  expect(rates()).toEqual([2, 30])
+  expect(rates()).toEqual([1, 70])
 })
 
 it("lets a fleet's young generation grow", () => {
@@ -36,10 +36,10 @@ it("lets a fleet's young generation grow", () => {
 })
 
 it.each([
-  ['--max-semi-space-size=64', [undefined, 20]],
-  ['--max_semi_space_size=64', [undefined, 20]],
+  ['--max-semi-space-size=64', [undefined, 30]],
+  ['--max_semi_space_size=64', [undefined, 30]],
   ['--heap-growing-percent=50', [1, undefined]],
-  ['--max-old-space-size=256', [1, 20]],
+  ['--max-old-space-size=256', [1, 30]],
 ])("does not override the user's %s", (nodeFlags, expected) => {
   expect(start({ nodeFlags })()).toEqual(expected)
 })
@@ -61,5 +61,5 @@ it('stays small if the RSS cannot be read', () => {
   const mebibytes = (): number => {
     throw new Error('EMFILE')
   }
-  expect(start({ mebibytes })()).toEqual([1, 20])
+  expect(start({ mebibytes })()).toEqual([1, 30])
 })
