@@ -16,7 +16,7 @@ import { median } from './figures.ts'
 import { count, positive, readOptions } from './options.ts'
 
 const help = `The built exporter on one fake cluster: healthy, while a broker is dead, and after it has come back.
-Asks for the status every second, and scrapes every 5 s. A scrape is whole if it has both offsets of every partition.
+Asks for the status every second, and scrapes without gzip. A scrape is whole if it has both offsets of every partition.
 Held offsets count, so a scrape lacks them only after 2 minutes without a poll. Each state also prints when its first whole scrape began.
 
   npm run bench -- limits [options]
@@ -30,6 +30,7 @@ Held offsets count, so a scrape lacks them only after 2 minutes without a poll. 
   --beside DIR           another built checkout, which is measured after this one at each size; may be repeated
   --fleet                as a member of a fleet, beside 9 small clusters
   --seconds N            length of each of the three states, default 30
+  --every N              scrape interval in seconds, default 15
   --check                exits with 1 if a request failed, a running broker was called down, or a state ends with the wrong level.
                          Up to ${maxTimelyPartitions} partitions also if a scrape is not whole, a verdict is unknown, or the kill takes over 2 s
   --command 'NODE MAIN'  another build or Node version, or Node's flags: 'node --max-old-space-size=256 dist/main.js'`
@@ -38,7 +39,6 @@ const victim = 3
 /** A broker that has come back may still be shown as down for this long. */
 const returnsWithinMs = 5_000
 const maxKillMs = 2_000
-const scrapeEveryMs = 5_000
 const giveUpAfterMs = 90_000
 
 const limitText = `at most ${maxTimelyPartitions.toLocaleString('en-US')}`
@@ -55,10 +55,12 @@ const options = readOptions(
     beside: z.array(z.string()).default([]),
     fleet: z.boolean().default(false),
     seconds: positive.default(30),
+    every: positive.default(15),
     check: z.boolean().default(false),
     command: z.string().optional(),
   }),
 )
+const scrapeEveryMs = options.every * 1_000
 const stateMs = options.seconds * 1_000
 const member = options.fleet ? 'large' : undefined
 const metricsPath = member === undefined ? '/metrics' : `/clusters/${member}/metrics`

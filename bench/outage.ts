@@ -22,22 +22,27 @@ process.exit()
 /** Returns the phases of each exporter. */
 async function play(partitions: number): Promise<readonly (readonly Measured[])[]> {
   const subjects: Subject[] = []
+  const addOutage = async (subject: Subject, phases: Measured[]): Promise<void> => {
+    const { outage, hasPassed } = await playOutage(subject, median(phases.at(-1)?.scrapesMs ?? []))
+    phases.push(outage)
+    if (subject === subjects[0] && !hasPassed) process.exitCode = 1
+    await subject.stop()
+  }
   try {
     for (const program of programs()) subjects.push(await start(program, partitions))
     const runs = await Promise.all(
       subjects.map(async (subject, i) => {
         // Each exporter has its own part of the interval, so that the scrapes do not compete for the cores.
         await sleep((i * options.every * 1_000) / subjects.length)
-        return { subject, phases: await playCalm(subject) }
+        const phases = await playCalm(subject)
+        if (options.together && !options['calm-only']) await addOutage(subject, phases)
+        return { subject, phases }
       }),
     )
-    for (const { subject, phases } of options['calm-only'] ? [] : runs) {
+    for (const { subject, phases } of options['calm-only'] || options.together ? [] : runs) {
       // A build times its polls for a regular scraper, and has lost that timing while it waited for the others.
       if (subjects.length > 1 && subject.isBuild) await measure(subject, options['warm-up'])
-      const { outage, hasPassed } = await playOutage(subject, median(phases.at(-1)?.scrapesMs ?? []))
-      phases.push(outage)
-      if (subject === subjects[0] && !hasPassed) process.exitCode = 1
-      await subject.stop()
+      await addOutage(subject, phases)
     }
     return runs.map(({ phases }) => phases)
   } finally {
@@ -63,15 +68,17 @@ async function playOutage(subject: Subject, calmMs: number): Promise<{ outage: M
   const outage = await measure(subject, options.seconds)
   const { scrapesMs, figures } = outage
   const shownMs = (message: RegExp): number => (loggedAt(subject, message, killedAt)[0] ?? Infinity) - killedAt
-  const offlineMs = shownMs(/leaderless partitions wait/)
+  const killMs = shownMs(/broker does not answer/)
+  // With fewer dead brokers than replicas, every partition gets a new leader.
+  const offlineMs = options.kill.length < options.replicas ? undefined : shownMs(/leaderless partitions wait/)
   const slowestMs = Math.max(...scrapesMs)
   figures['median scrape / calm median'] = median(scrapesMs) / calmMs
   figures['slowest scrape / calm median'] = slowestMs / calmMs
   if (subject.isBuild) {
-    figures['kill shown, ms'] = shownMs(/broker does not answer/)
-    figures['offline partitions shown, ms'] = offlineMs
+    figures['kill shown, ms'] = killMs
+    if (offlineMs !== undefined) figures['offline partitions shown, ms'] = offlineMs
   }
-  return { outage, hasPassed: slowestMs < scrapeTimeoutMs && offlineMs < Infinity }
+  return { outage, hasPassed: slowestMs < scrapeTimeoutMs && (offlineMs ?? killMs) < Infinity }
 }
 
 /** One column for each exporter. This build comes first, and its ratio to each other exporter is in brackets. */

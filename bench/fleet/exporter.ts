@@ -67,7 +67,7 @@ export class FleetExporter {
         onLog?.(parseLogLine(line))
       },
     })
-    await exporter.waitUntilReady(() => exporter.text('/-/healthy', requestDeadlineMs), startsWithinMs, 250)
+    await exporter.waitUntilReady(() => exporter.text('/', requestDeadlineMs), startsWithinMs, 250)
     return new FleetExporter(exporter, file)
   }
 

@@ -4,7 +4,7 @@ import { count, positive, readOptions } from '../options.ts'
 
 const help = `Scrapes, CPU time, memory and requests of the built exporter on a fake cluster: first in calm, and then after brokers are
 killed and leaders elected. Each exporter has its own cluster. The exporters share the calm phases, and have their outages one
-after the other. Exits with 1 if this build never showed offline partitions, or a scrape in its outage took longer than
+after the other. Exits with 1 if this build never showed the outage, or a scrape in its outage took longer than
 Prometheus' default timeout. Linux only.
 
   npm run bench -- outage [options]
@@ -27,6 +27,7 @@ The phases
                         busy: each log end is also ahead of its high watermark, which is the most expensive healthy state
   --kill LIST           the brokers that die, default 4,5,6
   --calm-only           no outage
+  --together            all exporters have their outages at the same time, which suits a small cluster
 
 The scrapes
   --every N             interval in seconds, default 15
@@ -58,6 +59,7 @@ const schema = z
     traffic: z.array(z.enum(['idle', 'steady', 'busy'])).default(['steady']),
     kill: z.array(positive.int()).default([4, 5, 6]),
     'calm-only': flag,
+    together: flag,
     every: positive.default(15),
     plain: flag,
     scrapers: positive.int().default(1),

@@ -63,7 +63,7 @@ export async function start(program: Program, partitions: number): Promise<Subje
     cluster.ports.map((port) => `--kafka.server=127.0.0.1:${port}`),
     isBuild ? { name, command, output, hasIpc: options.heap } : { name, command },
   )
-  await exporter.waitUntilReady(() => exporter.text(isBuild ? '/-/healthy' : '/'), startsWithinMs)
+  await exporter.waitUntilReady(() => exporter.text('/'), startsWithinMs)
   const removeLimit = options.cpu === undefined ? undefined : limitCpu(exporter.pid, options.cpu)
   // Traffic continues between the phases, or the groups would begin the next one as stalled.
   const writer = setInterval(() => {
