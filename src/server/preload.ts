@@ -14,8 +14,8 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import('./cluster.ts'),
 ]
 
-/** Accepting a connection, each step of a TLS handshake and the request each take a turn of the event loop. */
-const turnsOfProbe = 5
+/** Accepting a connection, each step of a TLS handshake and the request each take an iteration of the event loop. */
+const iterationsOfProbe = 5
 
 export async function preload(): Promise<void> {
   for (const load of parts) {
@@ -26,5 +26,5 @@ export async function preload(): Promise<void> {
 }
 
 export async function yieldToProbes(): Promise<void> {
-  for (let turn = 0; turn < turnsOfProbe; turn++) await pause(1)
+  for (let i = 0; i < iterationsOfProbe; i++) await pause(1)
 }

@@ -6,6 +6,7 @@ import type { IncomingMessage, RequestListener } from 'node:http'
 import type { Config } from '../config/config.ts'
 import { createWebServer, type WebServer } from '../outputs/web/http/server.ts'
 import { serverTlsOf } from './web-access.ts'
+import { noteArrival } from '../outputs/web/http/arrival.ts'
 
 /** The same paths and response as in page-table.ts, which needs Express. A test compares them. */
 const livenessPaths: readonly string[] = ['/-/healthy', '/healthz', '/health']
@@ -17,6 +18,9 @@ const healthyHeaders = {
   'Content-Type': 'text/plain; charset=utf-8',
   'Content-Length': healthyText.length,
 }
+
+/** The limit on connections does not bound these, because a client can pipeline requests, or disconnect and return. */
+export const maxHeldRequests = 1_024
 
 type OnError = (what: string, error: unknown) => void
 
@@ -31,7 +35,11 @@ export function createWebPort({ listen, tls, telemetryPath }: Config['web'], isF
   const errors: Parameters<OnError>[] = []
   let handle: RequestListener = (request, response) => {
     if (isLivenessProbe(request, telemetryPath)) response.writeHead(200, healthyHeaders).end(healthyText)
-    else held.push([request, response])
+    else if (held.length >= maxHeldRequests) request.socket.destroy()
+    else {
+      noteArrival(request)
+      held.push([request, response])
+    }
   }
   let report: OnError = (what, error) => void errors.push([what, error])
   const server = createWebServer({

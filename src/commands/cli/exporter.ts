@@ -2,6 +2,7 @@
  * The default command: prints the help or the version, or starts the exporter. It is bundled separately, so it shares no
  * module instances with main.ts.
  */
+import { createRequire } from 'node:module'
 import { expandArgumentFiles } from '../../config/input/argument-files.ts'
 import { parseFlags } from '../../config/input/flags.ts'
 import { buildInfo } from './build-info.ts'
@@ -27,7 +28,8 @@ export async function runExporter(
     return exitCodes.ok
   }
   // Once a flag is set, V8 rejects the precompiled code of Node's own modules. So load those that listening needs first.
-  for (const name of ['http', 'https', 'cluster', 'dns', 'fs/promises']) process.getBuiltinModule(name)
+  const load = createRequire(import.meta.url)
+  for (const name of ['http', 'https', 'cluster', 'dns', 'fs/promises']) load(`node:${name}`)
   const { startWithSmallHeap } = await import('./heap.ts')
   startWithSmallHeap()
   const { start } = await import('./start.ts')

@@ -1,9 +1,12 @@
+import { buffer } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { catalogue } from '../../../src/outputs/metrics/catalogue.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
 import { liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { catalogueOptions } from '../../../testbed/scenes/exposition.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
+import { gzipped } from '../../../src/outputs/web/http/gzip.ts'
 
 const chunkLength = 128 * 1024
 const newline = 0x0a
@@ -24,6 +27,12 @@ describe('an exposition of 100,000 partitions', () => {
   const { state } = large(1_000)
   const chunks = [...render(catalogue(catalogueOptions), state)]
   const text = chunks.join('')
+
+  it('is the same after gzip if its chunks may be overwritten, and then takes a buffer for each size', async () => {
+    const overwriting = () => render(catalogue(catalogueOptions), state, '', '', true)
+    expect(gunzipSync(await buffer(gzipped(overwriting()))).equals(Buffer.concat(chunks))).toBe(true)
+    expect(new Set([...overwriting()].map((chunk) => chunk.buffer)).size).toBe(4)
+  })
 
   it('comes in chunks that grow from 128 KiB to 512 KiB, each of whole lines', () => {
     const longestLine = 400

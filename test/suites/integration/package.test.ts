@@ -179,7 +179,7 @@ it('prints source-mapped stack traces', () => {
   const { stderr } = spawnSync(process.execPath, ['--import', broken, join(dist, 'main.js'), '--help'], {
     encoding: 'utf8',
   })
-  expect(stderr).toMatch(/ at \w+ \(\S*src\/main\.ts:\d+:\d+\)/)
+  expect(stderr).toMatch(/ at \w+ \(\S*src\/commands\/cli\/exporter\.ts:\d+:\d+\)/)
 })
 
 it('serves /metrics when it is installed elsewhere', async () => {

@@ -184,6 +184,10 @@ httpGet: { path: {{ .path }}, port: metrics }
   {{- end }}
   readinessProbe:
     {{ $ready }}
+    {{- /* The other probes pass as soon as the port is open, while the exporter still loads. */}}
+    {{- if not (hasPrefix "httpGet" $ready) }}
+    initialDelaySeconds: 5
+    {{- end }}
     periodSeconds: {{ ternary 15 2 (hasPrefix "exec" $ready) }}
     timeoutSeconds: 5
   {{- end }}
