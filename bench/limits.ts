@@ -220,15 +220,15 @@ async function askRepeatedly(run: Run, victimMayBeDown: (afterMs: number) => boo
 async function scrapeRepeatedly(run: Run): Promise<readonly Scrape[]> {
   const startedAt = performance.now()
   const scrapes: Scrape[] = []
-  do {
-    await sleep(Math.max(0, scrapeEveryMs - (scrapes.at(-1)?.ms ?? 0)))
+  while (performance.now() - startedAt < stateMs) {
     const afterMs = performance.now() - startedAt
     const done = await scrape(run.exporter.url + metricsPath)
     if (!isWhole(run, done)) printAfter(afterMs, `NOT WHOLE: offsets of ${done.withOffsets} partitions; ${done.detail}`)
     else if (!scrapes.some((earlier) => isWhole(run, earlier)))
       printAfter(afterMs, `a whole scrape: ${(done.bytes / 1e6).toFixed(0)} MB`)
     scrapes.push(done)
-  } while (performance.now() - startedAt + scrapeEveryMs < stateMs)
+    await sleep(Math.max(0, scrapeEveryMs - done.ms))
+  }
   return scrapes
 }
 
