@@ -173,18 +173,23 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     await expectProtection(world, kafka)
   })
 
-  it('with Ignore lets no eviction through while old and new pods run side by side', async (context) => {
+  // The earlier chart's pods have no preStop hook, so an eviction can pass while they are replaced (docs/upgrade.md).
+  it('with Ignore refuses once the old pods are replaced, and throughout the next upgrade', async (context) => {
     const world = await createWorld(context, 'side-by-side')
     const kafka = await FakeKafka.start(world)
     await world.install(valuesFor(world, kafka, { failurePolicy: 'Ignore' }), earlier)
     await expectProtection(world, kafka)
+    await world.install(withApi, { flags })
+    await expectRefusal(world, 'kafka-1', /denied the request/)
+
     const old = new Set(world.exporters().map(({ metadata }) => metadata.uid))
     const codes = new Set<number>()
     const attempt = async (): Promise<boolean> => {
       codes.add((await world.evict('kafka-1')).code)
       return world.exporters().every(({ metadata }) => !old.has(metadata.uid))
     }
-    await Promise.all([world.install(withApi, { flags }), until('the old pods are gone', attempt, 180_000)])
+    const upgrade = world.install({ env: [{ name: 'REPLACED', value: 'again' }] }, { flags })
+    await Promise.all([upgrade, until('the old pods are gone', attempt, 180_000)])
     expect([...codes]).toEqual([REFUSED])
   })
 
