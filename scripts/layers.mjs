@@ -127,7 +127,7 @@ const mayImport = {
   // Only these files map the configuration to sources. The sources themselves do not depend on config/.
   'server/create-sources.ts': [sources, ...protocols, 'config/', 'server/log-files.ts'],
   'server/log-files.ts': [sources, 'collect/logs/', 'config/'],
-  'server/web-port.ts': ['config/', 'outputs/web/http/', 'server/web-access.ts'],
+  'server/web-port.ts': ['config/', 'outputs/web/http/server.ts', 'server/web-access.ts'],
   'server/preload.ts': [store, journal, 'outputs/metrics/', 'server/create-sources.ts', 'server/cluster.ts'],
   'server/web-access.ts': ['config/', 'outputs/web/'],
   'server/cluster.ts': [

@@ -6,7 +6,6 @@ import type { IncomingMessage, RequestListener } from 'node:http'
 import type { Config } from '../config/config.ts'
 import { createWebServer, type WebServer } from '../outputs/web/http/server.ts'
 import { serverTlsOf } from './web-access.ts'
-import { noteArrival } from '../outputs/web/http/arrival.ts'
 
 /** The same paths and response as in page-table.ts, which needs Express. A test compares them. */
 const livenessPaths: readonly string[] = ['/-/healthy', '/healthz', '/health']
@@ -36,10 +35,7 @@ export function createWebPort({ listen, tls, telemetryPath }: Config['web'], isF
   let handle: RequestListener = (request, response) => {
     if (isLivenessProbe(request, telemetryPath)) response.writeHead(200, healthyHeaders).end(healthyText)
     else if (held.length >= maxHeldRequests) request.socket.destroy()
-    else {
-      noteArrival(request)
-      held.push([request, response])
-    }
+    else held.push([request, response])
   }
   let report: OnError = (what, error) => void errors.push([what, error])
   const server = createWebServer({

@@ -4,7 +4,6 @@ import { expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import { appOf, pageAt, probePages, sendText } from '../../src/outputs/web/http/page-table.ts'
 import { createWebPort, maxHeldRequests } from '../../src/server/web-port.ts'
-import { arrivalOf } from '../../src/outputs/web/http/arrival.ts'
 
 const onError = (): void => undefined
 const probes = probePages((_, response) => sendText(response, 503, 'not ready\n'))
@@ -81,16 +80,6 @@ it('disconnects a client that pipelines more requests than it holds, and still r
   socket.write('GET / HTTP/1.1\r\nHost: exporter\r\n\r\n'.repeat(maxHeldRequests + 1))
   await new Promise((resolve) => socket.once('close', resolve))
   expect(await ask('GET /healthz')).toContain('healthy')
-})
-
-it("counts a held scrape's wait from its arrival", async () => {
-  const { webPort, send, ask } = await listening()
-  await send('GET /metrics')
-  await ask('GET /healthz')
-  const loadedAt = performance.now()
-  let arrivedAt = Infinity
-  webPort.serve((request) => (arrivedAt = arrivalOf(request)), onError)
-  expect(arrivedAt).toBeLessThan(loadedAt)
 })
 
 it('gives a second start the result of the first', async () => {

@@ -8,7 +8,6 @@ import type { Scraper } from '../../../model/sources.ts'
 import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
 import { compressesAtOnce, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
-import { arrivalOf } from '../http/arrival.ts'
 
 /** An exposition that does not fill its first chunk is done in one slice, and needs no precedence. */
 const smallChunkBytes = 100 * 1024
@@ -53,7 +52,7 @@ export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandl
 async function awaitFirstPolls(deps: ScrapeDeps, request: Request, response: Response): Promise<void> {
   if (scraperOf(request) === undefined) return
   const timeoutMs = 1_000 * Number(request.get(timeoutHeader))
-  const until = arrivalOf(request) + (timeoutMs > 0 ? timeoutMs / 2 : defaultWaitMs)
+  const until = performance.now() + (timeoutMs > 0 ? timeoutMs / 2 : defaultWaitMs)
   while (deps.readiness?.().delaysScrapes === true && !response.destroyed && performance.now() < until)
     await sleep(recheckMs)
 }
