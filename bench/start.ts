@@ -12,7 +12,7 @@ import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
 import { formatSpread, formatTable, median, spreadOf } from './figures.ts'
 import { launchMeasured } from './launch.ts'
 import { count, positive, readOptions } from './options.ts'
-import { limitCpu } from './outage/cpu-limit.ts'
+import { limitCpu } from '../testbed/helpers/cpu-limit.ts'
 import { mebibyte, usageOf } from './usage.ts'
 
 const help = `Starts exporters under a CPU limit, with and without TLS, against a small fake cluster. Reports the time until /healthz

@@ -7,7 +7,7 @@ import { startFakeCluster, type RunningFake } from '../../testbed/fake-kafka/clu
 import { atExit } from '../../testbed/helpers/at-exit.ts'
 import { launchMeasured } from '../launch.ts'
 import { probeFlags } from '../probe.ts'
-import { limitCpu } from './cpu-limit.ts'
+import { limitCpu } from '../../testbed/helpers/cpu-limit.ts'
 import { limitEntries } from './entries.ts'
 import { options } from './options.ts'
 

@@ -11,6 +11,7 @@ import { startFakeCluster, type RunningFake } from '../fake-kafka/cluster/start.
 import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
 import { buildah, configOf, passed, timeoutMs, until } from './buildah.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
+import { limitCpu } from '../helpers/cpu-limit.ts'
 
 const mebibyte = 2 ** 20
 const limitBytes = 128 * mebibyte
@@ -27,7 +28,7 @@ const cgroup = createMemoryCgroup(limitBytes)
 const shell = (script: string) => buildah('run', container, '--', '/bin/sh', '-ec', script)
 
 /** The process joins the cgroup before it runs the command, so that Node sizes its heap by the limit. */
-async function startLimited([program = '', ...enter]: readonly string[], command: readonly string[]) {
+async function startLimited([program = '', ...enter]: readonly string[], command: readonly string[], cores?: number) {
   const waitThenRun = ['/bin/sh', '-c', 'echo "pid=$$"; read -r go; exec "$@"', 'sh']
   const child = spawn(program, [...enter, ...waitThenRun, ...command])
   let log = ''
@@ -36,13 +37,14 @@ async function startLimited([program = '', ...enter]: readonly string[], command
   // With buildah's chroot isolation, the container has this machine's pids.
   const pid = Number(/^pid=(\d+)/m.exec(log)?.[1])
   cgroup.add(pid)
+  const removeCpuLimit = cores === undefined ? undefined : limitCpu(pid, cores)
   child.stdin.end('\n')
   const isRunning = () => child.exitCode === null && child.signalCode === null
   const exitCode = async () => {
     if (isRunning()) await once(child, 'exit', { signal: AbortSignal.timeout(timeoutMs) })
     return child.exitCode
   }
-  return { pid, log: () => log, isRunning, exitCode }
+  return { pid, log: () => log, isRunning, exitCode, removeCpuLimit }
 }
 
 /** Joins the exporter's mount namespace, as a runtime does. The absent file keeps the check from guessing an address. */
@@ -139,10 +141,28 @@ async function checkExporter(kafka: RunningFake, kafkaFlag: string): Promise<voi
   }
 }
 
+/** Checks the order, and only prints the time, which depends on the machine. */
+async function checkStartUnderCpuLimit(kafkaFlag: string): Promise<void> {
+  const exporter = await startLimited(['buildah', 'run', container, '--'], [...config.Entrypoint, kafkaFlag], 0.1)
+  const startedAt = performance.now()
+  try {
+    const isHealthy = async () => (await fetch(`${origin}/healthz`, { signal: AbortSignal.timeout(timeoutMs) })).ok
+    await waitUntil('/healthz', isHealthy, timeoutMs, 20)
+    assert.doesNotMatch(exporter.log(), /listening/)
+    const seconds = (performance.now() - startedAt) / 1_000
+    passed(`under a CPU limit of 100m, /healthz responds before it has loaded, after ${seconds.toFixed(1)} s`)
+  } finally {
+    if (exporter.isRunning()) process.kill(exporter.pid, 'SIGKILL')
+    await exporter.exitCode()
+    exporter.removeCpuLimit?.()
+  }
+}
+
 const kafka = await startFakeCluster(shape)
 try {
   const kafkaFlag = `--kafka.server=${kafka.servers.flat().join()}`
   await checkContents(kafkaFlag)
+  await checkStartUnderCpuLimit(kafkaFlag)
   await checkExporter(kafka, kafkaFlag)
 } finally {
   await kafka.stop()
