@@ -353,7 +353,7 @@ function notesOf(record: IncidentRecord): readonly string[] {
     [
       gaps.length > 0,
       'In a gap in observation, the exporter was not running, was paused or got no metadata. ' +
-        `A gap of up to ${maxBridgedGapMs / 1_000} s is counted for a topic that was affected before and after it, if no server failed or returned in it.`,
+        `A gap of up to ${maxBridgedGapMs / 1_000} s may be counted for a topic that was affected before and after it.`,
     ],
     [
       unconfirmed.length > 0,
