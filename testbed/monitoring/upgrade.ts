@@ -17,11 +17,14 @@ import { activeAlerts, nameOf, seriesOf } from './alerts.ts'
 import { startMonitoring } from './monitoring.ts'
 import { messageOf, type Message } from './transcripts/message.ts'
 import { redirected, startReceivers, type AlertmanagerFile } from './transcripts/receivers.ts'
+import { startSidecar } from '../sidecars/sidecar.ts'
 
-const HELP = `npm run trial -- upgrade --from DIR
+const HELP = `npm run trial -- upgrade --from DIR [--local-logs]
 
-DIR is a built checkout of an earlier release. Its rules, Alertmanager file and dashboards stay in use throughout, and
-both exporters get the same flags and state file. Takes about 10 minutes.
+DIR is a built checkout of an earlier release. Its rules, Alertmanager file, dashboards and sidecars stay in use throughout,
+and both exporters get the same flags and state file. Takes about 10 minutes.
+
+  --local-logs  the exporter follows the log files itself, as it must before 1.4.0
 
 Exit code: 1 if the upgrade or the rollback changes an answer, an alert or a panel.`
 
@@ -81,7 +84,12 @@ const isAboutOutage = (labels: Message['firing']): boolean =>
   labels.some(({ alertname }) => alertname === 'KafkaPartitionsLeaderless')
 
 /** Returns the findings. */
-async function play(cluster: Cluster, earlier: string, directory: string): Promise<readonly string[]> {
+async function play(
+  cluster: Cluster,
+  earlier: string,
+  directory: string,
+  hasSidecars: boolean,
+): Promise<readonly string[]> {
   const messages: Message[] = []
   const receivers = await startReceivers((request) => {
     const message = messageOf(request)
@@ -89,9 +97,13 @@ async function play(cluster: Cluster, earlier: string, directory: string): Promi
     console.log(`  ${message.receiver}: ${message.firstLine}`)
   })
   const [port = 0] = await freePorts(1)
+  const nodes = hasSidecars ? [1, 2, 3] : []
+  const sidecars = await Promise.all(nodes.map((node) => startSidecar(cluster, node, [], mainOf(earlier))))
   const flags = [
-    ...flagsOf(cluster, { stateFile: join(directory, 'state.json') }),
-    `--logs.positions=${join(directory, 'positions.json')}`,
+    ...flagsOf(cluster, { stateFile: join(directory, 'state.json'), withoutLogs: hasSidecars }),
+    ...(hasSidecars
+      ? sidecars.map(({ url }) => `--logs.sidecar=${url}`)
+      : [`--logs.positions=${join(directory, 'positions.json')}`]),
     '--kafka.labels=kafka_cluster=shop',
     `--web.external-url=http://127.0.0.1:${port}`,
   ]
@@ -144,6 +156,8 @@ async function play(cluster: Cluster, earlier: string, directory: string): Promi
     findings.push(...queries.filter((query) => !kept.includes(query)).map((query) => `${name}: no data for ${query}`))
     for (const [finding, query] of Object.entries(requiredSeries))
       if ((await seriesOf(prometheus, query)) === 0) findings.push(`after the ${name}, ${finding}`)
+    const read = await seriesOf(prometheus, 'kafka_ha_log_origin_up == 1')
+    if (read !== sidecars.length) findings.push(`after the ${name}, ${read} of ${sidecars.length} sidecars are read`)
   }
   if (messages.some(({ resolved }) => isAboutOutage(resolved))) findings.push('the alert resolved during the outage')
   if (pages().some(({ firing }) => firing.length === 0)) findings.push("the pager's incident closed during the outage")
@@ -158,7 +172,13 @@ async function play(cluster: Cluster, earlier: string, directory: string): Promi
 }
 
 async function main(): Promise<number> {
-  const { values } = parseArgs({ options: { from: { type: 'string' }, help: { type: 'boolean', default: false } } })
+  const { values } = parseArgs({
+    options: {
+      from: { type: 'string' },
+      'local-logs': { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
+  })
   if (values.from === undefined || values.help) {
     console.log(HELP)
     return values.help ? 0 : 2
@@ -174,7 +194,7 @@ async function main(): Promise<number> {
   })
   try {
     await beginPreferred(cluster)
-    const findings = await play(cluster, resolve(values.from), directory)
+    const findings = await play(cluster, resolve(values.from), directory, !values['local-logs'])
     console.log(['', ...findings, `${findings.length} findings; the logs are in ${directory}`].join('\n'))
     return findings.length === 0 ? 0 : 1
   } finally {

@@ -13,7 +13,12 @@ export interface Sidecar {
 }
 
 /** In a network namespace it has its default port. It ends with the cluster. */
-export async function startSidecar(cluster: Cluster, node: number, further: readonly string[] = []): Promise<Sidecar> {
+export async function startSidecar(
+  cluster: Cluster,
+  node: number,
+  further: readonly string[] = [],
+  main?: string,
+): Promise<Sidecar> {
   const { brokers, controllers, zookeepers, directory } = cluster
   const filesOf = (servers: readonly Server[]): readonly string[] => servers[node - 1]?.logFiles ?? []
   const { host = '127.0.0.1', namespace } = brokers[node - 1] ?? {}
@@ -26,7 +31,7 @@ export async function startSidecar(cluster: Cluster, node: number, further: read
   ]
   const sidecar = await Exporter.launch(['sidecar', ...flags, ...further], {
     name: `the sidecar of node ${node}`,
-    command: [...(namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace]), ...commandOf()],
+    command: [...(namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace]), ...commandOf(main)],
     port,
     hasListenFlag: false,
     output: join(directory, `sidecar${node}.txt`),
