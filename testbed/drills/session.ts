@@ -239,6 +239,8 @@ export class Session {
     if (act === undefined) throw new Error(`${name} has not begun`)
     this.#acts.set(name, { ...act, endedAt: this.now })
     if (this.now - act.startedAt > 500) this.print('act', `${name}: done`)
+    // An act can end between two samples. The watches must know of it, or the next act would not wait for the exporter.
+    this.#step('truth')
   }
 
   print(column: Row['column'], text: string): void {
