@@ -129,7 +129,9 @@ describe('the SBOM', () => {
     await once(registry.listen(0, '127.0.0.1'), 'listening')
     const { port } = registry.address() as AddressInfo
     const flags = [`--registry=http://127.0.0.1:${port}`, '--noproxy=127.0.0.1', `--cache=${join(scratch, 'cache')}`]
-    const audit = spawn(process.execPath, ['scripts/sbom.mjs', 'audit', ...flags], { timeout: minutes })
+    const audit = spawn(process.execPath, ['scripts/sbom.mjs', 'audit', '--loglevel=warn', ...flags], {
+      timeout: minutes,
+    })
     const [stdout, stderr] = await Promise.all([text(audit.stdout), text(audit.stderr), once(audit, 'exit')])
     expect(stdout + stderr).toContain(message)
     expect(audit.exitCode).toBe(code)
