@@ -18,6 +18,8 @@ const releases: Readonly<Record<string, string>> = {
   '1.1.0.txt': '50546beffe66619fceb58687d5bb2b084d2135c1d351921fd13980fff36cf211',
   '1.2.0.txt': '12a3b464650e8e8ea4a18fddbdee4f0645fee2b342189b38d456c236d4cf2214',
   '1.3.0.txt': '3c2ad78d74419a44f207142bad9d1d9cb56ccc4e04f95d4650dd7edfc6c626f5',
+  '1.4.0.txt': 'bb23175ba7f2a1ef48051ea2b3e02866a129307eda4dc79fa101fe68aa5d1dde',
+  '1.5.0.txt': '342f3d03da109bf885a458413c8cc43d43f444a4b2341fa41fde59ca0c5b61c0',
 }
 
 describe('the product', () => {
