@@ -75,7 +75,8 @@ async function issueRsa(name: string, by: string, isCa: boolean): Promise<void> 
     '-CAkey',
     at(`${by}.key`),
   ]
-  await openssl('req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...subject, ...files)
+  // The system's configuration requires a key identifier, which the generated CA lacks.
+  await openssl('req', '-config', '/dev/null', '-x509', '-newkey', 'rsa:2048', '-nodes', ...subject, ...files)
 }
 
 beforeAll(async () => {
