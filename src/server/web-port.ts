@@ -53,7 +53,7 @@ export function createWebPort({ listen, tls, telemetryPath }: Config['web'], isF
       handle = routes
       report = onError
       for (const [what, error] of errors.splice(0)) onError(what, error)
-      // A client that has given up must not take a turn, or a place among the scrapes.
+      // A client that has disconnected must not take a turn, or a place among the scrapes.
       for (const [request, response] of held.splice(0)) if (request.socket.writable) routes(request, response)
     },
   }

@@ -64,7 +64,7 @@ it('holds a scrape of /health if that is the telemetry path', async () => {
   expect(await scrape.response).toMatch(/metrics$/)
 })
 
-it('drops a held request whose client has given up', async () => {
+it('drops a held request whose client has disconnected', async () => {
   const { webPort, send } = await listening()
   const { socket, response } = await send('POST /api/v1/may-stop')
   socket.end()

@@ -163,8 +163,8 @@ export type RecordFacts = Omit<IncidentRecord, 'lanes'>
 /** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
 export const minImpactMs = 1_000
 /**
- * A broker that waits for another can look degraded for this long. Nobody acts on advice that is gone so soon. It is
- * also the general limit for "brief" and "at about that time". The value is a choice: less would list the side effects
+ * A broker that waits for another can look degraded for this long. An operator cannot act on advice this brief.
+ * The value is also the limit for "brief" and "at about that time". It is a choice: less would list the side effects
  * of a failover as causes, and more would hide short faults.
  */
 export const briefMs = 10_000
