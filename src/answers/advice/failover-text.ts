@@ -26,12 +26,17 @@ export const failoverWords: Words = (step, state) => ({
       ? [
           'Other brokers take over only if the active controller works, but it does not respond: check the controller first.',
         ]
-      : [
-          `Other brokers take over ${whenText(step.notBefore, `${step.hangs === true ? 'only if' : 'when'} the session expires`)}.`,
-          ...otherwiseText(step, state),
-        ],
+      : [takeoverText(step), ...otherwiseText(step, state)],
   cautions: [],
 })
+
+/** Promises nothing for a partition without another in-sync replica: it may go offline, or have an unclean election. */
+function takeoverText({ notBefore, hangs, isPartial }: Step): string {
+  const when = whenText(notBefore, `${hangs === true ? 'only if' : 'when'} the session expires`)
+  return isPartial === true
+    ? `Partitions with another in-sync replica fail over ${when}.`
+    : `Other brokers take over ${when}.`
+}
 
 export function isrShrinkText(situation: Situation): string {
   const ms = configuredIsrShrinkMs(situation)

@@ -456,7 +456,8 @@ const failOverOrStart: Rule<Leaders> = (situation, leaders) => {
   if (!canFailOver(leaders)) return starts
   const detail = String(needed.reduce((sum, { stranded }) => sum + stranded, 0))
   const counted = starts.map((step) => (step.reason === 'only_copy' ? { ...step, detail } : step))
-  return [failoverOf(situation, brokersOf(leaders)), ...counted]
+  const failover = failoverOf(situation, brokersOf(leaders))
+  return needed.length === 0 ? [failover] : [{ ...failover, isPartial: true }, ...counted]
 }
 
 function failoverOf(situation: Situation, ids: readonly number[], reason: Reason = 'failover'): Step {

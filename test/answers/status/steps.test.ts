@@ -22,7 +22,9 @@ describe('the steps as sentences', () => {
 
   it.each(statuses)('keep every caution of the advice: %s', (_, { advice, nextSteps, adviceBesideSteps }) => {
     const shown = [...nextSteps.flatMap(({ text, why }) => [text, why]), adviceBesideSteps].join(' ')
-    const cautions = advice.match(/Keep (?:its|their) disks?|Do not [^:.]*|take over|as of [\d:]+|Kafka still lists/g)
+    const cautions = advice.match(
+      /Keep (?:its|their) disks?|Do not [^:.]*|take over|fail over|as of [\d:]+|Kafka still lists/g,
+    )
     expect((cautions ?? []).filter((caution) => !shown.includes(caution))).toEqual([])
     expect(nextSteps.filter(({ why }) => why === '')).toEqual([])
   })
