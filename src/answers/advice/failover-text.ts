@@ -31,9 +31,9 @@ export const failoverWords: Words = (step, state) => ({
 })
 
 /** Promises nothing for a partition without another in-sync replica: it may go offline, or have an unclean election. */
-function takeoverText({ notBefore, hangs, isPartial }: Step): string {
+function takeoverText({ notBefore, hangs, mayBePartial }: Step): string {
   const when = whenText(notBefore, `${hangs === true ? 'only if' : 'when'} the session expires`)
-  return isPartial === true
+  return mayBePartial === true
     ? `Partitions with another in-sync replica fail over ${when}.`
     : `Other brokers take over ${when}.`
 }

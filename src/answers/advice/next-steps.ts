@@ -457,7 +457,7 @@ const failOverOrStart: Rule<Leaders> = (situation, leaders) => {
   const detail = String(needed.reduce((sum, { stranded }) => sum + stranded, 0))
   const counted = starts.map((step) => (step.reason === 'only_copy' ? { ...step, detail } : step))
   const failover = failoverOf(situation, brokersOf(leaders))
-  return needed.length === 0 ? [failover] : [{ ...failover, isPartial: true }, ...counted]
+  return needed.length === 0 ? [failover] : [{ ...failover, mayBePartial: true }, ...counted]
 }
 
 function failoverOf(situation: Situation, ids: readonly number[], reason: Reason = 'failover'): Step {

@@ -106,7 +106,7 @@ function adviseOn(
   if (stillWorks(reason)) return advice
   // The broker has been killed. It keeps its sockets open for as long as its disk hangs.
   if (hangs && isSessionEnding(situation, broker)) {
-    return { ...advice, steps: [brokerStep('wait', [broker], 'failover')] }
+    return { ...advice, steps: [{ ...brokerStep('wait', [broker], 'failover'), mayBePartial: true }] }
   }
 
   // An isolated broker may first be named only as a follower. Its own stalled partitions show the other direction.

@@ -481,6 +481,13 @@ describe('brokers that respond but do not work', () => {
     expect(stepsOf({ ...situation, judgement: { ...situation.judgement, sessions } })).toBe('wait 3 (failover)')
   })
 
+  it('promises no failover for a partition that only the killed broker has', () => {
+    const situation = state([...without3, on(3)], { degraded: { 3: 'not_writing' } }, hung3)()
+    const sessions = new Map([[3, { isRunningOut: true }]]) as unknown as State['judgement']['sessions']
+    const { advice } = headlineOf({ ...situation, judgement: { ...situation.judgement, sessions } })
+    expect(advice).toContain('Partitions with another in-sync replica fail over when the session expires.')
+  })
+
   it('suspects the inter-broker address of a broker that gets no metadata, and allows its restart', () => {
     const situation = state(behind3, { degraded: { 3: 'not_replicating' }, details: { hasNoMetadata: true } })()
     expect(stepsOf(situation)).toBe('check_network 3 (not_fetched_from); check_settings 3 (not_fetched_from)')
