@@ -53,7 +53,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['slow',                  'gate', 'paired', 'slower tests, and those that need tools',   manual(suite('slow'))],
   ['drills-kraft',          'gate', 'paired', 'real failures with KRaft',                  drills('kraft')],
   ['recordings',            'gate', 'paired', 'replays of real outages',                   long('suites/recordings/')],
-  ['simulator',             'gate', 'paired', 'stories of faults and of consumers',        long('suites/simulator/')],
+  ['simulator',             'gate', 'paired', 'simulated faults and consumers',            long('suites/simulator/')],
   ['browser',               'gate', 'paired', 'the pages in Chromium',                     suite('browser')],
   ['lint',                  'gate', 'paired', 'the linter and the formatter',              manual(shell('npm run lint'))],
   ['types',                 'gate', 'paired', 'the type check',                            shell('npm run typecheck')],
