@@ -213,7 +213,7 @@ function brokers(): AnyPanel {
     height: 7,
     title: 'Brokers',
     description:
-      'Session expires in: the time until ZooKeeper expires the session of a broker that is down, and its partitions fail over. The broker cannot start again before then.',
+      'Session expires in: the time until ZooKeeper expires the session of a broker that is down, and the failover begins. The broker cannot start again before then.',
     emptyText: 'No broker is known',
     more: 'kafka-ha-brokers',
     labels: { broker: { title: 'Broker', width: 70 } },

@@ -49,7 +49,7 @@ function verdicts(): readonly AnyPanel[] {
       {
         ...small,
         title: 'Next session expires in',
-        description: 'Time until ZooKeeper expires the session of a broker that is down, and its partitions fail over.',
+        description: 'Time until ZooKeeper expires the session of a broker that is down, and the failover begins.',
         emptyText: 'none known',
         queries: [[over('min', [], sessionExpiresIn), '']],
       },
@@ -105,7 +105,7 @@ function countdown(): AnyPanel {
       ...half,
       title: 'Time until session expiry',
       description:
-        'A healthy broker renews its session every third of the timeout. A steadily falling line is a broker without heartbeats; at 0, its partitions fail over. A gap means that ZooKeeper has no leader, so no session expires.',
+        'A healthy broker renews its session every third of the timeout. A steadily falling line is a broker without heartbeats; at 0, the failover begins. A gap means that ZooKeeper has no leader, so no session expires.',
       emptyText: 'No session is known, and with KRaft there is none',
       queries: [[`${left} > 0`, 'broker {{broker}}']],
     },

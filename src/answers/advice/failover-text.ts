@@ -24,18 +24,17 @@ export const failoverWords: Words = (step, state) => ({
   details:
     shownFaults(state, ['controller_silent']).length > 0
       ? [
-          'Other brokers take over only if the active controller works, but it does not respond: check the controller first.',
+          `${takeoverClause(step)} only if the active controller works, but it does not respond: check the controller first.`,
         ]
-      : [takeoverText(step), ...otherwiseText(step, state)],
+      : [
+          `${takeoverClause(step)} ${whenText(step.notBefore, `${step.hangs === true ? 'only if' : 'when'} the session expires`)}.`,
+          ...otherwiseText(step, state),
+        ],
   cautions: [],
 })
 
-/** Promises nothing for a partition without another in-sync replica: it may go offline, or have an unclean election. */
-function takeoverText({ notBefore, hangs, mayBePartial }: Step): string {
-  const when = whenText(notBefore, `${hangs === true ? 'only if' : 'when'} the session expires`)
-  return mayBePartial === true
-    ? `Partitions with another in-sync replica fail over ${when}.`
-    : `Other brokers take over ${when}.`
+function takeoverClause({ mayBePartial = false }: Step): string {
+  return mayBePartial ? 'Partitions that another broker can lead fail over' : 'Other brokers take over'
 }
 
 export function isrShrinkText(situation: Situation): string {

@@ -191,7 +191,7 @@ export interface Step {
   readonly mayBePaused?: boolean
   /** The broker accepts requests but does not finish them, which may be the fault of its disk. */
   readonly hangs?: boolean
-  /** For a failover: some of the targets' partitions may have no other in-sync replica. */
+  /** For a failover: the targets may have partitions that no other broker can lead. */
   readonly mayBePartial?: boolean
   /** Another step starts or restarts a broker, so this step's sentence must not seem to forbid that. */
   readonly beside?: 'start' | 'restart'

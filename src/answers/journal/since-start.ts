@@ -93,14 +93,25 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
   broker_degraded: { wasKnown: isDetectedLate, since: sinceCondition('broker_degraded') },
 }
 
+/** These have no entry while all is well, and a dying broker can make them unknown just before the fault shows. */
+const clusterWide: readonly KindName[] = [
+  'partitions_unavailable',
+  'partitions_wait',
+  'partitions_moving',
+  'no_controller',
+]
+
 export class StartupEntries {
   /** Only the first entry about a subject can describe the past. */
   readonly #seen = new Set<string>()
+  /** Those of `clusterWide` that any earlier state knew. */
+  readonly #onceKnown = new Set<KindName>()
 
   /** Sets `Entry.found` on the entries that describe the state at the start. */
   mark(entries: readonly Entry[], before: State, after: State): readonly Entry[] {
     const { startedAt } = after.judgement
     if (after.at.mono - startedAt > startupMs) return entries
+    for (const kind of clusterWide) if (subjects[kind]?.wasKnown(before, {}) === true) this.#onceKnown.add(kind)
     return entries.map((entry): Entry => {
       const { kind, fields } = entry
       const subject = subjects[kind]
@@ -110,7 +121,7 @@ export class StartupEntries {
       const since = subject.since?.(after, fields)
       if (since !== undefined && since < wallOf(startedAt, after.at)) return { ...entry, found: { since } }
       const wasSeenHealthy = subject.opposite !== undefined && this.#seen.has(keyOf(subject.opposite))
-      return wasSeenHealthy || subject.wasKnown(before, fields)
+      return wasSeenHealthy || this.#onceKnown.has(kind) || subject.wasKnown(before, fields)
         ? entry
         : { ...entry, found: subject.isNormal === true ? 'normal' : 'undated' }
     })

@@ -485,7 +485,7 @@ describe('brokers that respond but do not work', () => {
     const situation = state([...without3, on(3)], { degraded: { 3: 'not_writing' } }, hung3)()
     const sessions = new Map([[3, { isRunningOut: true }]]) as unknown as State['judgement']['sessions']
     const { advice } = headlineOf({ ...situation, judgement: { ...situation.judgement, sessions } })
-    expect(advice).toContain('Partitions with another in-sync replica fail over when the session expires.')
+    expect(advice).toContain('Partitions that another broker can lead fail over when the session expires.')
   })
 
   it('suspects the inter-broker address of a broker that gets no metadata, and allows its restart', () => {

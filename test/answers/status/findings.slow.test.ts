@@ -570,7 +570,7 @@ describe('a killed broker in ZooKeeper mode', () => {
   it('promises no failover for a partition that has no other in-sync replica', () => {
     const store = killed(8_000).receives('topology', topology({ topics: { t: [rf3(1), rf3(2), rf3(2, [2])] } }))
     expect(statusIn(store).advice).toMatch(
-      /^Partitions with another in-sync replica fail over in 10 s\. .*start broker 2: 1 partition has no other in-sync replica\./,
+      /^Partitions that another broker can lead fail over in 10 s\. .*start broker 2: 1 partition has no other in-sync replica\./,
     )
   })
 

@@ -80,3 +80,12 @@ it('a quorum that was seen with a leader was not lost before the exporter starte
   expect(new StartupEntries().mark([lost], state, state)[0]?.found).toBe('undated')
   expect(new StartupEntries().mark([led, lost], state, state)[1]).toEqual(lost)
 })
+
+it('partitions that were seen with leaders did not fail before the exporter started', () => {
+  const [healthy, unknown] = [cluster().state, new TestStore().state]
+  const failed = entry('partitions_unavailable', { leaderless: 0, unreachable_leader: 1, topics: 'orders' })
+  expect(new StartupEntries().mark([failed], unknown, unknown)[0]?.found).toBe('undated')
+  const startup = new StartupEntries()
+  startup.mark([], healthy, unknown)
+  expect(startup.mark([failed], unknown, unknown)).toEqual([failed])
+})
