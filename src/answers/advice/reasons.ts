@@ -127,7 +127,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       cautions: [],
     }),
   },
-  failover: { why: 'Other in-sync replicas take over when the session expires.', words: failoverWords },
+  failover: { why: 'The failover begins when the session expires.', words: failoverWords },
   leaves_isr: { why: 'Writes with acks=all wait until Kafka has shrunk the ISR.', words: isrShrinkWords },
   overdue: { why: 'No failover has happened for a minute.', words: overdueWords },
   election: { why: 'A running replica has all records, and should be elected soon.', words: electionWords },

@@ -80,7 +80,8 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
   no_controller: { wasKnown: ({ judgement }) => judgement.controller !== undefined },
   partitions_unavailable: { wasKnown: werePartitionsKnown, since: sinceCondition('leaderless', 'unreachable_leader') },
   partitions_wait: {
-    wasKnown: ({ judgement }) => judgement.awaited !== undefined,
+    // Once the partitions are known, `partitions_unavailable` has reported what the exporter found.
+    wasKnown: (before) => before.judgement.awaited !== undefined || werePartitionsKnown(before),
     since: sinceCondition('leaderless'),
   },
   partitions_moving: { wasKnown: ({ judgement }) => judgement.moves !== undefined },
