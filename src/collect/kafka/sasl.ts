@@ -14,7 +14,7 @@ import { throttled } from '../../model/facts/throttling.ts'
 import { deadline } from '../net/deadline.ts'
 import { commonVersion, readResponse, type Call } from './api.ts'
 import type { Authenticator } from './connection.ts'
-import { authenticate, type KerberosAuthenticator } from '../net/gssapi.ts'
+import { authenticate, contextExpired, type KerberosAuthenticator } from '../net/gssapi.ts'
 import { Writer } from '../net/writer.ts'
 
 const providers = {
@@ -100,6 +100,7 @@ export function saslAuthenticator(options: SaslOptions): Authenticator {
     } catch (error) {
       const failure = requestFailure ?? failed('auth', String(error).replace(/^Error: /, '')).failure
       if (rateLimitMessage.test(failure.detail)) return throttled('it refused this one with "Too many connects"')
+      if (requestFailure === undefined && contextExpired.test(failure.detail)) isExporterSide = true
       return { ok: false, failure: isExporterSide === true ? { ...failure, isExporterSide } : failure }
     }
   }

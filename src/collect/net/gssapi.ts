@@ -14,6 +14,9 @@ import { Writer } from './writer.ts'
 /** The error for an empty first challenge, which is how a ZooKeeper server without a SASL configuration responds. */
 export const kerberosNotAccepted = 'the server does not accept Kerberos authentication'
 
+/** The library's error if the exporter's ticket expires in the middle of the token exchange. */
+export const contextExpired = /^The referenced context has expired/
+
 /**
  * Runs the SASL/GSSAPI token exchange. `exchange` sends a length-prefixed token, and returns the length-prefixed
  * response.

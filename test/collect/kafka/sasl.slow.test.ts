@@ -204,3 +204,18 @@ describe('OAUTHBEARER', () => {
     expect(ms).toBeLessThan(4_000)
   })
 })
+
+it.each([
+  ['The referenced context has expired: Success', true],
+  ['A token had an invalid Message Integrity Check (MIC): Success', undefined],
+])(
+  'Kerberos fails after the first token with "%s": on the side of the exporter: %s',
+  async (detail, isExporterSide) => {
+    // Any server will do that responds to the first token with a challenge.
+    const broker = await brokerWith('GSSAPI', () => scramServer({ hash: 'sha256', ...user }))
+    const token = Buffer.from('n,,n=monitor,r=nonce').toString('base64')
+    const client = { contextComplete: false, step: () => Promise.reject(new Error(detail)) } as never
+    const failure = await refusal(broker, { mechanism: 'GSSAPI', kerberos: () => Promise.resolve({ client, token }) })
+    expect(failure).toEqual({ reason: 'auth', detail, isExporterSide })
+  },
+)
