@@ -202,13 +202,19 @@ export class SessionsSource implements Source<Sessions> {
     const { chroot, clock } = this.#options
     const receivedAt = clock()
     const ownSession = view.znodes?.value.session
-    const longestTimeout: TimeoutOf = (session, broker) =>
-      timeoutOf(session, this.#known) ??
-      (broker === undefined
-        ? undefined
-        : Math.max(maxDefaultTimeoutMs, configuredSessionTimeoutMs(view.configs?.value, broker) ?? 0))
-    const context = { chroot, sentAt, receivedAt, timeoutOf: longestTimeout, ownSession }
-    if (by === 'word') return readDump(text, context)
+    const knownTimeout: TimeoutOf = (session, broker) => {
+      const configured = broker === undefined ? undefined : configuredSessionTimeoutMs(view.configs?.value, broker)
+      return timeoutOf(session, this.#known) ?? (configured && Math.max(maxDefaultTimeoutMs, configured))
+    }
+    const assumedTimeout: TimeoutOf = (session, broker) =>
+      knownTimeout(session, broker) ?? (broker === undefined ? undefined : maxDefaultTimeoutMs)
+    const context = { chroot, sentAt, receivedAt, timeoutOf: assumedTimeout, ownSession }
+    if (by === 'word') {
+      // A timeout above the assumed one would pass for clock skew, and make every expiry too early. So a timeout is
+      // assumed only if the dump cannot be read without it.
+      const withoutAssumption = readDump(text, { ...context, timeoutOf: knownTimeout })
+      return withoutAssumption.ok ? withoutAssumption : readDump(text, context)
+    }
     const read = readAdminDump(text, context, this.#clocks.get(server))
     if (read.ok && read.value.clock !== undefined) this.#clocks.set(server, read.value.clock)
     return read

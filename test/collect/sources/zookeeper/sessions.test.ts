@@ -119,6 +119,15 @@ describe('the sessions source', () => {
     expect(rig.asked).toEqual([])
   })
 
+  it.each([
+    ['a long timeout is no clock skew', 85_000, 85_500],
+    ["the dump is still read if the leader's clock is behind", -120_000, -1_500],
+  ])('while the timeouts are unknown, %s', async (_, printedMs, expectedMs) => {
+    const rig = new Rig()
+    rig.answer = (word) => success(word === 'dump' ? rig.dump(printedMs) : refusal(word))
+    expect((await rig.pollAt(0))?.dump?.sessions.get('0xa')?.expiresAt).toBe(begin + expectedMs)
+  })
+
   it('reports no sessions if the chroot belongs to another cluster', async () => {
     const rig = new Rig()
     const wrongChroot = { configured: '/', holds: 'other_cluster', actual: undefined } as const
