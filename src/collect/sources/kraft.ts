@@ -144,9 +144,11 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const hasNobodyToAsk = this.#mode === 'zookeeper' && this.#configured.size === 0
     if (controllers.size === 0 && broker === undefined && !hasNobodyToAsk) return undefined
     const formerControllers = this.#formerControllers(answers)
+    const pendingLeaders = [...this.#unconfirmed.keys()].filter((text) => counted.has(text) && !answers.has(text))
     return {
       controllers,
       formerControllers,
+      ...(pendingLeaders.length > 0 && { pendingLeaders }),
       broker,
       fenced,
       metadataVersion: this.#metadataVersion,

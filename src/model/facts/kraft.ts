@@ -64,6 +64,8 @@ export interface KraftQuorum {
    * all voters respond at the addresses that the quorum reports.
    */
   readonly formerControllers?: readonly string[]
+  /** Controllers that claim to lead, and are left out of `controllers` for a few seconds, until a broker confirms that. */
+  readonly pendingLeaders?: readonly string[]
   readonly broker?: QuorumAnswer | undefined
   /** Brokers that are registered but fenced (DescribeCluster v2). Undefined if unknown. */
   readonly fenced?: ReadonlySet<number> | undefined

@@ -275,6 +275,15 @@ describe('controllers that report no cluster id', () => {
     expect(fact?.broker).toMatchObject({ kind: 'described', quorum: { leaderEpoch: 7 } })
   })
 
+  it('are listed as pending until the brokers confirm them', async () => {
+    const { controller, broker, setup } = await start()
+    controller.quorum = { leaderEpoch: 9 }
+    await expect.poll(async () => (await setup.poll())?.pendingLeaders, { timeout: 30_000 }).toEqual([controller.text])
+    broker.quorum = { leaderEpoch: 9 }
+    await setup.until({ [controller.text]: 'described' })
+    expect(await setup.poll()).not.toHaveProperty('pendingLeaders')
+  })
+
   it('are trusted after a delay if no broker can describe a quorum', async () => {
     const { controller, broker, setup } = await start()
     broker.quorum = follower

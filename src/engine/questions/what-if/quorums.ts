@@ -285,7 +285,9 @@ function isBrokerDown(situation: Situation, name: string): boolean {
 /** Whether a controller answers the exporter. undefined if the exporter does not probe that controller. */
 function controllerAnswers({ history, view, judgement }: Situation, name: string): boolean | undefined {
   const listener = history.quorums.kraft?.last?.addresses?.get(Number(name))
-  const answer = view.quorum?.value.controllers.get(listener === undefined ? name : addressText(listener))
+  const address = listener === undefined ? name : addressText(listener)
+  if (view.quorum?.value.pendingLeaders?.includes(address) === true) return true
+  const answer = view.quorum?.value.controllers.get(address)
   if (answer !== undefined) return answer.kind !== 'silent'
   const state = judgement.brokers.get(Number(name))?.state
   return state === undefined || state === 'unknown' ? undefined : state === 'up'

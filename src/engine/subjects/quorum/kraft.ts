@@ -338,6 +338,8 @@ function isLostWithoutLeader(
   { isReachable, exited }: BrokersUp,
   now: number,
 ): boolean {
+  // A pending leader is missing from the counts below, and brokers take a moment to find it.
+  if (quorum.pendingLeaders !== undefined) return false
   const { leaderlessSince, controllers, voters, answered, last } = memory
   // Infer dead voters from the broker probes only if no controller has ever responded directly. The probes can mislead,
   // because a combined node starts its controller before its broker.
