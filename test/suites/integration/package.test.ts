@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -153,26 +153,34 @@ it('copies Kerberos for the image with its dpkg entries and licences', () => {
   }
 })
 
-it('runs short commands with little more CPU time than Node needs to start', () => {
-  const cpuReporter = join(scratch, 'report-cpu.mjs')
-  writeFileSync(cpuReporter, "process.on('exit', () => process.stderr.write(JSON.stringify(process.cpuUsage())))")
-  /** CPU time in ms. The minimum of five runs excludes most noise from the machine. */
-  const cost = (...args: readonly string[]): number => {
-    const costs = Array.from({ length: 5 }, () => {
-      const { stderr } = spawnSync(process.execPath, ['--import', cpuReporter, ...args], {
-        encoding: 'utf8',
-        timeout: minutes,
-      })
-      const { user, system } = JSON.parse(stderr) as NodeJS.CpuUsage
-      return (user + system) / 1_000
-    })
-    return Math.min(...costs)
-  }
-  const main = join(dist, 'main.js')
-  const node = cost('--eval', '0')
-  for (const args of [['--version'], ['--help'], ['status', 'http://127.0.0.1:1'], ['may-stop', '--help']]) {
-    expect(cost(main, ...args) / node, args.join(' ')).toBeLessThan(2.5)
-  }
+/** V8's coverage report lists every script that the program loaded, including Node's own. */
+function runAndListScripts(args: readonly string[]) {
+  const coverage = mkdtempSync(join(scratch, 'coverage-'))
+  const { status } = spawnSync(program, args, { env: { ...process.env, NODE_V8_COVERAGE: coverage }, timeout: minutes })
+  const scripts = readdirSync(coverage).flatMap((name) => {
+    const { result } = JSON.parse(readFileSync(join(coverage, name), 'utf8')) as { result: { url: string }[] }
+    return result.map(({ url }) => url)
+  })
+  return { status, scripts }
+}
+
+// Loading code is most of a short command's work. `npm run bench -- commands` measures the time.
+it.each([
+  { command: '--version', maxKilobytes: 600, exitCode: 0 },
+  { command: '--help', maxKilobytes: 600, exitCode: 0 },
+  { command: 'status http://127.0.0.1:1', maxKilobytes: 750, exitCode: 3 },
+  { command: 'may-stop --help', maxKilobytes: 100, exitCode: 0 },
+])('loads less than $maxKilobytes kB of the bundle for $command', ({ command, maxKilobytes, exitCode }) => {
+  const { status, scripts } = runAndListScripts(command.split(' '))
+  expect(status).toBe(exitCode)
+  const files = scripts.filter((url) => url.startsWith('file:'))
+  expect(files).toContainEqual(expect.stringMatching(/\/dist\/main\.js$/))
+  const bytes = files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0)
+  expect(bytes / 1_000).toBeLessThan(maxKilobytes)
+  expect(files.length).toBeLessThan(35)
+  // The size excludes Node's own modules. Among them, undici (`fetch`) is slow to load.
+  expect(scripts).toContainEqual(expect.stringMatching(/^node:internal\//))
+  expect(scripts.filter((url) => url.includes('undici'))).toEqual([])
 })
 
 it('prints source-mapped stack traces', () => {
