@@ -7,6 +7,7 @@ import { groupBy } from '../helpers/group-by.ts'
 import { memoize } from '../helpers/memoize.ts'
 import { isRejection, type Failure } from '../helpers/result.ts'
 import type { BrokerMigration } from './migration.ts'
+import type { UnansweredByAddress } from './unanswered.ts'
 
 /**
  * A broker that is expected to run, because it is registered or has replicas. If it is no longer registered and has no
@@ -86,6 +87,8 @@ export interface Liveness {
   readonly cluster?: string | undefined
   /** The address at which each broker last responded. */
   readonly lastAddresses?: BrokerAddresses | undefined
+  /** The requests that take a lane of a broker's gate. Absent if there are none. */
+  readonly unanswered?: UnansweredByAddress | undefined
 }
 
 /** Broker id -> `host:port`. */
