@@ -93,7 +93,6 @@ export class Exporter {
         connection,
         clock,
         counters: counters.configs,
-        trigger: nothing,
         isQuorumLost: () => false,
         pace: paceOf('configs'),
       }),

@@ -10,6 +10,7 @@ import { ConnectionLimiter } from '../collect/kafka/connection-limiter.ts'
 import type { ConnectionOptions, Authenticator } from '../collect/kafka/connection.ts'
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
 import type { FrameBudget } from '../collect/net/framer.ts'
+import type { Gates } from '../collect/kafka/gate/gates.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
 import { tokenProvider } from '../collect/kafka/oauth-token.ts'
 import { saslAuthenticator } from '../collect/kafka/sasl.ts'
@@ -52,6 +53,9 @@ export interface SourceDeps {
   readonly trigger: (name: FactName) => void
   /** Requests an immediate poll of a source, and switches all sources to alert pace. */
   readonly alert: (name: FactName) => void
+  readonly gates: Gates
+  /** Set for `check`, which may be run again and again, and finds ZooKeeper by itself. */
+  readonly isOneShot?: boolean | undefined
   readonly isZooKeeperLost: () => boolean
   /** Writes a warning to the exporter's log. */
   readonly warn: (message: string, fields: Readonly<Record<string, string | number>>) => void
@@ -170,11 +174,12 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
   const { tickets, allowance, frameBudget } = access
   const { kerberosService } = zookeeper
   const kerberos = tickets && kerberosService ? (host: string) => tickets(host, kerberosService) : undefined
-  const brokerSetup = { connection: { ...access.kafka, frameBudget }, clock }
+  const brokerSetup = { connection: { ...access.kafka, frameBudget }, gates: deps.gates, clock }
   const ensembleSetup = { ...zookeeper, tls: access.zookeeperTls, clock }
   const scheduling = (name: FactName) => ({
     pace: deps.paceOf?.(name) ?? sources[name].pace,
     trigger: () => trigger(name),
+    pollAgain: () => trigger(name),
     alert: () => alert(name),
   })
   return {
@@ -220,6 +225,7 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
         ...brokerSetup,
         ...scheduling('configs'),
         isQuorumLost: isZooKeeperLost,
+        ensemble: deps.isOneShot === true ? undefined : { servers: zookeeper.servers, tls: access.zookeeperTls },
         exportedKeys: config.exportedTopicKeys,
         counters,
       }),

@@ -1,6 +1,6 @@
 /**
- * Runs the sources of one cluster. After a reload, it restarts only the sources whose settings have changed: without a
- * ZooKeeper quorum, each restart of the source `configs` blocks one more thread of a broker.
+ * Runs the sources of one cluster. After a reload, it restarts only the sources whose settings have changed, and keeps
+ * the brokers' gates.
  */
 import { isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config } from '../config/config.ts'
@@ -19,8 +19,11 @@ import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.t
 import { triggered } from '../engine/pace.ts'
 import { progressSources } from '../engine/questions/what-if/freshness.ts'
 import { ProbeHandover } from './probe-handover.ts'
+import { Gates } from '../collect/kafka/gate/gates.ts'
+import { symptomsOf } from '../collect/kafka/gate/symptoms.ts'
+import type { RequestSubject } from '../model/facts/unanswered.ts'
 
-export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf'> {
+export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf' | 'isOneShot'> {
   readonly clock: Clock
   readonly warn: SourceDeps['warn']
   readonly onError: (source: FactName, error: unknown) => void
@@ -36,6 +39,7 @@ export class RunningSources {
   readonly #store: Store
   readonly #deps: RunningSourcesDeps
   readonly #access: Access
+  readonly #gates: Gates
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
@@ -51,7 +55,16 @@ export class RunningSources {
     this.#store = store
     this.#deps = deps
     this.#access = new Access(config, deps.warn)
+    this.#gates = new Gates({
+      clock: deps.clock,
+      isOneShot: deps.isOneShot,
+      symptomsOf: (address) => symptomsOf(address, store.state.view, isZookeeperQuorumLost(store.state)),
+    })
     this.#add(factNames, config)
+  }
+
+  get withheldSubjects(): ReadonlySet<RequestSubject> {
+    return this.#gates.withheldSubjects
   }
 
   get canary(): CanarySource | undefined {
@@ -72,7 +85,9 @@ export class RunningSources {
   async stop(): Promise<void> {
     this.#phase = 'stopped'
     this.#access.allowance?.release()
-    await Promise.all([...this.#runners.values()].reverse().map((runner) => runner.stop()))
+    const stopped = [...this.#runners.values()].reverse().map((runner) => runner.stop())
+    this.#gates.close()
+    await Promise.all(stopped)
   }
 
   trigger(name: FactName): void {
@@ -97,7 +112,9 @@ export class RunningSources {
   async reconfigure(config: Config): Promise<void> {
     const before = this.#config
     this.#config = config
+    const { kafka } = this.#access
     this.#access.update(config)
+    if (this.#access.kafka !== kafka) this.#gates.retireConnections()
     const changed = factNames.filter(
       (name) =>
         before.sources[name] !== config.sources[name] ||
@@ -127,6 +144,8 @@ export class RunningSources {
     const create = creators(config, this.#access, {
       clock: this.#deps.clock,
       warn: this.#deps.warn,
+      gates: this.#gates,
+      isOneShot: this.#deps.isOneShot,
       paceOf: this.#deps.paceOf,
       trigger: (name) => this.trigger(name),
       alert: (name) => {

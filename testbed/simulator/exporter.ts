@@ -190,6 +190,7 @@ export class Exporter {
       state,
       zookeeperServers: [],
       hasSparedBrokers: false,
+      withheld: new Set<never>(),
       late: [],
       refused: [],
       isCutShort: false,

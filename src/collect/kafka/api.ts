@@ -114,9 +114,16 @@ export interface Call<T> {
    * negotiation.
    */
   readonly hasPlainResponseHeader?: boolean
+  /** For an API whose requests differ in what they can wait for: see gate/requests.ts. */
+  readonly variant?: 'search' | 'topics'
   readonly body: Buffer
   decode(response: Buffer): Result<T>
+  /** Whether a quota makes the broker ignore the connection for a while after this response frame (KIP-219). */
+  readonly mutesConnection?: (response: Buffer) => boolean
 }
+
+/** The result of a request for which the broker supports no suitable API version. */
+export const notOffered = failed('protocol', 'the broker and this exporter share no version of a request')
 
 /** API key -> the versions that a broker accepts. */
 export type ApiVersions = ReadonlyMap<number, { readonly min: number; readonly max: number }>
@@ -127,6 +134,14 @@ export type ApiVersions = ReadonlyMap<number, { readonly min: number; readonly m
  */
 export function isOlderThan37(versions: ApiVersions): boolean {
   return (versions.get(apiKeys.DescribeCluster)?.max ?? 0) < 1
+}
+
+/** The key of DescribeUserScramCredentials, which every broker offers from Kafka 2.7 on. */
+const firstApiOf27 = 50
+
+/** Such a leader writes its ISRs to ZooKeeper itself (KIP-497). */
+export function isOlderThan27(versions: ApiVersions): boolean {
+  return isOlderThan37(versions) && !versions.has(firstApiOf27)
 }
 
 /** Returns the newest version from `min` to `max` that the broker supports, or undefined if there is none. */

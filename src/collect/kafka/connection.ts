@@ -18,6 +18,7 @@ import { apiKeys, type ApiName, type ApiVersions, type Call } from './api.ts'
 import { negotiateVersions } from './api-versions.ts'
 import type { ConnectionLimiter } from './connection-limiter.ts'
 import { Writer } from '../net/writer.ts'
+import type { RequestCounters } from '../net/network-failure.ts'
 
 /**
  * Authenticates a new connection. `remainingMs` returns the timeout for the next request. The result is the SASL
@@ -77,6 +78,8 @@ const expiryFraction = 0.97
  * the connection's timeout.
  */
 const maxPermitWaitMs = 5_000
+
+export const closedByExporter = failed('closed', 'closed by this exporter')
 
 /** A connection stops being `usable` after a request timeout, a malformed response or a long idle time. */
 export class Connection extends RequestConnection {
@@ -180,32 +183,50 @@ export class Connection extends RequestConnection {
     return [...this.pending.values()].some(({ isExpired }) => !isExpired)
   }
 
-  /** Whether every request has been answered, including those that timed out. */
-  get isFullyAnswered(): boolean {
-    return this.pending.size === 0
+  /** The time since the last bytes arrived. */
+  get silentMs(): number {
+    return performance.now() - this.receivedAt
+  }
+
+  /** Whether a part of a response has arrived. */
+  get isReceiving(): boolean {
+    return this.framer.hasPart
+  }
+
+  /** Replaces `ConnectionOptions.maxFrameBytes` for the next responses. */
+  limitFrames(maxBytes: number): void {
+    this.framer.limit = maxBytes
   }
 
   /**
    * Sends a request and decodes its response. Fails with `hung` at the deadline, or with the close reason if the
-   * connection closes.
+   * connection closes. On a connection that sources share, `counters` are those of the request's source.
    */
-  async request<T>(call: Call<T>, deadlineMs: number): Promise<Result<T>> {
+  async request<T>(call: Call<T>, deadlineMs: number, counters?: RequestCounters): Promise<Result<T>> {
+    const response = await this.send(call, deadlineMs, counters)
+    return response.ok ? this.decode(call, response.value, counters) : response
+  }
+
+  /** The first half of `request`. Resolves with the response's frame. */
+  async send(call: Call<unknown>, deadlineMs: number, counters?: RequestCounters): Promise<Result<Buffer>> {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }
-    this.#events.sent?.(call.api)
+    const counter = counters ?? this.#events
+    counter.sent?.(call.api)
     const response = await this.exchange(call.api, deadlineMs, (correlationId) =>
       frame(call, correlationId, this.#options.clientId),
     )
-    if (!response.ok) {
-      this.#hasTimedOut ||= response.failure.reason === 'hung'
-      return response
-    }
+    this.#hasTimedOut ||= !response.ok && response.failure.reason === 'hung'
+    return response
+  }
+
+  decode<T>(call: Call<T>, response: Buffer, owner = this.#events.owner): Promise<Result<T>> {
     const decode = (): Result<T> => {
       // A flexible response header ends with tagged fields. Brokers send none, which is encoded as one zero byte.
       const isFlexible = call.flexible && call.hasPlainResponseHeader !== true
-      if (isFlexible && response.value[4] !== 0) return failed('protocol', 'tagged fields in a response header')
-      return call.decode(response.value.subarray(isFlexible ? 5 : 4))
+      if (isFlexible && response[4] !== 0) return failed('protocol', 'tagged fields in a response header')
+      return call.decode(response.subarray(isFlexible ? 5 : 4))
     }
-    return this.decoded(response.value, decode, this.#events.owner)
+    return this.decoded(response, decode, owner)
   }
 
   protected onFrame(response: Buffer): void {

@@ -61,9 +61,10 @@ export function describeConfigsCall(
     body.int8(0) // include_synonyms
     if (version >= 3) body.int8(0) // include_documentation
   }
-  return newestCall(versions, 'DescribeConfigs', supported, write, (response, version) =>
+  const call = newestCall(versions, 'DescribeConfigs', supported, write, (response, version) =>
     decodeDescribeConfigs(response, version, names.length),
   )
+  return call && type === 'topic' ? { ...call, variant: 'topics' } : call
 }
 
 /** `maxResources` is the number of resources in the request. */

@@ -1,5 +1,5 @@
 /**
- * DescribeProducers (KIP-664): finds the oldest open transaction of each partition. The leader answers from memory.
+ * DescribeProducers (KIP-664): finds the oldest open transaction of each partition.
  *
  *     Request v0   [name [partition_indexes]]
  *     Response v0  throttle_time_ms [name [partition_index error_code error_message [active_producers]]]

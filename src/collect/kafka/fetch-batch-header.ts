@@ -260,3 +260,8 @@ function readLegacyMessage(reader: Reader, magic: 0 | 1, offset: number, bytes: 
     bytes,
   }
 }
+
+/** throttle_time_ms follows the correlation id. */
+export function isThrottledFetch(frame: Buffer): boolean {
+  return frame.length >= 8 && frame.readInt32BE(4) > 0
+}

@@ -165,13 +165,15 @@ export function listOffsetsCall(
     if (version >= 2) body.int8(isolationLevel)
     writeTopics(body, version, { layout, rows, ...topics, at: times ?? timestamp })
   }
-  return newestCall(
+  const isTime = isNewest || position === oldestTimestamp
+  const call = newestCall(
     versions,
     'ListOffsets',
     needed === undefined ? supportedBy(versions) : { ...supported, oldest: needed, newest: needed },
     write,
-    (response, version) => decodeListOffsets(response, version, topics.names, isNewest || position === oldestTimestamp),
+    (response, version) => decodeListOffsets(response, version, topics.names, isTime),
   )
+  return call && (isTime || times !== undefined) ? { ...call, variant: 'search' } : call
 }
 
 interface RequestedTopics {

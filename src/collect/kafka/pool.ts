@@ -1,14 +1,20 @@
 /**
- * The Kafka connections of one source: one for each broker address, opened on demand and replaced when they time out or
- * expire.
+ * How one source sends requests to brokers. A request that can block goes through the broker's gate. For the others, the
+ * pool has one connection for each address, opened on demand and replaced when it times out or expires.
  */
+import { isDeepStrictEqual } from 'node:util'
+import { memoize } from '../../model/helpers/memoize.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import { failed, success, type Result } from '../../model/helpers/result.ts'
 import { isThrottled } from '../../model/facts/throttling.ts'
-import type { ApiVersions, Call } from './api.ts'
-import { Connection, type ConnectionOptions } from './connection.ts'
+import { notOffered, type ApiVersions, type Call } from './api.ts'
+import { closedByExporter, Connection, type ConnectionOptions } from './connection.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
+import { withheld } from './gate/gate.ts'
+import { Gates } from './gate/gates.ts'
+import type { Sender } from './gate/lane-connection.ts'
+import { routeOf } from './gate/requests.ts'
 
 interface Slot {
   readonly opening: Promise<Result<Connection>>
@@ -16,105 +22,114 @@ interface Slot {
   opened: Result<Connection> | undefined
 }
 
-/**
- * Callbacks for a late response and for a closed connection. If they are given, the pool keeps a connection open after
- * a request timeout, so that it can still report these events.
- */
-export interface PoolListener {
-  /** Called when a broker responds to a request that has already timed out. */
-  readonly late: (address: string) => void
-  /** Called when a broker closes the connection. */
-  readonly closed: (address: string) => void
+export interface PoolSetup {
+  readonly connection: ConnectionOptions
+  readonly counters: RequestCounters
+  /** The cluster's gates. Only a source that runs alone, as in a test or a bench, may do without. */
+  readonly gates?: Gates | undefined
+  /** See `Sender.pollAgain`. */
+  readonly pollAgain?: () => void
 }
 
-/** The result of a request for which the broker supports no suitable API version. */
-export const notOffered = failed('protocol', 'the broker and this exporter share no version of a request')
+type BuildCall<T> = (versions: ApiVersions) => Call<T> | undefined
 
 export class Pool {
-  readonly #options: ConnectionOptions
-  readonly #counters: RequestCounters
-  readonly #listener: PoolListener | undefined
+  readonly gates: Gates
+  readonly #ownsGates: boolean
+  readonly #sender: Sender
   readonly #slots = new Map<string, Slot>()
   /** Connections that have been replaced. Each is closed when its last pending request finishes. */
   readonly #replaced = new WeakSet<Connection>()
-  #closed = false
 
-  constructor(options: ConnectionOptions, counters: RequestCounters, listener?: PoolListener) {
-    this.#options = options
-    this.#counters = counters
-    this.#listener = listener
+  constructor({ connection, counters, gates, pollAgain }: PoolSetup) {
+    this.gates = gates ?? new Gates()
+    this.#ownsGates = gates === undefined
+    this.#sender = { options: connection, counters, pollAgain, isClosed: false }
   }
 
   /**
    * Sends one request to a broker within the deadline, and connects first if necessary. If `call` returns undefined,
    * the broker does not support the API, and the result is `notOffered`. Every failure is counted in the exporter's
-   * metrics, except `notOffered` for an `optional` request.
-   *
-   * If an existing connection closes during the request, the request is sent once more on a new connection, because
-   * brokers and load balancers close old connections.
+   * metrics, except `withheld`, and `notOffered` for an `optional` request.
    */
   async request<T>(
     address: Address,
-    call: (versions: ApiVersions) => Call<T> | undefined,
+    call: BuildCall<T>,
     deadlineMs: number,
     need: 'needed' | 'optional' = 'needed',
   ): Promise<Result<T>> {
-    const until = unblockedNow() + deadlineMs
-    const key = addressText(address)
-    const existing = this.#slots.get(key)?.opened
-    let result = await this.#requestOnce(address, call, deadlineMs)
-    const wasUsed = existing !== undefined && existing.ok && this.#slots.has(key)
-    if (!result.ok && result.failure.reason === 'closed' && wasUsed) {
-      result = await this.#requestOnce(address, call, Math.max(1, until - unblockedNow()))
-    }
-    const isOptionalAndUnsupported = need === 'optional' && result === notOffered
-    if (!result.ok && !isOptionalAndUnsupported) this.#counters.failed(key, result.failure)
+    const result = this.#sender.isClosed ? closedByExporter : await this.#route(address, call, deadlineMs)
+    const isExpected = result === withheld || (need === 'optional' && result === notOffered)
+    if (!result.ok && !isExpected) this.#sender.counters.failed(addressText(address), result.failure)
     return result
   }
 
   /** Closes the connections to all addresses that are not in the list. */
   retainOnly(addresses: readonly Address[]): void {
     const wanted = new Set(addresses.map(addressText))
-    for (const key of this.#slots.keys()) if (!wanted.has(key)) this.disconnect(key)
-  }
-
-  /** Closes the connection to this `host:port`. The next request opens a new one. */
-  disconnect(key: string): void {
-    void this.#slots.get(key)?.opening.then((opened) => opened.ok && opened.value.destroy())
-    this.#slots.delete(key)
+    for (const [key, { opening }] of this.#slots) {
+      if (wanted.has(key)) continue
+      void opening.then((opened) => opened.ok && opened.value.destroy())
+      this.#slots.delete(key)
+    }
   }
 
   /** Closes all connections for good. A poll that is still running cannot open new ones. */
   close(): void {
-    this.#closed = true
+    this.#sender.isClosed = true
     this.retainOnly([])
+    if (this.#ownsGates) this.gates.close()
   }
 
-  async #requestOnce<T>(
-    address: Address,
-    call: (versions: ApiVersions) => Call<T> | undefined,
-    deadlineMs: number,
-  ): Promise<Result<T>> {
+  async #route<T>(address: Address, build: BuildCall<T>, deadlineMs: number): Promise<Result<T>> {
     const until = unblockedNow() + deadlineMs
-    // Limit the wait to this request's deadline, because the connection may be opening for another request that has a
-    // later deadline. The extra 10 ms let a connection attempt with the same deadline fail first, so that its more
-    // specific failure reason is reported.
-    const opened = await deadline(this.#connection(address, deadlineMs), deadlineMs + 10)
-    const connection = opened ?? failed('hung', `no connection within ${Math.round(deadlineMs)} ms`)
+    const wasOpen = this.#slots.get(addressText(address))?.opened?.ok === true
+    const probed = this.gates.of(address).versions
+    const known =
+      probed === undefined ? await this.#connectionWithin(address, deadlineMs) : success({ versions: probed })
+    if (!known.ok) return known
+    if (this.#sender.isClosed) return closedByExporter
+    const { versions } = known.value
+    const built = build(versions)
+    if (built === undefined) return notOffered
+    const call: BuildCall<T> = (actual) => (areSameVersions(actual, versions) ? built : build(actual))
+    const leftMs = (): number => Math.max(1, until - unblockedNow())
+    const route = routeOf(built, versions)
+    if (typeof route === 'object')
+      return this.gates.of(address).request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
+    if (route === 'asks_leaders' && this.gates.isAnyBlockingListOffsets) return withheld
+    const result = await this.#requestOnce(address, call, leftMs())
+    // Brokers and load balancers close old connections, so such a request is sent once more.
+    const isClosed = !result.ok && result.failure.reason === 'closed'
+    return isClosed && wasOpen && this.#slots.has(addressText(address))
+      ? this.#requestOnce(address, call, leftMs())
+      : result
+  }
+
+  async #requestOnce<T>(address: Address, call: BuildCall<T>, deadlineMs: number): Promise<Result<T>> {
+    const until = unblockedNow() + deadlineMs
+    const connection = await this.#connectionWithin(address, deadlineMs)
     if (!connection.ok) return connection
     const request = call(connection.value.versions)
     if (request === undefined) return notOffered
     const result = await connection.value.request(request, Math.max(1, until - unblockedNow()))
-    // If the pool has a `listener`, keep a timed-out connection open so that late responses are reported. Close it once
-    // it has been replaced.
-    const isAbandoned = !connection.value.working && this.#listener === undefined
-    const isRetired = isAbandoned || this.#replaced.has(connection.value)
+    const isRetired = !connection.value.working || this.#replaced.has(connection.value)
     if (isRetired && !connection.value.hasPendingRequest) connection.value.destroy()
     return result
   }
 
+  /**
+   * The connection may be opening for another request that has a later deadline. The extra 10 ms let an attempt with the
+   * same deadline fail first, so that its more specific failure reason is reported.
+   */
+  async #connectionWithin(address: Address, deadlineMs: number): Promise<Result<Connection>> {
+    const opened = await deadline(this.#connection(address, deadlineMs), deadlineMs + 10)
+    if (opened?.ok === true && opened.value.closure !== undefined) return { ok: false, failure: opened.value.closure }
+    return opened ?? failed('hung', `no connection within ${Math.round(deadlineMs)} ms`)
+  }
+
   async #connection(address: Address, deadlineMs: number): Promise<Result<Connection>> {
-    if (this.#closed) return failed('closed', 'closed by this exporter')
+    if (this.#sender.isClosed) return closedByExporter
     const key = addressText(address)
     const existing = this.#slots.get(key)
     if (
@@ -134,14 +149,9 @@ export class Pool {
    */
   async #open(address: Address, old: Connection | undefined, deadlineMs: number): Promise<Result<Connection>> {
     if (old?.working === false) this.#retire(old)
-    const key = addressText(address)
-    const events = {
-      owner: this.#counters,
-      sent: (api: string) => this.#counters.sent(api),
-      late: () => this.#listener?.late(key),
-      closed: () => this.#listener?.closed(key),
-    }
-    const opened = await Connection.open(address, this.#options, events, deadlineMs)
+    const { options, counters } = this.#sender
+    const events = { owner: counters, sent: (api: string) => counters.sent(api) }
+    const opened = await Connection.open(address, options, events, deadlineMs)
     if (old?.working === true && !opened.ok && isThrottled(opened.failure)) return success(old)
     if (old !== undefined) this.#retire(old)
     return opened
@@ -154,3 +164,6 @@ export class Pool {
     if (!connection.hasPendingRequest) connection.destroy()
   }
 }
+
+/** They differ only while a broker is upgraded, and a large request is costly to encode again. */
+const areSameVersions = memoize((a: ApiVersions, b: ApiVersions) => isDeepStrictEqual(a, b))

@@ -22,7 +22,6 @@ export type ProbeState<V> =
       readonly up: true
       readonly view: V
       readonly returnedAt: number | undefined
-      readonly movedAt?: number
       readonly newConnectionFailure?: Failure
     }
   | { readonly up: false; readonly failure: Failure; readonly since?: number | undefined }
@@ -101,9 +100,6 @@ export class Prober<V> {
   #probing: Promise<void> | undefined
   #lastConnectAt = -Infinity
   #returnedAt: number | undefined
-  /** The IP address that responded last. */
-  #peer: string | undefined
-  #movedAt: number | undefined
   #hasChanged = false
   /** Whether `#hungConnection` was reset, which means that the hung process has exited. */
   #wasReset = false
@@ -173,10 +169,9 @@ export class Prober<V> {
     const connection = await this.#reconnect()
     const result = connection.ok ? await this.#sendProbe(connection.value) : connection
     if (this.#closed) return
-    const hasMoved = this.#peer !== undefined && this.#peer !== this.#connection?.peer
     if (result.ok) {
       if (this.#setup.triesNewConnections === true) this.#trial = new ConnectionTrial(this.#address, this.#setup)
-      this.#markUp(result.value, hasMoved)
+      this.#markUp(result.value)
     } else {
       const isOnlyAtConnect = result.failure.reason === 'hung' && !this.#hasProbeHung
       this.#markDown(isOnlyAtConnect ? { ...result.failure, isOnlyAtConnect } : result.failure)
@@ -313,9 +308,7 @@ export class Prober<V> {
     this.#setup.alert()
   }
 
-  #markUp(view: V, hasMoved = false): void {
-    this.#peer = this.#connection?.peer
-    if (hasMoved) this.#movedAt = this.#setup.clock().mono
+  #markUp(view: V): void {
     this.unansweredSince = undefined
     this.#hungConnection?.destroy()
     this.#hungConnection = undefined
@@ -329,14 +322,13 @@ export class Prober<V> {
       up: true,
       view,
       returnedAt: this.#returnedAt,
-      ...(this.#movedAt !== undefined && { movedAt: this.#movedAt }),
       ...(newConnectionFailure && { newConnectionFailure }),
     }
     const isSame =
       previous?.up === true &&
       previous.newConnectionFailure === newConnectionFailure &&
       this.#setup.same(previous.view, view)
-    if (hasMoved || !isSame) this.#setup.changed()
+    if (!isSame) this.#setup.changed()
   }
 
   #markDown(failure: Failure): void {

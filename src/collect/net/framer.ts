@@ -41,6 +41,10 @@ export class Framer {
     this.limit = limit
   }
 
+  get hasPart(): boolean {
+    return this.#size !== undefined
+  }
+
   /** Returns the frames that this chunk completes, without their size prefixes. */
   push(chunk: Buffer): Result<readonly Buffer[]> {
     const frames: Buffer[] = []

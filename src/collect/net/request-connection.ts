@@ -95,6 +95,7 @@ export abstract class RequestConnection {
     this.socket.cork()
     for (const part of parts) this.socket.write(part)
     this.socket.uncork()
+    if (deadlineMs === Infinity) return response
     const inTime = await deadline(response, deadlineMs)
     if (inTime !== undefined) return inTime
     const late = this.pending.get(id)

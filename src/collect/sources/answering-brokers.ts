@@ -13,14 +13,12 @@ export interface AnsweringBroker {
   readonly text: string
   /** When the broker last came back up, in `mono` ms. Undefined if it was never seen down. */
   readonly returnedAt: number | undefined
-  /** See `TargetState`. */
-  readonly movedAt?: number | undefined
 }
 
 export function answeringBrokers({ liveness, knownBrokers }: View): readonly AnsweringBroker[] {
   return [...respondingAddresses(knownBrokers, liveness?.value)].map(([id, text]) => {
     const state = liveness?.value.targets.get(text)
     const up = state?.up === true ? state : undefined
-    return { id, address: parseAddressText(text), text, returnedAt: up?.returnedAt, movedAt: up?.movedAt }
+    return { id, address: parseAddressText(text), text, returnedAt: up?.returnedAt }
   })
 }

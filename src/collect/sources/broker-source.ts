@@ -2,13 +2,12 @@
  * The base class of the sources that send requests to brokers.
  */
 import type { ConnectionOptions } from '../kafka/connection.ts'
-import { Pool } from '../kafka/pool.ts'
+import { Pool, type PoolSetup } from '../kafka/pool.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import type { Counters, Pace } from './source.ts'
 
 /** The dependencies of a source that sends requests to brokers. */
-export interface BrokerSetup {
-  readonly connection: ConnectionOptions
+export interface BrokerSetup extends PoolSetup {
   readonly counters: Counters
   readonly pace: Pace
 }
@@ -17,7 +16,7 @@ export interface TimedBrokerSetup extends BrokerSetup {
   readonly clock: Clock
 }
 
-/** Each source has a pool with one connection to each broker, so that a slow request does not delay other sources. */
+/** Each source has its own pool, so that a large response does not delay other sources. */
 export abstract class BrokerSource<Setup extends BrokerSetup = BrokerSetup> {
   pace: Pace
   protected readonly setup: Setup
@@ -29,7 +28,7 @@ export abstract class BrokerSource<Setup extends BrokerSetup = BrokerSetup> {
     this.pace = setup.pace
     const connection: ConnectionOptions =
       maxFrameBytes === undefined ? setup.connection : { ...setup.connection, maxFrameBytes }
-    this.pool = new Pool(connection, setup.counters)
+    this.pool = new Pool({ ...setup, connection })
   }
 
   close(): void {

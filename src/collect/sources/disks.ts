@@ -2,9 +2,8 @@
  * The source `disks`: whether each broker's log directories are online, and how full they are. DescribeLogDirs is
  * expensive for a broker, so the source polls seldom, and speeds up only while a disk is filling quickly.
  */
-import { errorCodes, refusals } from '../kafka/api.ts'
+import { errorCodes, notOffered, refusals } from '../kafka/api.ts'
 import { describeLogDirsCall } from '../kafka/describe-log-dirs.ts'
-import { notOffered } from '../kafka/pool.ts'
 import type { LogDir, Disks } from '../../model/facts/disks.ts'
 import { failed } from '../../model/helpers/result.ts'
 import { asReported } from '../../model/facts/topology.ts'

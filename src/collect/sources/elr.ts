@@ -8,7 +8,7 @@ import {
   type Cursor,
   type DescribedPartitions,
 } from '../kafka/describe-topic-partitions.ts'
-import { notOffered } from '../kafka/pool.ts'
+import { notOffered } from '../kafka/api.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { highestMinIsr, type Configs } from '../../model/facts/configs.ts'
 import { noLeader, type EligibleReplicas, type Elr, type Partitions } from '../../model/facts/topology.ts'

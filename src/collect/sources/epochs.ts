@@ -3,10 +3,9 @@
  * verdicts decide which partitions and epochs to ask about (`View.epochQueries`). Requests are sent only after a leader
  * change.
  */
-import { errorCodes } from '../kafka/api.ts'
+import { errorCodes, notOffered } from '../kafka/api.ts'
 import { listOffsetsCall, replicaLogEnd } from '../kafka/list-offsets.ts'
 import { offsetForLeaderEpochCall, type EpochEndOffset, type EpochRequest } from '../kafka/offset-for-leader-epoch.ts'
-import { notOffered } from '../kafka/pool.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { UncheckedReason } from '../../model/records/data-loss.ts'
 import type { EpochEnd, EpochEnds, EpochQuery } from '../../model/facts/epochs.ts'

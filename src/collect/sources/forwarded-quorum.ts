@@ -2,7 +2,7 @@
  * Queries the KRaft quorum through brokers. A broker forwards DescribeQuorum to the active controller. While there is
  * no active controller, the broker holds the request.
  *
- * The exporter leaves such a request pending on a dedicated connection, and later polls try other brokers. When the
+ * Such a request takes its lane in the broker's gate, and later polls try other brokers. When the
  * late response arrives, it triggers another poll.
  */
 import { answerOfFailure, describeQuorumCall, readAnswer } from '../kafka/describe-quorum.ts'
@@ -14,12 +14,7 @@ import { firstAnswer } from '../net/first-answer.ts'
 import type { Triggers } from './source.ts'
 import type { AnsweringBroker } from './answering-brokers.ts'
 import type { TimedBrokerSetup } from './broker-source.ts'
-
-/**
- * Wait until the broker itself times out the forwarded request, which it does after 60 s. Retrying earlier is useless,
- * because the retry would wait in the same queue.
- */
-const forwardedRequestMs = 65_000
+import { forwardedRequestMs } from '../kafka/gate/gate.ts'
 
 /**
  * If a broker has not responded within this time, the next broker is tried too, in case only the first one is cut off
@@ -33,20 +28,18 @@ export interface ForwardedQuorum {
   close(): void
 }
 
-export function forwardedQuorum({ connection, counters, clock, alert }: TimedBrokerSetup & Triggers): ForwardedQuorum {
-  const pool = new Pool(connection, counters)
-  /** Brokers with an unanswered request. */
-  const pending = new Set<string>()
+export function forwardedQuorum(setup: TimedBrokerSetup & Triggers): ForwardedQuorum {
+  const { counters, clock, alert } = setup
+  const pool = new Pool(setup)
+  const isPending = ({ address }: AnsweringBroker): boolean => pool.gates.of(address).stateOf('quorum').lane.isInUse
   let lastAnswered: string | undefined
   /** The send time of the first request that followed the last response, in `mono` ms. */
   let unansweredSince: number | undefined
   let lastFailure: Failure | undefined
 
   async function send({ address, text }: AnsweringBroker, pollEnd: AbortSignal): Promise<Result<QuorumAnswer>> {
-    pending.add(text)
     const described = await pool.request(address, describeQuorumCall, forwardedRequestMs)
     const answer = described.ok ? readAnswer(described.value) : described
-    pending.delete(text)
     if (answer.ok) {
       lastAnswered = text
       unansweredSince = undefined
@@ -67,14 +60,14 @@ export function forwardedQuorum({ connection, counters, clock, alert }: TimedBro
     if (brokers.length === 0) return undefined
     const since = (unansweredSince ??= clock().mono)
     const isLast = ({ text }: AnsweringBroker): number => Number(text === lastAnswered)
-    const idle = brokers.filter(({ text }) => !pending.has(text)).sort((a, b) => isLast(b) - isLast(a))
+    const idle = brokers.filter((broker) => !isPending(broker)).sort((a, b) => isLast(b) - isLast(a))
     const abandoned = new AbortController()
     const race = firstAnswer(idle, nextBrokerAfterMs, (broker) => send(broker, abandoned.signal), abandoned.signal)
     const first = await deadline(race, timeoutMs, signal)
     if (first !== undefined) return first.answer
     abandoned.abort()
     const waiting: Failure = { reason: 'hung', detail: 'no response to DescribeQuorum yet' }
-    return answerOfFailure(pending.size > 0 ? waiting : (lastFailure ?? waiting), since)
+    return answerOfFailure(brokers.some(isPending) ? waiting : (lastFailure ?? waiting), since)
   }
 
   return { ask, close: () => pool.close() }

@@ -62,6 +62,7 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
+  #unanswered: Liveness['unanswered']
   #lastResult: Liveness | undefined
   /** Called when a target's state changes during a poll. */
   #onChange: (() => void) | undefined
@@ -95,6 +96,9 @@ export class LivenessSource implements Source<Liveness> {
     // Rebuild the result while a target is down, because the detail of a failure can change while its reason stays the
     // same.
     if ([...this.#probers.values()].some(({ state }) => state?.up === false)) this.#cachedResult = undefined
+    const unanswered = this.#options.gates?.review()
+    if (!isDeepStrictEqual(unanswered, this.#unanswered)) this.#cachedResult = undefined
+    this.#unanswered = unanswered
     return (this.#cachedResult ??= this.#result())
   }
 
@@ -119,7 +123,8 @@ export class LivenessSource implements Source<Liveness> {
     const cluster = this.#cluster.id
     if (cluster !== before) this.#lastAddresses = new Map()
     this.#lastAddresses = nextLastAddresses(this.#lastAddresses, this.#knownBrokers, { targets, cluster })
-    const result = { targets, cluster, lastAddresses: this.#lastAddresses }
+    const unanswered = this.#unanswered
+    const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...(unanswered && { unanswered }) }
     // Each topology brings a new list of known brokers, which rarely changes the result.
     const isSame = [...targets.values()].every(({ up }) => up) && isDeepStrictEqual(result, this.#lastResult)
     return (this.#lastResult = isSame ? (this.#lastResult ?? result) : result)
@@ -168,17 +173,21 @@ export class LivenessSource implements Source<Liveness> {
       prober.close()
       this.#probers.delete(text)
     }
+    this.#options.gates?.retainOnly(wanted)
     for (const text of wanted) if (!this.#probers.has(text)) this.#probers.set(text, this.#prober(text))
   }
 
   #prober(text: string): Prober<BrokerView> {
-    const { pace, trigger, counters } = this.#options
-    return new Prober(parseAddressText(text), {
+    const { pace, trigger, counters, gates } = this.#options
+    const address = parseAddressText(text)
+    const gate = gates?.of(address)
+    return new Prober(address, {
       ...this.#options,
       probe: async (connection, deadlineMs) => {
         const read = await readBrokerView(connection, deadlineMs)
         const answer = read.ok ? await this.#migrating.addTo(read.value, connection, deadlineMs) : read
         if (!answer.ok) return answer
+        gate?.probeAnswered(connection)
         const view = { ...answer.value, ...this.#overrides }
         // Give this request a full deadline, because a slow Metadata response may have used up the probe's time.
         const brokerId = await this.#identity.identify(connection, text, this.#candidateIds(text, view), deadlineMs)
@@ -193,7 +202,10 @@ export class LivenessSource implements Source<Liveness> {
         notify()
       },
       sent: (api) => counters.sent(api),
-      failed: (failure) => counters.failed(text, failure),
+      failed: (failure) => {
+        gate?.probeFailed(failure)
+        counters.failed(text, failure)
+      },
     })
   }
 }

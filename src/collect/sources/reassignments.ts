@@ -11,9 +11,8 @@ import type { View } from '../../model/view.ts'
 import { requestMarginMs, type Poll, type Source } from './source.ts'
 import { answeringBrokers } from './answering-brokers.ts'
 import { BrokerSource } from './broker-source.ts'
-import { errorCodes, refusals, type ApiVersions } from '../kafka/api.ts'
+import { errorCodes, notOffered, refusals, type ApiVersions } from '../kafka/api.ts'
 import { listReassignmentsCall, type ListedReassignments } from '../kafka/list-reassignments.ts'
-import { notOffered } from '../kafka/pool.ts'
 
 export class ReassignmentsSource extends BrokerSource implements Source<Reassignments> {
   readonly apis = ['ApiVersions', 'ListPartitionReassignments']

@@ -43,7 +43,7 @@ export class SearchRations {
 
   /** A remote read that hangs keeps its place in the broker after our request has timed out. */
   noteFailed(leader: number, searches: readonly Search[], answer: Result<ListedOffsets>, now: number): void {
-    if (answer.ok && answer.value.errors.every((code) => harmlessCodes.includes(code))) return
+    if (answer.ok ? answer.value.errors.every((code) => harmlessCodes.includes(code)) : answer.failure.isUnsent) return
     if (searches.some(({ mayBeRemote }) => mayBeRemote)) this.#pausedUntil.set(leader, now + remotePauseMs)
   }
 }

@@ -127,6 +127,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
       this.pace.deadlineMs / 2 - requestMarginMs,
       'optional',
     )
+    if (!answer.ok && answer.failure.isUnsent === true) return
     const times = answer.ok ? offsetsByRow(answer.value, layout) : undefined
     const missing = lookups.filter(({ row }) => times?.has(row) !== true)
     this.#rations.noteFailed(id, missing, answer, now)

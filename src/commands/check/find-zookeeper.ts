@@ -6,11 +6,9 @@
  * asks only after ZooKeeper itself has shown that it works.
  */
 import type { Config } from '../../config/config.ts'
-import { parseServerList } from '../../model/facts/configs.ts'
 import { probeResponsesOf } from '../../model/facts/liveness.ts'
-import { isConnectableHost, isLoopback } from '../../collect/net/host.ts'
+import { zookeeperOf } from '../../collect/sources/configs/first-read.ts'
 import { isZookeeperQuorumLost, type State } from '../../engine/store.ts'
-import { chrootIn } from '../../model/facts/znodes.ts'
 
 export type FoundZookeeper = Pick<Config['zookeeper'], 'servers' | 'chroot'>
 
@@ -21,16 +19,7 @@ export function usesZookeeper({ view: { liveness, service } }: State): boolean {
 
 /** The servers in the brokers' zookeeper.connect, or undefined if no broker has reported a usable list. */
 export function zookeeperOfBrokers({ view: { configs, knownBrokers } }: State): FoundZookeeper | undefined {
-  const found = [...(configs?.value.brokers ?? [])].flatMap(([id, { values }]) => {
-    const setting = values.get('zookeeper.connect') ?? ''
-    const servers = parseServerList(setting)
-    // A remote broker's "localhost" is not this host.
-    const isLocal = isLoopback(knownBrokers.get(id)?.address?.host ?? '')
-    const isUsable = servers.every(({ host }) => isConnectableHost(host) && (isLocal || !isLoopback(host)))
-    const chroot = chrootIn(setting)
-    return isUsable && servers.length > 0 ? [{ servers, chroot }] : []
-  })
-  return found.sort((a, b) => b.servers.length - a.servers.length)[0]
+  return zookeeperOf(configs?.value.brokers, knownBrokers)
 }
 
 /** `assumesQuorum`: the user vouches for a ZooKeeper that `check` cannot reach. What ZooKeeper says still counts. */

@@ -31,6 +31,7 @@ import {
   type FoundZookeeper,
 } from './find-zookeeper.ts'
 import { Paces } from './paces.ts'
+import type { RequestSubject } from '../../model/facts/unanswered.ts'
 
 const stepMs = 100
 const retryGrowth = 1.1
@@ -64,6 +65,8 @@ export interface Observation {
   readonly zookeeperServers: readonly string[]
   /** Topic configs were not requested, because that could have blocked a broker. */
   readonly hasSparedBrokers: boolean
+  /** What else some broker was not asked for, for the same reason. */
+  readonly withheld: ReadonlySet<RequestSubject>
   /** See `lateFacts`. */
   readonly late: readonly FactName[]
   /** See `isRefusing`. */
@@ -96,6 +99,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     warn: (message, fields) => warn([message, ...Object.values(fields)].join(': ')),
     onError: (_, error) => errors.push(error),
     paceOf: (name) => paces.of(name),
+    isOneShot: true,
     onOtherCluster: () => undefined,
     mayBlockBroker: (state) => mayBlock(state) || isZookeeperNew(state),
   })
@@ -149,6 +153,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       for (const name of late) running.trigger(name)
     }
     const hasSparedBrokers = mayBlock(store.state) && unreadTopics(store.state) > 0
+    const withheld = running.withheldSubjects
     // The user did not name these servers, so no finding may blame the user for them.
     if (found !== undefined && isMisleading(store.state)) await deadline(running.reconfigure(initial), closeMs)
     const { state } = store
@@ -167,6 +172,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       state,
       zookeeperServers: (found ?? given.zookeeper).servers.map(addressText),
       hasSparedBrokers,
+      withheld,
       late: missing.filter((name) => !refused.includes(name)),
       refused,
       isCutShort: !isDone,

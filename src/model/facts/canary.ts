@@ -41,7 +41,7 @@ export interface CanaryAttempt {
   readonly produceMs: number | undefined
   readonly consumeMs: number | undefined
   /**
-   * The duration of an ApiVersions request that was sent together with the write, and that needs no disk and no
+   * The duration of an ApiVersions request that was sent just before the write, and that needs no disk and no
    * follower. Undefined if it was not answered in time.
    */
   readonly pingMs?: number | undefined

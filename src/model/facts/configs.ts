@@ -146,6 +146,8 @@ export interface Configs {
    * ZooKeeper.
    */
   readonly unansweredSince?: number | undefined
+  /** No topic configs have been requested yet, because ZooKeeper's servers show no quorum. */
+  readonly awaitsQuorum?: true | undefined
   /** How long it takes to read the configs of all topics, estimated from recent polls. */
   readonly fullReadMs?: number | undefined
   /** Host name -> IP addresses, for the quorum's servers and for the servers that broker configs list. */

@@ -67,8 +67,6 @@ export type TargetState =
       readonly view: BrokerView
       /** When the address last came back up, in `mono` ms. Undefined if it was never down. */
       readonly returnedAt: number | undefined
-      /** When the probe last lost its connection and then found the host at another IP address, in `mono` ms. */
-      readonly movedAt?: number
       /** Why several new connections in a row have failed, while the probe's own connection kept working. */
       readonly newConnectionFailure?: Failure
     }

@@ -36,6 +36,8 @@ export interface Failure {
   readonly hasPeerResponded?: true
   /** With `hung`: only new connections hung, and no request on an established one. A full listener does that too. */
   readonly isOnlyAtConnect?: true
+  /** The request did not pass the broker's gate, so it has cost the broker nothing. */
+  readonly isUnsent?: true
   /** The response is valid as far as is known, but larger than the exporter accepts. */
   readonly isTooLarge?: true
 }

@@ -17,7 +17,10 @@ afterEach(() => {
 })
 
 function newPool(sent: string[] = []): Pool {
-  const pool = new Pool(plain, { sent: (api) => void sent.push(api), failed: () => undefined })
+  const pool = new Pool({
+    connection: plain,
+    counters: { sent: (api) => void sent.push(api), failed: () => undefined },
+  })
   pools.push(pool)
   return pool
 }
@@ -147,11 +150,9 @@ describe('Pool', () => {
     await broker.allConnectionsClosed()
   })
 
-  it('with a listener closes a replaced connection after its last request', async () => {
+  it('closes a replaced connection after its last request', async () => {
     const broker = await startBroker()
-    const ignore = (): void => undefined
-    const pool = new Pool(plain, { sent: ignore, failed: ignore }, { late: ignore, closed: ignore })
-    pools.push(pool)
+    const pool = newPool()
     valueOf(await ask(pool, broker))
     const held = new Held()
     broker.behaviours = { Metadata: (asked) => (asked.connection === 1 ? held.behaviour : answer)(asked) }

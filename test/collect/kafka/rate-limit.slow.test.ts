@@ -29,7 +29,7 @@ async function startMsk() {
 
 /** Returns a function that sends one request over a separate pool, as a source does. */
 function sourceOf({ address }: FakeBroker, options: ConnectionOptions) {
-  const pool = new Pool(options, new TestCounters())
+  const pool = new Pool({ connection: options, counters: new TestCounters() })
   onTestFinished(() => pool.close())
   return () => pool.request(address, (versions) => metadataCall(versions, 'none'), longTimeoutMs)
 }

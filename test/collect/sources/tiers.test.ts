@@ -1,7 +1,7 @@
 /** Uploads and remote reads, against a leader that answers ListOffsets from a table. */
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../../src/collect/kafka/api.ts'
-import { notOffered, type Pool } from '../../../src/collect/kafka/pool.ts'
+import { apiKeys, notOffered } from '../../../src/collect/kafka/api.ts'
+import type { Pool } from '../../../src/collect/kafka/pool.ts'
 import { plainKafka } from '../../../src/model/facts/service.ts'
 import { answeringBrokers } from '../../../src/collect/sources/answering-brokers.ts'
 import { RemoteReads } from '../../../src/collect/sources/groups/remote-reads.ts'

@@ -4,7 +4,8 @@
  */
 import type { Config } from '../../../src/config/config.ts'
 import type { ConnectionOptions } from '../../../src/collect/kafka/connection.ts'
-import { notOffered, Pool } from '../../../src/collect/kafka/pool.ts'
+import { notOffered } from '../../../src/collect/kafka/api.ts'
+import { Pool } from '../../../src/collect/kafka/pool.ts'
 import { defaultGroupLimits, type GroupLimits } from '../../../src/model/settings/group-limits.ts'
 import type { Clock } from '../../../src/model/time/instant.ts'
 import { failed } from '../../../src/model/helpers/result.ts'

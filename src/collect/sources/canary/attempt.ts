@@ -4,6 +4,7 @@
  */
 import { errorCodes, errorName } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type Fetched, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
+import { produceCall } from '../../kafka/produce.ts'
 import { isCanarySetupError, type CanaryAttempt, type CanaryError } from '../../../model/facts/canary.ts'
 import type { Clock, Instant } from '../../../model/time/instant.ts'
 import type { Failure, Result } from '../../../model/helpers/result.ts'
@@ -65,9 +66,9 @@ export async function attemptWrite(
   const { topic, clock, deadlines } = setup
   const [partition = 0] = partitions.keys()
   const startedAt = clock()
-  const connected = await connection.connect(deadlines.connectMs)
-  if (!connected.ok) {
-    const { failure } = connected
+  const prepared = await connection.prepare(deadlines.connectMs, deadlines.writeMs)
+  if (!prepared.ok) {
+    const { failure } = prepared
     return { attempt: failedAttempt(partition, startedAt, errorOfFailure(failure, 'unreachable'), failure.detail) }
   }
 
@@ -75,10 +76,11 @@ export async function attemptWrite(
   const timestamp = Math.floor(sentAt.wall)
   const record = { key: 'kafka-ha-exporter', value: new Date(timestamp).toISOString(), timestamp }
   const request = { topic, partitions: [...partitions.keys()], record, timeoutMs: deadlines.replicationMs }
-  const { produced, pingMs } = await connection.write(request, deadlines.writeMs)
+  const pingMs = prepared.value
+  const produced = await connection.request('Produce', (versions) => produceCall(versions, request), deadlines.writeMs)
   if (!produced.ok) {
     const { failure } = produced
-    const isStuckInWrite = failure.reason === 'hung' && pingMs !== undefined
+    const isStuckInWrite = failure.reason === 'hung' && failure.isUnsent !== true
     const error = errorOfFailure(failure, isStuckInWrite ? 'no_response' : 'unreachable')
     return { attempt: { ...failedAttempt(partition, sentAt, error, failure.detail), pingMs } }
   }
@@ -204,6 +206,7 @@ function fetch(
   const maxBytes = fetchBytesPerPartition
   const requests = records.map(({ partition, offset }) => ({ topic, partition, offset, maxBytes }))
   return connection.request(
+    'Fetch',
     (versions) => fetchBatchHeadersCall(versions, requests, maxBytes * requests.length, 'uncommitted', 'checksum'),
     deadlines.readMs,
   )

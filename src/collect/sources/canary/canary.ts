@@ -155,6 +155,7 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
     return new CanaryWriter({
       ...this.setup,
       deadlines: this.setup.deadlines ?? canaryDeadlines,
+      gates: this.pool.gates,
       ledger: this.#ledger,
       intervalMs: () => this.#intervalMs(),
       outcomeChanged: this.setup.trigger,
@@ -170,7 +171,7 @@ function atSharedAddress(id: number, { knownBrokers, liveness }: View): Answerin
   const target = liveness?.value.targets.get(text)
   const isShared = (advertisersOf(knownBrokers).get(text)?.length ?? 0) > 1
   if (!isShared || target?.up !== true || !probeResponsesOf(liveness?.value).has(text)) return undefined
-  return { id, address, text, returnedAt: target.returnedAt, movedAt: target.movedAt }
+  return { id, address, text, returnedAt: target.returnedAt }
 }
 
 function writesTo(

@@ -3,10 +3,10 @@
  * it and adds partitions for brokers that come into use. It never moves a partition, elects a leader or changes a
  * config, and it leaves alone a broker that is being drained.
  */
-import { errorCodes, type ApiVersions, type Call } from '../../kafka/api.ts'
+import { errorCodes, notOffered, type ApiVersions, type Call } from '../../kafka/api.ts'
 import { createPartitionsCall, createTopicCall, type Creation } from '../../kafka/create-topic.ts'
 import { metadataCall } from '../../kafka/metadata.ts'
-import { notOffered, type Pool } from '../../kafka/pool.ts'
+import type { Pool } from '../../kafka/pool.ts'
 import { addressText } from '../../../model/helpers/address.ts'
 import type { Canary, CanaryOmissions } from '../../../model/facts/canary.ts'
 import {

@@ -93,7 +93,6 @@ export class CanaryWriter {
     clearTimeout(this.#timer)
     if (this.#task === undefined) {
       this.#notLeaderSince = undefined
-      if (this.#link?.connection.unansweredSince === undefined) this.#link?.connection.disconnect()
       return
     }
     const { clock, intervalMs } = this.#setup
@@ -131,6 +130,7 @@ export class CanaryWriter {
       this.#record([skipped(obstacle, now)])
       return
     }
+    if (connection.isBusy) return
     const { attempt, hasLeaderMoved, throttleTimeMs = 0 } = await attemptWrite(this.#setup, connection, task.partitions)
     if (this.#isClosed) return
     const { partition, error, detail = '' } = attempt
@@ -146,12 +146,11 @@ export class CanaryWriter {
     this.#record([attempt, ...this.#missedDuring(attempt, endedAt)])
   }
 
-  /** A broker that has come back gets a new connection, because the old one may be dead without having been closed. */
   #connectionTo(broker: AnsweringBroker): CanaryConnection {
     const link = this.#link
     if (link?.broker.text === broker.text && link.broker.returnedAt === broker.returnedAt) return link.connection
     link?.connection.close()
-    this.#link = { broker, connection: new CanaryConnection(this.#setup, broker.address) }
+    this.#link = { broker, connection: new CanaryConnection(this.#setup, broker) }
     return this.#link.connection
   }
 
@@ -176,6 +175,8 @@ export class CanaryWriter {
     const [partition = 0] = partitions.keys()
     if (connection.unansweredSince !== undefined)
       return { partition, error: 'no_response', detail: 'an earlier write is still unanswered' }
+    if (connection.isReadOverdue)
+      return { partition, error: 'not_read_back', detail: 'an earlier read is still unanswered' }
     return this.#pause !== undefined && now.mono < this.#pause.until ? this.#pause : undefined
   }
 

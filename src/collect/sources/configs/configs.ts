@@ -5,9 +5,8 @@
  * schedule.ts decides what is due, topic-reader.ts sends the requests for topics without exhausting a
  * broker's threads, and draft.ts merges the responses into the next fact.
  */
-import { errorCodes, isOlderThan37 } from '../../kafka/api.ts'
+import { errorCodes, isOlderThan27, isOlderThan37, notOffered } from '../../kafka/api.ts'
 import { describeConfigsCall } from '../../kafka/describe-configs.ts'
-import { notOffered } from '../../kafka/pool.ts'
 import type { Configs } from '../../../model/facts/configs.ts'
 import { configsDueBefore } from '../../../model/refresh.ts'
 import type { View } from '../../../model/view.ts'
@@ -28,12 +27,16 @@ import {
   dueTopics,
   healthyIntervalMs,
   isQuorumInDoubt,
+  isQuorumUnseen,
   needsQuickPolls,
   quorumProbe,
   wasRecentlyDenied,
 } from './schedule.ts'
 import { ServerNames, type Lookup } from '../server-names.ts'
 import { countErrors, TopicConfigReader, type RequestLimits, type TopicConfigReaderSetup } from './topic-reader.ts'
+import { newProcessMs } from '../../kafka/gate/gates.ts'
+import { showsNoQuorum, zookeeperOf, type EnsembleAccess } from './first-read.ts'
+import { deadline } from '../../net/deadline.ts'
 
 /**
  * If a poll could not read all due configs, the next poll starts after this delay. The delay doubles with each
@@ -47,15 +50,14 @@ const quorumVerdictDelayMs = 10_000
 interface ConfigsSetup extends TopicConfigReaderSetup {
   /** Whether ZooKeeper has lost its quorum. A request for topic configs would then block a broker's thread. */
   readonly isQuorumLost: () => boolean
+  /** Asked before the first topic configs. Without servers, those of the brokers are asked. Absent for `check`. */
+  readonly ensemble?: EnsembleAccess | undefined
   /** Replaces the DNS lookup in tests. */
   readonly lookup?: Lookup
 }
 
 /** Requests time out this long before the poll's deadline, so that the responses that did arrive are kept. */
 const deadlineMarginMs = 200
-
-/** The key of DescribeUserScramCredentials, which every broker offers from Kafka 2.7 on. */
-const firstApiOf27 = 50
 
 /** What one poll has to read. */
 interface ReadPlan {
@@ -85,6 +87,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    */
   #dueBefore: number | undefined
   #retryMs = firstRetryMs
+  #firstRead: 'due' | 'no_quorum' | 'allowed' = 'due'
 
   async observe({ view, refreshAt }: Poll): Promise<Configs | undefined> {
     const before = view.configs?.value
@@ -112,10 +115,14 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       this.#pollAgainIn(criticalIntervalMs)
     // A poll without any response normally reports no fact. The exception is when a broker has started or stopped
     // waiting for ZooKeeper, because the fact includes that.
-    const hasNews = hasResponse || this.#topics.unansweredSince !== before?.unansweredSince
+    const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
+    const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || this.#firstRead === 'no_quorum'
     if (hasRequested && !hasNews) return undefined
     const resolvedHosts = await this.#resolveHosts(view, draft, limits)
-    return this.#withReaderState(hasRequested ? draft.finish() : draft.unlessChanged(before), partitions, resolvedHosts)
+    return this.#withReaderState(hasRequested ? draft.finish() : draft.unlessChanged(before), partitions, {
+      resolvedHosts,
+      unansweredSince,
+    })
   }
 
   override close(): void {
@@ -150,13 +157,14 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   ): Promise<ReadOutcome> {
     const { brokers, dueBrokers, topics, mayBlock } = plan
     const toDescribe = dueBrokers.filter((broker) => !wasRecentlyDenied(broker, draft, now))
-    this.#topics.keep(view.knownBrokers)
-    this.#topics.forgetMoved(brokers)
+    this.#topics.keep(view.knownBrokers, brokers)
     this.pool.retainOnly(brokers.map(({ address }) => address))
-    const [progress, ...described] = await Promise.all([
-      this.#topics.read(draft, topics, brokersForTopics(view, brokers), limits),
-      ...toDescribe.map((broker) => this.#describeBroker(draft, broker, view.service)),
-    ])
+    const describing = toDescribe.map((broker) => this.#describeBroker(draft, broker, view.service))
+    const readTopics = async () =>
+      topics.length > 0 && brokers.length > 0 && !(await this.#mayReadTopics(view, draft, describing))
+        ? { isAnswered: false, isComplete: false }
+        : this.#topics.read(draft, topics, brokersForTopics(view, brokers), limits)
+    const [progress, ...described] = await Promise.all([readTopics(), ...describing])
     const withUnknownDefault = mayBlock || !progress.isComplete ? [] : draft.brokersWithUnknownDefault(dueBrokers)
     const hasDefaults = await this.#topics.readDefaults(draft, withUnknownDefault, brokers, limits)
     return {
@@ -164,6 +172,23 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       hasResponse: progress.isAnswered || described.includes(true) || hasDefaults,
       isComplete: progress.isComplete,
     }
+  }
+
+  /** `describing` are this poll's requests for broker configs, which name ZooKeeper's servers. */
+  async #mayReadTopics(view: View, draft: ConfigDraft, describing: readonly Promise<boolean>[]): Promise<boolean> {
+    const { ensemble, clock, counters } = this.setup
+    if (this.#firstRead !== 'allowed' && ensemble !== undefined && isQuorumUnseen(view)) {
+      await deadline(Promise.all(describing), this.pace.deadlineMs / 2)
+      // A client certificate goes only to servers that the user has named.
+      const found = { servers: zookeeperOf(draft.brokers, view.knownBrokers)?.servers ?? [], tls: undefined }
+      const isNew = clock().mono - this.#startedAt < newProcessMs
+      if (await showsNoQuorum(ensemble.servers.length > 0 ? ensemble : found, isNew, counters)) {
+        this.#firstRead = 'no_quorum'
+        return false
+      }
+    }
+    this.#firstRead = 'allowed'
+    return true
   }
 
   /** Resolves the quorum's host names. If the poll has too little time left, returns the previous IP addresses. */
@@ -192,17 +217,21 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   }
 
   /**
-   * Adds `unansweredSince`, `fullReadMs` and `resolvedHosts` to the fact. Returns `configs` itself if they are
-   * unchanged.
+   * Adds what the source itself has found out to the fact. Returns `configs` itself if that is unchanged.
    */
-  #withReaderState(configs: Configs, { layout }: Partitions, resolvedHosts: Configs['resolvedHosts']): Configs {
-    const { unansweredSince } = this.#topics
+  #withReaderState(
+    configs: Configs,
+    { layout }: Partitions,
+    { resolvedHosts, unansweredSince }: Pick<Configs, 'resolvedHosts' | 'unansweredSince'>,
+  ): Configs {
     const fullReadMs = this.#topics.fullReadMs(layout.topics.length)
+    const awaitsQuorum = this.#firstRead === 'no_quorum' || undefined
     const isSame =
+      configs.awaitsQuorum === awaitsQuorum &&
       configs.unansweredSince === unansweredSince &&
       configs.fullReadMs === fullReadMs &&
       configs.resolvedHosts === resolvedHosts
-    return isSame ? configs : { ...configs, unansweredSince, fullReadMs, resolvedHosts }
+    return isSame ? configs : { ...configs, unansweredSince, awaitsQuorum, fullReadMs, resolvedHosts }
   }
 
   /** Resolves with whether the broker returned its configs or denied access to them. */
@@ -214,7 +243,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       (versions) => {
         // Only Kafka's own API versions reveal its release.
         const isStrict = service.hasQuorum && service.replication === 'isr' && isOlderThan37(versions)
-        traits = { isStrict, reportsIsrLate: isStrict && !versions.has(firstApiOf27) }
+        traits = { isStrict, reportsIsrLate: isStrict && isOlderThan27(versions) }
         return describeConfigsCall(versions, 'broker', [String(broker.id)], requestedBrokerKeys)
       },
       this.pace.deadlineMs - deadlineMarginMs,

@@ -203,6 +203,11 @@ export function isQuorumInDoubt(view: View): boolean {
   return servers.some(({ state }) => state === 'not_serving') && !isAnyServing(view)
 }
 
+/** Whether a broker reads topic configs from ZooKeeper, and no server of ZooKeeper is known to be serving. */
+export function isQuorumUnseen(view: View): boolean {
+  return view.service.hasQuorum && inZookeeperMode(view).length > 0 && !isAnyServing(view)
+}
+
 function isAnyServing({ zookeeper }: View): boolean {
   const serving = ['leader', 'follower', 'observer', 'standalone']
   return [...(zookeeper?.value.servers.values() ?? [])].some(({ state }) => serving.includes(state))

@@ -1,12 +1,12 @@
 /**
  * Reads topic configs in batches from one broker. In ZooKeeper mode such a request can block one of the broker's
- * threads, so brokers that have not responded are avoided: see unanswered-requests.ts.
+ * threads, so brokers that have not responded are avoided: see askable-brokers.ts.
  */
-import { errorCodes } from '../../kafka/api.ts'
+import { errorCodes, notOffered } from '../../kafka/api.ts'
 import { describeConfigsCall, type DescribedResource } from '../../kafka/describe-configs.ts'
 import { isKraftBroker } from '../../kafka/describe-quorum.ts'
-import { notOffered, Pool } from '../../kafka/pool.ts'
-import { addressText } from '../../../model/helpers/address.ts'
+import { Pool } from '../../kafka/pool.ts'
+import type { Address } from '../../../model/helpers/address.ts'
 import { failed } from '../../../model/helpers/result.ts'
 import type { KnownBrokers } from '../../../model/facts/liveness.ts'
 import type { Counters } from '../source.ts'
@@ -14,7 +14,7 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { withoutConfigs, type ConfigDraft } from './draft.ts'
 import { topicKeys } from './keys.ts'
-import { UnansweredRequests } from '../unanswered-requests.ts'
+import { askableBrokers } from './askable-brokers.ts'
 
 /**
  * The number of topics in one request. In ZooKeeper mode the broker reads each topic from ZooKeeper, so a large batch
@@ -33,8 +33,6 @@ const quickShare = 0.1
 const minMeasuredTopics = 100
 
 export interface TopicConfigReaderSetup extends TimedBrokerSetup {
-  /** Requests an immediate poll when a late response arrives. */
-  readonly trigger: () => void
   /** Further configs that each request asks for. */
   readonly exportedKeys?: readonly string[]
   /** Replaces `Math.random` in tests. */
@@ -46,7 +44,7 @@ export interface RequestLimits {
   /** The deadline, in `mono` ms. */
   readonly until: number
   /**
-   * True if a may-stop request is waiting for this poll and ZooKeeper has a leader. See `UnansweredRequests.askable`.
+   * True if a may-stop request is waiting for this poll and ZooKeeper has a leader. See `askableBrokers`.
    */
   readonly hasQuorum: boolean
   /** False for a service that shows no quorum. It need not offer DescribeConfigs, and does not wait for ZooKeeper. */
@@ -68,52 +66,32 @@ interface TopicsResponse {
 export class TopicConfigReader {
   readonly #setup: TopicConfigReaderSetup
   readonly #pool: Pool
-  readonly #unanswered = new UnansweredRequests()
   #batchSize: number = batchSizes.initial
   /** The broker that responded last, which is preferred for the next request. */
   #lastAnswered: string | undefined
   /** The brokers that were eligible when the last broker was chosen. */
   #chosenAmong: ReadonlySet<string> = new Set()
   #msPerTopic: number | undefined
-  /** `host:port` -> the last move that was acted on. */
-  readonly #movedAt = new Map<string, number>()
+  #addresses: readonly Address[] = []
 
   constructor(setup: TopicConfigReaderSetup) {
     this.#setup = setup
-    this.#pool = new Pool(setup.connection, setup.counters, {
-      late: (text) => {
-        this.#unanswered.answered(text)
-        setup.trigger()
-      },
-      closed: (text) => this.#unanswered.connectionClosed(text),
-    })
+    this.#pool = new Pool(setup)
   }
 
-  /** See `Configs.unansweredSince`. */
+  /** See `Configs.unansweredSince`. A request whose connection has closed may have ended, so it does not count. */
   get unansweredSince(): number | undefined {
-    return this.#unanswered.waitingSince
+    const times = this.#addresses.flatMap((address) => {
+      const request = this.#pool.gates.of(address).stateOf('zookeeper').lane.overdue
+      return request?.closedAt === undefined ? (request?.overdueAt ?? []) : []
+    })
+    return times.length === 0 ? undefined : Math.min(...times)
   }
 
-  /** Drops the state of brokers that are no longer known. Brokers that are merely down keep their state. */
-  keep(knownBrokers: KnownBrokers): void {
-    const addresses = [...knownBrokers.values()].flatMap(({ address }) => address ?? [])
-    this.#pool.retainOnly(addresses)
-    const texts = new Set(addresses.map(addressText))
-    this.#unanswered.keep(texts)
-    for (const text of this.#movedAt.keys()) if (!texts.has(text)) this.#movedAt.delete(text)
-  }
-
-  /**
-   * A broker at a new IP address is a new process, as when its pod is replaced. The connection to the old address may
-   * never be reset, and its silence would look like a broker that waits for ZooKeeper.
-   */
-  forgetMoved(brokers: readonly AnsweringBroker[]): void {
-    for (const { text, movedAt } of brokers) {
-      if (movedAt === undefined || movedAt === this.#movedAt.get(text)) continue
-      this.#movedAt.set(text, movedAt)
-      this.#pool.disconnect(text)
-      this.#unanswered.forget(text)
-    }
+  /** Closes the connections to brokers that are neither known nor responding. */
+  keep(knownBrokers: KnownBrokers, brokers: readonly AnsweringBroker[]): void {
+    this.#addresses = [...knownBrokers.values(), ...brokers].flatMap(({ address }) => address ?? [])
+    this.#pool.retainOnly(this.#addresses)
   }
 
   /** The estimated time to read the configs of this many topics. */
@@ -176,7 +154,7 @@ export class TopicConfigReader {
     for (const broker of withUnknownDefault) {
       const sentAt = clock().mono
       if (limits.until - sentAt < pace.deadlineMs * quickShare) break
-      if (!this.#unanswered.askable(brokers, sentAt, limits.hasQuorum).includes(broker)) continue
+      if (!askableBrokers(this.#pool.gates, brokers, sentAt, limits.hasQuorum).includes(broker)) continue
       const response = await this.#request(broker, [topic], limits)
       if (response === undefined) break
       draft.takeDefault(broker.id, response.resources, sentAt)
@@ -206,16 +184,11 @@ export class TopicConfigReader {
       isKafka ? 'needed' : 'optional',
     )
     if (answer === notOffered && !isKafka) return { resources: names.map(withoutConfigs), isFromKraftBroker: true }
-    if (answer.ok) {
-      this.#unanswered.answered(broker.text)
-      return { resources: answer.value, isFromKraftBroker: request.blocksThread !== true }
-    }
-    // Remember the broker as blocked only if the request was sent and got no response. `blocksThread` is unset if the
-    // request was never sent. A `protocol` failure means that a response did arrive.
-    if (request.blocksThread === true && answer.failure.reason !== 'protocol') {
-      this.#unanswered.add(broker, clock().mono, answer.failure.reason !== 'hung')
+    if (answer.ok) return { resources: answer.value, isFromKraftBroker: request.blocksThread !== true }
+    // A `protocol` failure means that a response did arrive.
+    const isUnanswered = answer.failure.isUnsent !== true && answer.failure.reason !== 'protocol'
+    if (request.blocksThread === true && isUnanswered)
       this.#batchSize = Math.max(batchSizes.min, Math.floor(this.#batchSize / 4))
-    }
     return undefined
   }
 
@@ -232,7 +205,7 @@ export class TopicConfigReader {
    */
   #chooseBroker(brokers: readonly AnsweringBroker[], { hasQuorum }: RequestLimits): AnsweringBroker | undefined {
     const { clock, random = Math.random } = this.#setup
-    const eligible = this.#unanswered.askable(brokers, clock().mono, hasQuorum)
+    const eligible = askableBrokers(this.#pool.gates, brokers, clock().mono, hasQuorum)
     const randomBroker = eligible[Math.floor(random() * eligible.length)]
     const hasJoined = eligible.some(({ text }) => !this.#chosenAmong.has(text))
     this.#chosenAmong = new Set(eligible.map(({ text }) => text))

@@ -2,10 +2,10 @@
  * The source `coordinators`: checks whether group, transaction and share coordinators are still loading. A
  * load begins only with a leader change, so a cluster without leader changes gets no requests.
  */
-import { errorCodes, type ApiVersions, type Call } from '../../kafka/api.ts'
+import { errorCodes, notOffered, type ApiVersions, type Call } from '../../kafka/api.ts'
 import { listGroupsCall } from '../../kafka/list-groups.ts'
 import { listTransactionsCall } from '../../kafka/list-transactions.ts'
-import { notOffered, Pool } from '../../kafka/pool.ts'
+import { Pool } from '../../kafka/pool.ts'
 import {
   coordinatorRoles,
   hiddenRoles,
@@ -51,7 +51,7 @@ interface CoordinatorLoadsSetup extends TimedBrokerSetup {
 export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> implements Source<CoordinatorLoads> {
   readonly apis = ['ApiVersions', 'ListGroups', 'ListTransactions', 'DescribeShareGroupOffsets']
   /** A broker answers a connection's requests in order, so a loading share coordinator would block the other probes. */
-  readonly #sharePool = new Pool(this.setup.connection, this.setup.counters)
+  readonly #sharePool = new Pool(this.setup)
   #last: CoordinatorLoads | undefined
   /** The moment by whose system clock `#last` is dated. */
   #datedAt: Instant | undefined

@@ -3,9 +3,9 @@
  * DescribeShareGroupOffsets is forwarded to it, and the broker retries for up to half a minute while the coordinator
  * loads. So a load shows as a missing response from a broker that answers other requests.
  */
-import { errorCodes } from '../../kafka/api.ts'
+import { errorCodes, notOffered } from '../../kafka/api.ts'
 import { describeShareGroupOffsetsCall } from '../../kafka/describe-share-group-offsets.ts'
-import { notOffered, type Pool } from '../../kafka/pool.ts'
+import type { Pool } from '../../kafka/pool.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { shareStateTopic, type CoordinatorLoad } from '../../../model/facts/coordinators.ts'
 import { offsetsPartitionOf } from '../../../model/facts/groups.ts'
@@ -58,6 +58,7 @@ export async function probeShareCoordinator(
   if (!control.ok) return control === notOffered ? 'unsupported' : undefined
   const waitMs = Math.min(shareResponseMs, remainingMs())
   const response = await ask(groups, waitMs)
+  if (!response.ok && response.failure.isUnsent === true) return undefined
   if (!response.ok) return response.failure.reason === 'hung' && waitMs === shareResponseMs ? 'loading' : undefined
   const codes = [...response.value.groups.map(({ errorCode }) => errorCode), ...response.value.errors]
   if (codes.includes(errorCodes.coordinatorLoadInProgress)) return 'loading'

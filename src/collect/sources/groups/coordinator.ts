@@ -3,12 +3,12 @@
  * members. Requests are batched and spread over polls, so that thousands of groups stay cheap.
  */
 import { createHash } from 'node:crypto'
-import { errorCodes, type ApiVersions, type Call } from '../../kafka/api.ts'
+import { errorCodes, notOffered, type ApiVersions, type Call } from '../../kafka/api.ts'
 import { describeGroupsCall, type DescribedGroup } from '../../kafka/describe-groups.ts'
 import { describeShareGroupOffsetsCall } from '../../kafka/describe-share-group-offsets.ts'
 import { listGroupsCall, type ListedGroup } from '../../kafka/list-groups.ts'
 import { canFetchMany, offsetFetchCall } from '../../kafka/offset-fetch.ts'
-import { notOffered, type Pool } from '../../kafka/pool.ts'
+import type { Pool } from '../../kafka/pool.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { membersJsonOf, type Group, type GroupType } from '../../../model/facts/groups.ts'
 import { clockStepMs, type Instant } from '../../../model/time/instant.ts'

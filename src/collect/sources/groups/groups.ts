@@ -51,6 +51,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     'ShareGroupDescribe',
     'StreamsGroupDescribe',
     'ListOffsets',
+    'DescribeProducers',
     'Fetch',
   ]
   readonly #coordinators = new Map<number, Coordinator>()

@@ -4,10 +4,16 @@
  * Usually the history of high watermarks (record-times.ts) gives that time without a request. If the history is too
  * short, or the group's committed offset has stopped advancing, the header of the record's batch is fetched once. The
  * header also shows whether any consumable record is left. Reads from remote storage are rationed (remote-reads.ts).
- * Without the ACL Read, a record that predates the history is dated by its partition's time index (time-index.ts).
+ * Without the ACL Read, or if a Fetch could harm the leader, a record that predates the history is dated by its
+ * partition's time index (time-index.ts).
  */
 import { errorCodes } from '../../kafka/api.ts'
-import { fetchBatchHeadersCall, type BatchHeader, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
+import {
+  fetchBatchHeadersCall,
+  isThrottledFetch,
+  type BatchHeader,
+  type FetchedBatch,
+} from '../../kafka/fetch-batch-header.ts'
 import { Pool } from '../../kafka/pool.ts'
 import type { Commits } from '../../../model/facts/groups.ts'
 import { defaultGroupLimits } from '../../../model/settings/group-limits.ts'
@@ -23,6 +29,7 @@ import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
 import { TimeLookups, type Undated } from './time-lookups.ts'
 import { forEachRowInSlices } from '../source.ts'
+import { withoutStuckWrites } from './stuck-writes.ts'
 
 const offsetOutOfRange = 1
 /** The leader has moved or its disk has failed. The next poll retries with the new leader. */
@@ -107,14 +114,15 @@ export class OldestRecords {
   readonly #unreadable = new Map<string, number>()
   /** Broker id -> the time at which the broker's quota stops throttling the exporter, in `mono` ms. */
   readonly #throttled = new Map<number, number>()
+  /** The leaders that got no Fetch in this poll, because it was not known to be safe. */
+  readonly #spared = new Set<number>()
   readonly #remoteReads: RemoteReads
   readonly #lookups: TimeLookups
   #polls = 0
 
   constructor(setup: TimedBrokerSetup) {
     this.#setup = setup
-    // Use separate connections for Fetch, because a quota throttles everything on a connection.
-    this.#pool = new Pool(setup.connection, setup.counters)
+    this.#pool = new Pool(setup)
     this.#remoteReads = new RemoteReads(this.#pool)
     this.#lookups = new TimeLookups(this.#pool, setup.clock)
   }
@@ -243,10 +251,10 @@ export class OldestRecords {
       const row = layout.partitionOf[i] ?? 0
       const offset = Math.max(positionAt(commits, i), (commits.start[i] ?? 0) || 0)
       const topic = this.#topicOf(row)
-      const index = this.#indexFor(row, offset, now, view)
+      const leader = partitions.leader[row] ?? -1
+      const index = this.#indexFor(row, offset, this.#spared.has(leader), now, view)
       const limit = index && limitsOf[layout.groupOf[i] ?? -1]?.(topic)
       if (index === undefined || limit?.isIgnored !== false) return
-      const leader = partitions.leader[row] ?? -1
       date(i, { row, leader, index, offset, maxLagMs: limit.maxLagMs, mayBeRemote: mayBeTiered(topic, view) })
     })
     if (open.size === 0) return
@@ -260,11 +268,17 @@ export class OldestRecords {
   }
 
   /** Undefined while a Fetch or the group's next commit may still make a lookup unnecessary. */
-  #indexFor(row: number, offset: number, now: number, { configs }: View): TimeIndex | undefined {
+  #indexFor(
+    row: number,
+    offset: number,
+    isLeaderSpared: boolean,
+    now: number,
+    { configs }: View,
+  ): TimeIndex | undefined {
     const partition = this.#partitionAt(row)
     const { times, positions, index } = partition
     if (index !== undefined) return index
-    const cannotFetch = this.#unreadable.has(this.#topicOf(row)) || isFinal(positions?.get(offset))
+    const cannotFetch = isLeaderSpared || this.#unreadable.has(this.#topicOf(row)) || isFinal(positions?.get(offset))
     if (!cannotFetch || now - (times.spanOf(offset)?.before ?? now) < minUndatedMs) return undefined
     const topic = this.#topicOf(row)
     const config = configs?.value.deniedTopics.has(topic) ? undefined : configs?.value.topics.get(topic)
@@ -347,9 +361,12 @@ export class OldestRecords {
     // Slow remote reads must not use up the poll's time before the local ones.
     const localFirst = (a: HeaderQuery, b: HeaderQuery): number =>
       Number(this.#remoteReads.isRemote(a)) - Number(this.#remoteReads.isRemote(b))
+    this.#spared.clear()
     await Promise.all(
       brokers.map(async (broker) => {
-        let waiting: readonly HeaderQuery[] = [...(queriesByLeader.get(broker.id)?.values() ?? [])].sort(localFirst)
+        const queries = [...(queriesByLeader.get(broker.id)?.values() ?? [])].sort(localFirst)
+        if (queries.length === 0 || this.#throttled.has(broker.id) || clock().mono >= until) return
+        let waiting = await this.#safeQueries(broker, queries, partitions.layout, until - clock().mono)
         for (let bytes = 0; bytes < maxBytesPerLeader;) {
           const [first] = waiting
           const now = clock().mono
@@ -363,6 +380,24 @@ export class OldestRecords {
         }
       }),
     )
+  }
+
+  async #safeQueries(
+    { id, address }: AnsweringBroker,
+    queries: readonly HeaderQuery[],
+    { partition }: Layout,
+    deadlineMs: number,
+  ): Promise<readonly HeaderQuery[]> {
+    const candidates = [...new Set(queries.map(({ row }) => row))].map((row) => ({
+      row,
+      topic: this.#topicOf(row),
+      partition: partition[row] ?? -1,
+      stoppedForMs: this.#partitionAt(row).times.stoppedForMs,
+    }))
+    const safe = await withoutStuckWrites(this.#pool, address, candidates, deadlineMs)
+    if (safe === undefined) this.#spared.add(id)
+    const rows = new Set(safe?.map(({ row }) => row))
+    return queries.filter(({ row }) => rows.has(row))
   }
 
   /**
@@ -405,7 +440,10 @@ export class OldestRecords {
     const isolation = queries[0]?.isOpen === true ? 'uncommitted' : 'committed'
     const answer = await this.#pool.request(
       broker.address,
-      (versions) => fetchBatchHeadersCall(versions, wanted, maxBytesPerRequest, isolation),
+      (versions) => {
+        const call = fetchBatchHeadersCall(versions, wanted, maxBytesPerRequest, isolation)
+        return call && { ...call, mutesConnection: isThrottledFetch }
+      },
       deadlineMs,
     )
     if (!answer.ok) return undefined

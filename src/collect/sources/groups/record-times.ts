@@ -59,6 +59,13 @@ export class RecordTimes {
     return isIntact
   }
 
+  /** For how long the high watermark has stood still. Undefined if it has just risen, or was never seen to rise. */
+  get stoppedForMs(): number | undefined {
+    if (this.#count < 2) return undefined
+    const last = this.#base + (this.#count - 1) * markSize
+    return (this.#marks[last + 2] ?? 0) - (this.#marks[last + 1] ?? 0) || undefined
+  }
+
   /** The interval in which the record at `offset` was written. Undefined if no poll has seen that record yet. */
   spanOf(offset: number): Span | undefined {
     const next = this.#firstAbove(offset)

@@ -84,7 +84,7 @@ export class MigrationControllers {
     if (!mayMigrate || view.service.isManaged) return false
     this.#nextLookAt = now + lookIntervalMs
     // Many networks hide the controllers from clients, so a failure is no error of the source.
-    const pool = new Pool(connection, { sent: (api) => counters.sent(api), failed: () => undefined })
+    const pool = new Pool({ connection, counters: { sent: (api) => counters.sent(api), failed: () => undefined } })
     const answered = await Promise.all(
       [...listedControllers(view).keys()].map(async (address) => {
         const features = await pool.request(parseAddressText(address), featuresCall, pace.alertMs)

@@ -92,6 +92,7 @@ function zookeeperProof({ at, view, judgement }: Facts, since: number): QuorumPr
   if (unansweredSince !== undefined && (readAt === undefined || readAt < unansweredSince)) {
     return unknown('unanswered', true)
   }
+  if (configs?.awaitsQuorum === true) return unknown('not_read', true)
   if (readAt !== undefined && readAt >= since) return { kind, state: 'proven' }
   if (view.topology?.value.partitions.layout.topics.length === 0) return unknown('no_topics', false)
   if (readAt === undefined) return unknown(configs?.deniedTopics.size ? 'refused' : 'not_read', false)

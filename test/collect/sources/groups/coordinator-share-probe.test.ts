@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { apiKeys } from '../../../../src/collect/kafka/api.ts'
-import { notOffered, type Pool } from '../../../../src/collect/kafka/pool.ts'
+import { apiKeys, notOffered } from '../../../../src/collect/kafka/api.ts'
+import type { Pool } from '../../../../src/collect/kafka/pool.ts'
 import { coordinatorRoles, hiddenRoles } from '../../../../src/model/facts/coordinators.ts'
 import { offsetsPartitionOf } from '../../../../src/model/facts/groups.ts'
 import { failed } from '../../../../src/model/helpers/result.ts'

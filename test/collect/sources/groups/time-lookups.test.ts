@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { apiKeys, errorCodes } from '../../../../src/collect/kafka/api.ts'
-import { notOffered, type Pool } from '../../../../src/collect/kafka/pool.ts'
+import { apiKeys, errorCodes, notOffered } from '../../../../src/collect/kafka/api.ts'
+import type { Pool } from '../../../../src/collect/kafka/pool.ts'
 import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
 import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
 import { TimeLookups } from '../../../../src/collect/sources/groups/time-lookups.ts'

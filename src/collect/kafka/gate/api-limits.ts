@@ -1,0 +1,41 @@
+/** Limits each API of a lane by how the broker has treated its earlier requests. Times are in `mono` ms. */
+import type { ApiName } from '../api.ts'
+
+/**
+ * How many requests a sender may have under way. A slow link needs many. But another sender's request waits behind all of
+ * them, so the window grows only while the broker needs less than `quickMs` for each.
+ */
+const windows = { min: 3, max: 16 }
+const quickMs = 50
+
+/** A closed connection does not prove that no thread is blocked. From the second in a row, this pause doubles. */
+const firstPauseMs = 1_000
+
+export class ApiLimits {
+  readonly #windows = new Map<ApiName, number>()
+  readonly #pauses = new Map<ApiName, { readonly until: number; readonly nextMs: number }>()
+
+  windowOf(api: ApiName): number {
+    return this.#windows.get(api) ?? windows.min
+  }
+
+  isPaused(api: ApiName, now: number): boolean {
+    return now < (this.#pauses.get(api)?.until ?? now)
+  }
+
+  answered(api: ApiName, tookMs: number): void {
+    const window = this.windowOf(api) + (tookMs < quickMs ? 2 : -2)
+    this.#windows.set(api, Math.min(windows.max, Math.max(windows.min, window)))
+    this.#pauses.delete(api)
+  }
+
+  /** The broker has closed the connection at once, in place of a response. */
+  refused(api: ApiName, now: number): void {
+    const pauseMs = this.#pauses.get(api)?.nextMs ?? 0
+    this.#pauses.set(api, { until: now + pauseMs, nextMs: Math.max(firstPauseMs, 2 * pauseMs) })
+  }
+
+  forgetRefusals(): void {
+    this.#pauses.clear()
+  }
+}

@@ -1,0 +1,89 @@
+/** The gates of one cluster's brokers. All its sources share them, and they outlive a reload. */
+import type { RequestSubject, UnansweredByAddress, UnansweredRequest } from '../../../model/facts/unanswered.ts'
+import { addressText, type Address } from '../../../model/helpers/address.ts'
+import { systemClock, type Clock } from '../../../model/time/instant.ts'
+import { Gate } from './gate.ts'
+import { noSymptoms, type Symptoms } from './symptoms.ts'
+
+/** For this long, an exporter leaves out the requests that are likely to block. One in a crash loop exits sooner. */
+export const newProcessMs = 30_000
+
+/** Limits the gates of addresses that are no longer probed. A broker that is not registered may come back as it was. */
+const maxUnprobed = 100
+
+export interface GatesSetup {
+  readonly clock?: Clock
+  readonly symptomsOf?: (address: string) => Symptoms | undefined
+  /** The process stays new for all of its life, as `check` does. */
+  readonly isOneShot?: boolean | undefined
+}
+
+export class Gates {
+  readonly #gates = new Map<string, Gate>()
+  readonly #clock: Clock
+  readonly #symptomsOf: (address: string) => Symptoms | undefined
+  readonly #newUntil: number
+
+  constructor({ clock = systemClock, symptomsOf = () => noSymptoms, isOneShot = false }: GatesSetup = {}) {
+    this.#clock = clock
+    this.#symptomsOf = symptomsOf
+    this.#newUntil = isOneShot ? Infinity : clock().mono + newProcessMs
+  }
+
+  of(address: Address): Gate {
+    const text = addressText(address)
+    let gate = this.#gates.get(text)
+    if (gate === undefined) {
+      gate = new Gate(address, {
+        clock: this.#clock,
+        symptoms: () => this.#symptomsOf(text),
+        isNewProcess: () => this.#clock().mono < this.#newUntil,
+      })
+      this.#gates.set(text, gate)
+    }
+    return gate
+  }
+
+  get isAnyBlockingListOffsets(): boolean {
+    return [...this.#gates.values()].some((gate) => gate.blocksListOffsets)
+  }
+
+  /** What is left out as a precaution, on any broker. */
+  get withheldSubjects(): ReadonlySet<RequestSubject> {
+    return new Set(
+      [...this.#gates.values()].flatMap((gate) => gate.withheldRoutes.flatMap(({ subject }) => subject ?? [])),
+    )
+  }
+
+  /** Call this after each round of probes. Returns the requests that still take a lane, if there are any. */
+  review(): UnansweredByAddress | undefined {
+    const now = this.#clock().mono
+    const zookeeperAnsweredAt = (): number =>
+      Math.max(...[...this.#gates.values()].map((gate) => gate.stateOf('zookeeper').lane.answeredAt ?? -Infinity))
+    let found: Map<string, readonly UnansweredRequest[]> | undefined
+    for (const [text, gate] of this.#gates) {
+      gate.review(now, zookeeperAnsweredAt)
+      const { unanswered } = gate
+      if (unanswered.length > 0) (found ??= new Map()).set(text, unanswered)
+    }
+    return found
+  }
+
+  retainOnly(probed: ReadonlySet<string>): void {
+    let kept = 0
+    for (const [text, gate] of [...this.#gates].reverse()) {
+      if (probed.has(text) || (gate.mayHoldThread && ++kept <= maxUnprobed)) continue
+      gate.close()
+      this.#gates.delete(text)
+    }
+  }
+
+  /** Call this when the settings for connecting have changed. */
+  retireConnections(): void {
+    for (const gate of this.#gates.values()) gate.retireConnections()
+  }
+
+  close(): void {
+    for (const gate of this.#gates.values()) gate.close()
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * The connection of a lane. A request on a connection that the network has silently dropped looks like one that blocks a
+ * thread. So a request is sent only if the connection has just had a response, if need be to a ping.
+ *
+ * The ping is awaited, because a broker still handles the requests behind it after the connection has closed.
+ */
+import { isThrottled } from '../../../model/facts/throttling.ts'
+import type { Address } from '../../../model/helpers/address.ts'
+import { success, type Result } from '../../../model/helpers/result.ts'
+import type { RequestCounters } from '../../net/network-failure.ts'
+import { apiVersionsCall } from '../api-versions.ts'
+import type { Call } from '../api.ts'
+import { closedByExporter, Connection, type ConnectionOptions } from '../connection.ts'
+
+/** A source, as the gate sees it. */
+export interface Sender {
+  readonly options: ConnectionOptions
+  readonly counters: RequestCounters
+  /** Requests a poll, because a broker that the source has missed can be asked again. */
+  readonly pollAgain?: (() => void) | undefined
+  isClosed: boolean
+}
+
+/** Long enough for the requests of one poll to share a ping. */
+const confirmedMs = 500
+
+/** Longer than the deadline of any request. */
+const brokenOffMs = 15_000
+
+/** Any response shows that the connection works, so its body is not decoded. */
+const pingCall: Call<undefined> = { ...apiVersionsCall, decode: () => success(undefined) }
+
+export class LaneConnection {
+  readonly #address: Address
+  #connection: Connection | undefined
+  #isRetired = false
+  #isClosed = false
+
+  constructor(address: Address) {
+    this.#address = address
+  }
+
+  /** The connection, if a request may be sent on it now. */
+  get confirmed(): Connection | undefined {
+    const connection = this.#usable
+    return connection !== undefined && (connection.hasPendingRequest || connection.silentMs < confirmedMs)
+      ? connection
+      : undefined
+  }
+
+  get #usable(): Connection | undefined {
+    return this.#connection?.usable === true && !this.#isRetired ? this.#connection : undefined
+  }
+
+  /** Pings, or connects. Call this and the next two methods only while no request is unanswered. */
+  async confirm(sender: Sender, deadlineMs: number): Promise<Result<Connection>> {
+    const opened = await this.connect(sender, deadlineMs)
+    if (!opened.ok || opened.value.silentMs < confirmedMs) return opened
+    const pinged = await this.ping(sender, deadlineMs)
+    if (pinged.ok) return opened
+    // Brokers and load balancers close old connections.
+    return pinged.failure.reason === 'closed' ? this.connect(sender, deadlineMs) : pinged
+  }
+
+  /** If the broker's rate limit prevents a new connection, the old one stays in use while it still works. */
+  async connect({ options, counters }: Sender, deadlineMs: number): Promise<Result<Connection>> {
+    if (this.#isClosed) return closedByExporter
+    const usable = this.#usable
+    if (usable !== undefined) return success(usable)
+    if (this.#isRetired || this.#connection?.working === false) this.disconnect()
+    const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
+    if (!opened.ok && isThrottled(opened.failure) && this.#connection?.working === true)
+      return success(this.#connection)
+    return this.#use(opened)
+  }
+
+  async ping({ counters }: Sender, deadlineMs: number): Promise<Result<undefined>> {
+    const pinged = (await this.#connection?.request(pingCall, deadlineMs, counters)) ?? closedByExporter
+    if (!pinged.ok) this.disconnect()
+    return pinged
+  }
+
+  /** Later requests get a new connection. */
+  retire(): void {
+    this.#isRetired = true
+  }
+
+  /** Closes a connection that is idle, or whose response has broken off and only takes memory. */
+  disconnectIfUseless(): void {
+    const connection = this.#connection
+    if (connection === undefined) return
+    const isIdle = !connection.working && !connection.hasPendingRequest
+    if (isIdle || (connection.isReceiving && connection.silentMs >= brokenOffMs)) this.disconnect()
+  }
+
+  disconnect(): void {
+    this.#connection?.destroy()
+    this.#connection = undefined
+    this.#isRetired = false
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.disconnect()
+  }
+
+  #use(opened: Result<Connection>): Result<Connection> {
+    this.disconnect()
+    if (opened.ok) this.#connection = opened.value
+    if (!this.#isClosed) return opened
+    this.disconnect()
+    return closedByExporter
+  }
+}

@@ -1,0 +1,68 @@
+/** What the harmless requests show about a broker. These are reasons for caution, and no verdicts. */
+import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
+import { findRow, topicsByName, type Partitions, type Reassignments } from '../../../model/facts/topology.ts'
+import { leadingServer } from '../../../model/facts/zookeeper.ts'
+import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { View } from '../../../model/view.ts'
+
+export interface Symptoms {
+  /** One of its replicas does not follow its leader, as on a hung disk. */
+  readonly isOutOfSync: boolean
+  /** It needs ZooKeeper, whose quorum is lost. */
+  readonly lacksQuorum: boolean
+  /** It has to take a silent follower out of an ISR, and ZooKeeper is not seen to work. */
+  readonly mayWaitToShrinkIsr: boolean
+}
+
+export const noSymptoms: Symptoms = { isOutOfSync: false, lacksQuorum: false, mayWaitToShrinkIsr: false }
+
+export function hasSymptom({ isOutOfSync, lacksQuorum, mayWaitToShrinkIsr }: Symptoms): boolean {
+  return isOutOfSync || lacksQuorum || mayWaitToShrinkIsr
+}
+
+/** Undefined without fresh metadata, or if no broker responds at the address. */
+export function symptomsOf(address: string, view: View, isQuorumLost: boolean): Symptoms | undefined {
+  const partitions = view.topology?.value.partitions
+  const probe = probeResponsesOf(view.liveness?.value).get(address)
+  if (partitions === undefined || probe === undefined) return undefined
+  const responding = respondingAddresses(view.knownBrokers, view.liveness?.value)
+  const [id] = [...responding].find(([, text]) => text === address) ?? []
+  if (id === undefined || view.service.replication !== 'isr') return noSymptoms
+  const usesZookeeper = view.service.hasQuorum && !probe.kraft && !view.hasKraftTakenOver
+  const isZookeeperLed = view.zookeeper !== undefined && leadingServer(view.zookeeper.value) !== undefined
+  const isAnySilent = responding.size < view.knownBrokers.size
+  return {
+    isOutOfSync: outOfSync(partitions, view.reassignments?.value.partitions).has(id),
+    lacksQuorum: usesZookeeper && isQuorumLost,
+    mayWaitToShrinkIsr:
+      usesZookeeper && !isZookeeperLed && isAnySilent && leadersOfSilent(partitions, responding).has(id),
+  }
+}
+
+/** Leaves out the replicas that are behind for a known reason: no leader, an offline directory or a reassignment. */
+const outOfSync = memoize(
+  ({ layout, leader, replicas, isr, offline }: Partitions, moves: Reassignments['partitions'] | undefined) => {
+    const adding = new Map<number, readonly number[]>()
+    for (const move of moves ?? []) {
+      const topic = topicsByName(layout).get(move.topic)
+      if (topic !== undefined) adding.set(findRow(layout, topic, move.partition), move.adding)
+    }
+    const brokers = new Set<number>()
+    for (let row = 0; row < leader.length; row++) {
+      if ((leader[row] ?? -1) < 0 || listLength(isr, row) >= listLength(replicas, row)) continue
+      for (const id of listOf(replicas, row))
+        if (!listHas(isr, row, id) && !listHas(offline, row, id) && !adding.get(row)?.includes(id)) brokers.add(id)
+    }
+    return brokers
+  },
+)
+
+const leadersOfSilent = memoize(({ leader, isr }: Partitions, responding: ReadonlyMap<number, string>) => {
+  const leaders = new Set<number>()
+  for (let row = 0; row < leader.length; row++) {
+    for (let i = isr.starts[row] ?? 0; i < (isr.starts[row + 1] ?? 0); i++)
+      if (!responding.has(isr.values[i] ?? -1)) leaders.add(leader[row] ?? -1)
+  }
+  return leaders
+})

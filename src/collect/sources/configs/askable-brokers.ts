@@ -1,0 +1,29 @@
+/**
+ * Decides which brokers may be asked for topic configs. If one waits for ZooKeeper, the others probably would too, so they
+ * are not asked for a while. See contributing/decisions/0009.
+ */
+import type { Gates } from '../../kafka/gate/gates.ts'
+import type { AnsweringBroker } from '../answering-brokers.ts'
+
+/** Then another broker is tried, in case only the first is cut off. The pause doubles with each unanswered request. */
+const firstPauseMs = 5 * 60_000
+
+/**
+ * The pause ends when any broker responds, or the silent one goes down. It does not apply if ZooKeeper reports a quorum
+ * (`hasQuorum`), and only one request is unanswered.
+ */
+export function askableBrokers(
+  gates: Gates,
+  brokers: readonly AnsweringBroker[],
+  now: number,
+  hasQuorum: boolean,
+): readonly AnsweringBroker[] {
+  const states = brokers.map(({ address }) => gates.of(address).stateOf('zookeeper'))
+  const answeredAt = Math.max(...states.map(({ lane }) => lane.answeredAt ?? -Infinity))
+  const silentSince = states
+    .flatMap(({ lane, retry }) => [lane.overdue, retry?.grounds === 'spare' ? retry : undefined])
+    .flatMap((request) => (request !== undefined && request.since >= answeredAt ? request.since : []))
+  const isPaused = now < Math.max(...silentSince) + firstPauseMs * 2 ** (silentSince.length - 1)
+  if (isPaused && (!hasQuorum || silentSince.length > 1)) return []
+  return brokers.filter((_, i) => states[i]?.lane.overdue === undefined)
+}

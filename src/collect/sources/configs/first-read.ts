@@ -1,0 +1,69 @@
+/**
+ * Asks ZooKeeper itself before the first request for topic configs. A new exporter does not know of its predecessors'
+ * requests, so without a quorum each start would block one more thread of a broker.
+ */
+import { parseServerList, type Configs } from '../../../model/facts/configs.ts'
+import type { KnownBrokers } from '../../../model/facts/liveness.ts'
+import { chrootIn } from '../../../model/facts/znodes.ts'
+import type { Address } from '../../../model/helpers/address.ts'
+import { failed, type Result } from '../../../model/helpers/result.ts'
+import { firstAnswer } from '../../net/first-answer.ts'
+import { isConnectableHost, isLoopback } from '../../net/host.ts'
+import { replyKind, sendWord, type WordRequest } from '../../zookeeper/four-letter-words.ts'
+import { parseSrvr } from '../../zookeeper/server-report.ts'
+import type { Counters } from '../source.ts'
+
+export interface EnsembleAccess extends Pick<WordRequest, 'tls'> {
+  readonly servers: readonly Address[]
+}
+
+/** A firewall often drops these connections, and the first configs then wait this long. */
+const deadlineMs = 1_000
+const nextServerAfterMs = 50
+/** A sanity limit, because the list may come from a broker. */
+const maxServers = 9
+
+/** The servers in the brokers' zookeeper.connect, or undefined if no broker has reported a usable list. */
+export function zookeeperOf(
+  brokers: Configs['brokers'] | undefined,
+  knownBrokers: KnownBrokers,
+): { readonly servers: readonly Address[]; readonly chroot: string } | undefined {
+  const found = [...(brokers ?? [])].flatMap(([id, { values }]) => {
+    const setting = values.get('zookeeper.connect') ?? ''
+    const servers = parseServerList(setting)
+    // A remote broker's "localhost" is not this host.
+    const isLocal = isLoopback(knownBrokers.get(id)?.address?.host ?? '')
+    const isUsable = servers.every(({ host }) => isConnectableHost(host) && (isLocal || !isLoopback(host)))
+    const chroot = chrootIn(setting)
+    return isUsable && servers.length > 0 ? [{ servers, chroot }] : []
+  })
+  return found.sort((a, b) => b.servers.length - a.servers.length)[0]
+}
+
+/**
+ * Whether ZooKeeper shows that it has no quorum. A firewall can refuse connections too, and one server can be cut off from
+ * the others. So such partial signs count only while the process is new, and silence never does.
+ */
+export async function showsNoQuorum(
+  { servers, tls }: EnsembleAccess,
+  isNewProcess: boolean,
+  counters: Counters,
+): Promise<boolean> {
+  const asked = servers.slice(0, maxServers)
+  let [notServing, refused] = [0, 0]
+  const ask = async (address: Address): Promise<Result<unknown>> => {
+    counters.sent('srvr')
+    const reply = await sendWord({ address, word: 'srvr', tls, deadlineMs })
+    if (!reply.ok) {
+      if (reply.failure.reason === 'refused') refused++
+      return reply
+    }
+    const state = parseSrvr(reply.value)?.state
+    if (state !== undefined && state !== 'read_only') return reply
+    if (state === 'read_only' || replyKind('srvr', reply.value) === 'not_serving') notServing++
+    return failed('protocol', 'not serving')
+  }
+  if ((await firstAnswer(asked, nextServerAfterMs, ask)) !== undefined) return false
+  const isMajorityDown = 2 * (notServing + refused) > asked.length
+  return isNewProcess ? notServing > 0 || isMajorityDown : notServing > 0 && isMajorityDown
+}

@@ -1,0 +1,38 @@
+/**
+ * Finds the partitions from which a Fetch is safe. While an append hangs, a Fetch from its segment blocks one of the
+ * broker's network threads. The offsets of such a partition look like those of an idle one.
+ */
+import type { Address } from '../../../model/helpers/address.ts'
+import { success } from '../../../model/helpers/result.ts'
+import { notOffered, type ApiVersions } from '../../kafka/api.ts'
+import { describeProducersCall, type PartitionName } from '../../kafka/describe-producers.ts'
+import type { Pool } from '../../kafka/pool.ts'
+
+export interface Candidate extends PartitionName {
+  /** See `RecordTimes.stoppedForMs`. */
+  readonly stoppedForMs: number | undefined
+}
+
+/** By then, a broker with a hung disk has left the ISRs that it follows, and its gate lets no Fetch pass. */
+const isrShrinkMs = 60_000
+
+/**
+ * DescribeProducers waits for the lock that an append holds, but blocks only a request handler. It needs the same ACL as a
+ * Fetch. Before Kafka 2.8 there is no such request, so a partition that has just stopped growing is left out.
+ * Resolves with undefined if the broker may get no Fetch at all.
+ */
+export async function withoutStuckWrites<T extends Candidate>(
+  pool: Pool,
+  address: Address,
+  candidates: readonly T[],
+  deadlineMs: number,
+): Promise<readonly T[] | undefined> {
+  if (!pool.gates.of(address).allowsFetch) return undefined
+  const call = (versions: ApiVersions) => {
+    const described = describeProducersCall(versions, candidates)
+    return described && { ...described, decode: () => success(undefined) }
+  }
+  const answer = await pool.request(address, call, deadlineMs, 'optional')
+  if (answer !== notOffered) return answer.ok ? candidates : undefined
+  return candidates.filter(({ stoppedForMs = Infinity }) => stoppedForMs >= isrShrinkMs)
+}
