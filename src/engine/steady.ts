@@ -33,6 +33,8 @@ const noBrokerIsSuspected: Rule = ({ history: { degradation } }) =>
     ({ size }) => size === 0,
   )
 
+const allRequestsAreAnswered: Rule = ({ history }) => history.liveness?.unanswered === undefined
+
 const allSourcesAgree: Rule = ({ history: { disagreements, znodeDisagreements } }) =>
   isAgreement(disagreements) &&
   isAgreement(znodeDisagreements.differences) &&
@@ -53,6 +55,7 @@ const rules: readonly Rule[] = [
   allVotersServe,
   allReplicasAreInSync,
   noBrokerIsSuspected,
+  allRequestsAreAnswered,
   allSourcesAgree,
   noCheckIsPending,
   noCanaryRuns,

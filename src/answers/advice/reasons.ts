@@ -20,7 +20,13 @@ import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWo
 import { newVoterWords } from './new-disk-text.ts'
 import { isStartedByKubernetes, podSentences } from './pod-text.ts'
 import { idsOf, type Reason } from './recovery.ts'
-import { degradedWords, isrRecoveryWords, remoteStorageText, throttleWords } from './replication-text.ts'
+import {
+  degradedWords,
+  isrRecoveryWords,
+  remoteStorageText,
+  throttleWords,
+  unlessRequestIsStuck,
+} from './replication-text.ts'
 import { caution } from './sentences.ts'
 import { failedElectionText } from './start-text.ts'
 import {
@@ -185,25 +191,25 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   link: {
     why: 'A follower does not keep up with one leader.',
-    words: (step, situation) => {
+    words: unlessRequestIsStuck((step, situation) => {
       const [follower = -1, leader = -1] = idsOf(step)
       return {
         instruction: `Check the network from broker ${follower} to broker ${leader}, then look for ReplicaFetcher errors in the log of broker ${follower}.`,
         details: remoteStorageText(situation),
         cautions: [],
       }
-    },
+    }),
   },
   stuck_replica: {
     why: 'Replicas have stopped fetching.',
-    words: (step, situation) => ({
+    words: unlessRequestIsStuck((step, situation) => ({
       instruction: `Look for ReplicaFetcher errors in the log of ${targetsText(step)}.`,
       details: [
         'After such an error, Kafka retries a partition only when its leader changes or the follower restarts.',
         ...remoteStorageText(situation),
       ],
       cautions: [],
-    }),
+    })),
   },
   isr_not_expanding: {
     why: 'The leader does not add caught-up followers to the ISR.',

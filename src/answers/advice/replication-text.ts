@@ -5,10 +5,11 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import { hasStuckRequest } from '../../engine/subjects/brokers/standing.ts'
 import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault, type KafkaTools } from './commands.ts'
-import type { Step } from './recovery.ts'
+import { idsOf, type Step } from './recovery.ts'
 import { caution, withCommand } from './sentences.ts'
 import { targetsText, type StepWords, type Words } from './step-words.ts'
 import { sparedBrokers } from './shared-cautions.ts'
@@ -48,6 +49,15 @@ export const degradedWords =
       }
     if (step.action === 'repair') return { clause: `check ${suspects[reason](broker)}`, cautions: [] }
     return { instruction: `Check ${suspects[step.hangs === true ? 'not_writing' : reason](broker)}.`, cautions: [] }
+  }
+
+/** A fetcher that waits for a hung disk logs no error, so a stuck request in one of the step's brokers is the better lead. */
+export const unlessRequestIsStuck =
+  (words: Words): Words =>
+  (step, situation, ...rest) => {
+    const stuck = idsOf(step).filter((id) => hasStuckRequest(situation.judgement.brokers.get(id)))
+    if (stuck.length === 0) return words(step, situation, ...rest)
+    return { instruction: `Check the disks of ${brokers(stuck)}, and take a thread dump (jstack).`, cautions: [] }
   }
 
 export function isrRecoveryWords(step: Step, situation: Situation): StepWords {

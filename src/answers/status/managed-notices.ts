@@ -2,6 +2,7 @@
 import { providerAdvice } from '../advice/managed-steps.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { resendAdvice } from './data-loss.ts'
+import { noMoreRequests } from './unanswered.ts'
 
 const addressAdvice =
   "Use the bootstrap address from the provider's console, and check that DNS, firewalls and private endpoints lead to each broker."
@@ -13,6 +14,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   records_truncated: `${resendAdvice} Open a support case.`,
   leaders_unprobed: addressAdvice,
   writes_unproven: providerAdvice,
+  request_unanswered: `${providerAdvice} ${noMoreRequests}`,
   broker_crash_loop: providerAdvice,
   controller_silent: providerAdvice,
   metadata_disputed: providerAdvice,

@@ -1,7 +1,10 @@
 /** The findings and the list "Not known" for what a check of a few seconds could not find out. */
-import { list } from '../../model/text/text.ts'
+import { brokers, list } from '../../model/text/text.ts'
 import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
 import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../engine/tracking/faults/doubts.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
+import { noMoreRequests } from '../../answers/status/unanswered.ts'
 import { areAllTopicsHidden, mayTurnOutAlive } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
@@ -13,6 +16,30 @@ export function isIncomplete({ late, isCutShort }: Observation): boolean {
   return late.length > 0 || isCutShort
 }
 
+/** A new process does not know of this run's unanswered requests, and would send them again. */
+function rerunCaution(state: Observation['state']): string | undefined {
+  const ids = faultsOf(state, ['request_unanswered']).flatMap((fault) => fault.brokers ?? [])
+  if (ids.length === 0) return undefined
+  return `Do not repeat this check until you have found the cause: each run can hold another thread of ${brokers(ids)}.`
+}
+
+/** The exporter waits a few seconds before it shows these. A check has ended by then. */
+function lateRequests({ state }: Observation): readonly TypedFinding[] {
+  const late = faultsOf<NoticeKind>(state, ['request_unanswered']).filter(({ holds }) => holds === undefined)
+  return findingsOfFaults(
+    state,
+    late.map((fault) => ({ ...fault, brokers: fault.brokers ?? [] })),
+  )
+}
+
+function withRerunCaution(finding: TypedFinding, caution: string | undefined): TypedFinding {
+  if (caution === undefined) return finding
+  // Its only advice is to check again.
+  if (finding.kind === 'brokers_unsettled') return { ...finding, advice: caution }
+  if (finding.kind !== 'request_unanswered') return finding
+  return { ...finding, advice: finding.advice.replace(noMoreRequests, caution) }
+}
+
 /** The findings of the status, with those that only `check` has. Worst first. */
 export function finalFindings(findings: readonly TypedFinding[], observation: Observation): readonly TypedFinding[] {
   // The exporter asks for more time, which a check does not have.
@@ -22,14 +49,18 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
   const hasWarning = !observation.isCutShort && findings.some(({ severity }) => severity === 'warning')
   const lacksFacts = findings.some(isStarting) || (isIncomplete(observation) && !hasWarning)
   const isOutage = findings.some(({ severity }) => severity === 'critical')
-  const missing = lacksFacts && !isOutage ? [missingFacts(observation)] : []
+  const isExplained = findings.some(({ kind, severity }) => kind === 'request_unanswered' && severity === 'unknown')
+  const caution = rerunCaution(observation.state)
+  const missing = lacksFacts && !isOutage && !isExplained ? [missingFacts(observation)] : []
   // One bootstrap server that is down is no outage while another may still respond.
   if (!isClusterSeen(observation.state) && observation.late.length > 0) return [missingFacts(observation)]
   return worstFirst([
     // If the time ran out, that explains the other doubts. Otherwise they explain why facts are missing.
     ...(observation.isCutShort ? missing : []),
     ...unprovenQuorums(observation),
-    ...findings.filter((finding) => !isStarting(finding)).map(asWarningIfUnwritable),
+    ...[...findings, ...lateRequests(observation)]
+      .filter((finding) => !isStarting(finding))
+      .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
     ...(observation.isCutShort ? [] : missing),
     ...silentServers(observation),
   ])
@@ -56,7 +87,7 @@ export function missingFacts({ state, late }: Observation): TypedFinding {
   return unknown(
     `The check ran out of time before ${what}.`,
     undefined,
-    'Run it again with a longer --timeout, such as --timeout=5m.',
+    rerunCaution(state) ?? 'Run it again with a longer --timeout, such as --timeout=5m.',
   )
 }
 
@@ -76,10 +107,11 @@ function unprovenQuorums({ state, zookeeperServers, late, isCutShort }: Observat
     if (doubt === 'electing') {
       const text =
         'Not known whether ZooKeeper has a quorum: it is electing a leader, or too few of its servers are running.'
+      const again = rerunCaution(state) === undefined ? ', and check again' : ''
       return unknown(
         text,
         'KafkaQuorumLost',
-        onService(`Start the ZooKeeper servers that are down, and check again. ${caution}`),
+        onService(`Start the ZooKeeper servers that are down${again}. ${caution}`),
       )
     }
     const why =
@@ -111,6 +143,7 @@ function silentServers({ state }: Observation): readonly TypedFinding[] {
 export function limitsOf(observation: Observation): readonly string[] {
   const { state, hasSparedBrokers, late, refused } = observation
   if (!isClusterSeen(state)) return []
+  const moreTime = rerunCaution(state) === undefined ? ' A longer --timeout distinguishes the two.' : ''
   return [
     ...hiddenQuorums(observation),
     hasSparedBrokers &&
@@ -118,7 +151,7 @@ export function limitsOf(observation: Observation): readonly string[] {
     late.length > 0 && `Not read in time: ${factsText(late)}.`,
     refused.length > 0 && refusedText(refused),
     mayTurnOutAlive(state) &&
-      'A silent broker still has its session, so only the link from this host may have failed. A longer --timeout distinguishes the two.',
+      `A silent broker still has its session, so only the link from this host may have failed.${moreTime}`,
     isFailoverPending(state) &&
       'The time of the failure is not known. Countdowns may begin with this check, so a failover can come sooner.',
     'One check writes nothing and has no history. It misses lost records, flapping, disks that fill up, stalls of idle partitions, and dead brokers without replicas.',

@@ -32,7 +32,11 @@ function linesOf(result: Printable, layout: Layout): readonly string[] {
   if ('clusters' in result) {
     const inFull = (each: CheckResult) => ['', `== ${nameOf(each)} ==`, ...linesOf(each, layout)]
     if (isVerbose) return [...verdict, ...result.clusters.flatMap(inFull)]
-    const more = result.clusters.some(({ late }) => late.length > 0) ? ' More time: --timeout.' : ''
+    // Another run could hold another thread of a degraded broker.
+    const mayRepeat = !result.clusters.some(({ findings }) =>
+      findings.some(({ runbook }) => runbook === 'KafkaBrokerDegraded'),
+    )
+    const more = mayRepeat && result.clusters.some(({ late }) => late.length > 0) ? ' More time: --timeout.' : ''
     return [
       ...verdict,
       ...below([fleetSection(result)]),

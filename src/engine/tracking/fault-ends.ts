@@ -16,7 +16,8 @@ export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>
 }
 
 export function wouldShowStuckReplicas({ view, judgement }: Situation): boolean {
-  return judgement.degradation !== undefined && view.replicas !== undefined
+  const isAnyUnread = [...judgement.brokers.values()].some(({ unanswered }) => unanswered?.hidesOffsets === true)
+  return judgement.degradation !== undefined && view.replicas !== undefined && !isAnyUnread
 }
 
 export function wouldShowDegradation(situation: Situation, reason: DegradedReason): boolean {

@@ -12,7 +12,8 @@ const conditions: Readonly<Record<AlertName, string>> = {
   KafkaQuorumLost: 'ZooKeeper or the KRaft controllers have no quorum',
   KafkaBrokerDown: 'a broker does not respond, except in maintenance',
   KafkaBrokerUnregistered: 'a broker responds, but the cluster does not list it',
-  KafkaBrokerDegraded: 'a running broker makes replication fail, or makes writes slow or fail',
+  KafkaBrokerDegraded:
+    'a running broker makes replication fail, makes writes slow or fail, or leaves a request unanswered',
   KafkaBrokerNotAcceptingConnections: 'a broker is known to run, but new connections to it fail',
   KafkaBrokerCrashLooping: 'a broker has failed three times, each time within 10 minutes of its return',
   KafkaPartitionsUnderReplicated: 'a broker responds, but has replicas outside the ISR',

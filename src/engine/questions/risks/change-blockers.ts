@@ -4,7 +4,7 @@
  */
 import { isHeld } from '../../../model/records/turns.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
-import type { Broker } from '../../subjects/brokers/standing.ts'
+import { hasStuckRequest, type Broker } from '../../subjects/brokers/standing.ts'
 import { lostQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
@@ -45,7 +45,7 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
     counted('leaderless', leaderless) ??
     counted('offline_replicas', replication?.offlineReplicas) ??
     counted('under_replicated', replication?.underReplicated) ??
-    ofBrokers('brokers_degraded', ({ degraded }) => degraded !== undefined) ??
+    ofBrokers('brokers_degraded', (broker) => broker.degraded !== undefined || hasStuckRequest(broker)) ??
     // All replicas still count as in sync during the first seconds of a stall.
     counted('stalled', stalls?.rows.length) ??
     when('turn', turns.some(isHeld))

@@ -2,17 +2,18 @@
  * Assembles the one verdict on each broker: whether it responds, runs, is registered, and can take over partitions. Every
  * output reads a broker from here.
  */
-import type { Address } from '../../../model/helpers/address.ts'
+import { addressText, type Address } from '../../../model/helpers/address.ts'
 import { respondingAddresses, type Liveness } from '../../../model/facts/liveness.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Failure } from '../../../model/helpers/result.ts'
 import type { Topology } from '../../../model/facts/topology.ts'
-import type { BrokerVerdict } from './brokers.ts'
+import { hasClosedPort, type BrokerVerdict } from './brokers.ts'
 import type { DegradedBroker, Degradation } from './degraded.ts'
 import { judgePresence, type Presence, type PresenceEvidence } from './presence.ts'
 import { judgeSessionState, type SessionState, type SessionEvidence } from './session-state.ts'
 import type { Racks } from './racks.ts'
 import type { RegistrationHistory } from './registrations.ts'
+import { judgeUnanswered, type Unanswered } from './unanswered.ts'
 
 /** Why a broker cannot be relied on to take over, even if it is in the ISR. */
 export type Doubt =
@@ -42,6 +43,7 @@ export interface Standing {
   readonly degraded: DegradedBroker | undefined
   /** Why new connections fail, although the broker responds on an older one. */
   readonly newConnectionFailure?: Failure | undefined
+  readonly unanswered?: Unanswered | undefined
   /** The first reason why the broker cannot take over. */
   readonly doubt: Doubt | undefined
   /** Whether the broker's in-sync replicas can be relied on to lead and to acknowledge writes. */
@@ -86,12 +88,38 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
       isFenced: view.quorum?.value.fenced?.has(id) === true,
       degraded: degradation?.brokers.get(id),
       newConnectionFailure: target?.up === true ? target.newConnectionFailure : undefined,
+      unanswered: unansweredOf(evidence, id, verdict),
       doubt,
       canTakeOver: doubt === undefined,
       ...verdict,
     })
   }
   return brokers
+}
+
+/** A request says nothing more about a broker that has exited, or that is silent and has left the cluster. */
+function unansweredOf(
+  { at, view, liveness, topology }: BrokerEvidence,
+  id: number,
+  verdict: BrokerVerdict,
+): Unanswered | undefined {
+  if (liveness?.unanswered === undefined || hasClosedPort(verdict)) return undefined
+  const responding = respondingAddresses(view.knownBrokers, liveness).get(id)
+  if (responding !== undefined) return judgeUnanswered(liveness, responding, at.mono)
+  const advertised = view.knownBrokers.get(id)?.address
+  if (advertised === undefined || topology === undefined || !listedIds(topology).has(id)) return undefined
+  const address = addressText(advertised)
+  // If the address responds, the request went to another broker.
+  return liveness.targets.get(address)?.up === true ? undefined : judgeUnanswered(liveness, address, at.mono)
+}
+
+export function hasStuckRequest(broker: Broker | undefined): boolean {
+  return broker?.unanswered?.isStuck === true
+}
+
+/** Whether a stuck request explains why the broker's offsets are missing. */
+export function hasStuckOffsets(broker: Broker | undefined): boolean {
+  return hasStuckRequest(broker) && broker?.unanswered?.hidesOffsets === true
 }
 
 /** This function defines what "can take over" means, for the margins, may-stop, the restart plan and the next steps. */

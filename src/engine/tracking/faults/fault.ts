@@ -144,10 +144,11 @@ export type AlertRule<Name extends string = string> = Firing<Name> & Ending
  * The stops whose safety is not known while a fault is open.
  * - `any`: the stop of any running server.
  * - `failover`: the stop of a running broker, unless the fault is about that broker.
+ * - `other_brokers`: every `reliance`, and the stop of any running broker that the fault is not about.
  * - `reliance`: a stop after which one of the fault's brokers may have to take over.
  * - `reliance_unless_repair`: the same, but the fault's brokers may be restarted one at a time.
  */
-export type BlockedStops = 'any' | 'failover' | 'reliance' | 'reliance_unless_repair'
+export type BlockedStops = 'any' | 'failover' | 'other_brokers' | 'reliance' | 'reliance_unless_repair'
 
 /** What a kind of fault means for may-stop. open-faults.ts applies it. */
 export type ForStop =

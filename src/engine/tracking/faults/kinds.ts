@@ -183,7 +183,7 @@ export const faultKinds = {
       agreement: 'any',
     }),
   },
-  /** The broker is the common cause of failing or slow replication or writes. */
+  /** The broker is the common cause of failing or slow replication or writes, or a request is stuck in it. */
   broker_degraded: {
     read: readings.brokerDegraded,
     // Longer than a pause from which a broker recovers by itself. Shorter than `writes_stalled`, so that the first alert
@@ -201,6 +201,14 @@ export const faultKinds = {
       ifUnknown: { isObservable: (situation) => isStale(situation, 'replicas') || isStale(situation, 'canary') },
       inhibitedOnBrokerBy: ['KafkaBrokerUnregistered', 'KafkaLogDirOffline'],
     }),
+  },
+  /** `broker_degraded` times it and alerts. It has no steps, because it shows no cause that would justify a stop. */
+  request_unanswered: {
+    detect: unknowns.requestUnanswered,
+    severity: 'warning',
+    shows: 'text',
+    forStop: { blocks: 'other_brokers', clause: 'a request to a running broker is unanswered' },
+    runbook: 'KafkaBrokerDegraded',
   },
   /** Open connections may keep working, the exporter's and the canary's too, so no other kind shows this outage. */
   no_new_connections: {

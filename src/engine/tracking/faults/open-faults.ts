@@ -64,7 +64,8 @@ function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): 
   if (blocks === 'failover') return running.size === 0 || isRepair ? undefined : objection
   if (blocks === 'reliance_unless_repair' && isRepair) return undefined
   const needed = brokers.filter((id) => reliesOn(question, id))
-  return needed.length === 0 ? undefined : { ...objection, brokers: needed }
+  if (needed.length > 0) return { ...objection, brokers: needed }
+  return blocks === 'other_brokers' && [...running].some((id) => !brokers.includes(id)) ? objection : undefined
 }
 
 /** Whether a remaining broker may have to take over a partition from the stopping servers, or to vote in their place. */

@@ -69,7 +69,12 @@ export function brokerUnregistered({ view, judgement: { brokers, controller, reg
 }
 
 export function brokerDegraded({ judgement: { brokers, degradation } }: Measured): Readings {
-  return [...brokers.keys()].map((id) => ({ broker: String(id), holds: degradation?.brokers.has(id) }))
+  return [...brokers].map(([id, { unanswered }]) => {
+    const isDegraded = degradation?.brokers.has(id)
+    if (unanswered === undefined || isDegraded === true) return { broker: String(id), holds: isDegraded }
+    // A broker that now misses its probes too has not recovered.
+    return { broker: String(id), holds: unanswered.isStuck ? true : undefined }
+  })
 }
 
 /** The wait while the replicas' progress cannot be read. It allows for a long catch-up. */

@@ -1,0 +1,38 @@
+/** The sentences for a broker that responds to probes, but leaves a request unanswered. */
+import type { RequestSubject } from '../../model/facts/unanswered.ts'
+import { brokers, capitalize, durationText } from '../../model/text/text.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
+import type { Wording } from './finding.ts'
+
+const subjects: Readonly<Record<RequestSubject, string>> = {
+  offsets: 'its offsets',
+  groups: 'its consumer groups',
+  transactions: 'its transactions',
+  log_dirs: 'its log directories',
+  producers: 'its producers',
+  record_times: 'record timestamps',
+  records: 'a record',
+}
+
+export const noMoreRequests = 'The exporter sends no more such requests until the broker answers.'
+
+export function unansweredText(fault: ShownFault<'request_unanswered'>, { at, judgement }: Situation): Wording {
+  const { subject, since } = fault.detail
+  const broker = brokers(fault.brokers)
+  const duration = durationText(Math.round((at.mono - since) / 1_000))
+  const doubt = fault.severity === 'unknown' ? ' Not known whether writes to its partitions succeed.' : ''
+  const causes = [
+    'the disk',
+    ...(judgement.mode === 'kraft' ? [] : ['ZooKeeper']),
+    ...(subject === 'record_times' ? ['remote storage'] : []),
+  ]
+  return {
+    text: `${capitalize(broker)} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}`,
+    advice: [
+      `Check the disks of ${broker}, and take a thread dump (jstack).`,
+      `If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it.`,
+      noMoreRequests,
+    ].join(' '),
+  }
+}
