@@ -10,7 +10,9 @@ import { ConnectionLimiter } from '../collect/kafka/connection-limiter.ts'
 import type { ConnectionOptions, Authenticator } from '../collect/kafka/connection.ts'
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
 import type { FrameBudget } from '../collect/net/framer.ts'
-import type { Gates } from '../collect/kafka/gate/gates.ts'
+import { Gates } from '../collect/kafka/gate/gates.ts'
+import { symptomsOf } from '../collect/kafka/gate/symptoms.ts'
+import type { View } from '../model/view.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
 import { tokenProvider } from '../collect/kafka/oauth-token.ts'
 import { saslAuthenticator } from '../collect/kafka/sasl.ts'
@@ -164,6 +166,14 @@ export class Access {
     const first = (this.#authenticator = options.authenticator)
     return { ...options, authenticator: first && ((...request) => (this.#authenticator ?? first)(...request)) }
   }
+}
+
+export function createGates(
+  { clock, isOneShot }: Pick<SourceDeps, 'clock' | 'isOneShot'>,
+  view: () => View,
+  isQuorumLost: () => boolean,
+): Gates {
+  return new Gates({ clock, isOneShot, symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost()) })
 }
 
 /** Returns a factory for each source. Keep `settingsOf` in agreement with it. */

@@ -10,7 +10,7 @@ import { factNames, sources, type FactName, type Scraper } from '../model/source
 import { isScraped, overload } from '../collect/net/event-loop.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
-import { Access, creators, settingsOf, type Creators, type SourceDeps } from './create-sources.ts'
+import { Access, createGates, creators, settingsOf, type Creators, type SourceDeps } from './create-sources.ts'
 import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
 import { Runner, type Report } from '../collect/sources/runner.ts'
 import { PollsBeforeScrapes, ScrapeRhythms } from '../collect/sources/scrape-rhythm.ts'
@@ -19,8 +19,6 @@ import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.t
 import { triggered } from '../engine/pace.ts'
 import { progressSources } from '../engine/questions/what-if/freshness.ts'
 import { ProbeHandover } from './probe-handover.ts'
-import { Gates } from '../collect/kafka/gate/gates.ts'
-import { symptomsOf } from '../collect/kafka/gate/symptoms.ts'
 import type { RequestSubject } from '../model/facts/unanswered.ts'
 
 export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf' | 'isOneShot'> {
@@ -39,7 +37,7 @@ export class RunningSources {
   readonly #store: Store
   readonly #deps: RunningSourcesDeps
   readonly #access: Access
-  readonly #gates: Gates
+  readonly #gates: SourceDeps['gates']
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
@@ -55,11 +53,11 @@ export class RunningSources {
     this.#store = store
     this.#deps = deps
     this.#access = new Access(config, deps.warn)
-    this.#gates = new Gates({
-      clock: deps.clock,
-      isOneShot: deps.isOneShot,
-      symptomsOf: (address) => symptomsOf(address, store.state.view, isZookeeperQuorumLost(store.state)),
-    })
+    this.#gates = createGates(
+      deps,
+      () => store.state.view,
+      () => isZookeeperQuorumLost(store.state),
+    )
     this.#add(factNames, config)
   }
 

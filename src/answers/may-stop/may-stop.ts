@@ -9,7 +9,7 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { podText } from '../../model/facts/pods.ts'
 import { isSameServer, serversIn, stopOf, type Stop } from '../../model/records/turns.ts'
 import { runsUnseen } from '../../engine/subjects/brokers/brokers.ts'
-import { hasStuckOffsets, isImpaired } from '../../engine/subjects/brokers/standing.ts'
+import { isImpaired } from '../../engine/subjects/brokers/standing.ts'
 import { areLogEndsWithheld } from '../../engine/questions/partitions/stalled-writes.ts'
 import { hasLagJustFallen } from '../../engine/questions/partitions/followers.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
@@ -475,9 +475,7 @@ function areCoordinatorsLoaded(question: Case): Evidence {
   }
   // A share coordinator's load is only inferred from its silence.
   const loading = coordinators.filter(({ kind, state }) => state === 'loading' && kind !== 'share')
-  // The exporter no longer asks a broker with a stuck request, so waiting would block that broker's stop forever.
-  const canConfirm = (id: number): boolean => !question.running.has(id) || !hasStuckOffsets(judgement.brokers.get(id))
-  const pending = loading.length > 0 ? loading : coordinators.filter(({ broker }) => canConfirm(broker))
+  const pending = loading.length > 0 ? loading : coordinators
   if (pending.length === 0) return holds
   const brokers = [...new Set(pending.map(({ broker }) => broker))]
   return fails({ cause: loading.length > 0 ? 'loading' : 'load_unconfirmed', brokers })

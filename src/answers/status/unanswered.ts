@@ -18,7 +18,7 @@ const subjects: Readonly<Record<RequestSubject, string>> = {
 export const noMoreRequests = 'The exporter sends no more such requests until the broker answers.'
 
 export function unansweredText(fault: ShownFault<'request_unanswered'>, { at, judgement }: Situation): Wording {
-  const { subject, since } = fault.detail
+  const { subject, since, isLost } = fault.detail
   const broker = brokers(fault.brokers)
   const duration = durationText(Math.round((at.mono - since) / 1_000))
   const doubt = fault.severity === 'unknown' ? ' Not known whether writes to its partitions succeed.' : ''
@@ -27,12 +27,16 @@ export function unansweredText(fault: ShownFault<'request_unanswered'>, { at, ju
     ...(judgement.mode === 'kraft' ? [] : ['ZooKeeper']),
     ...(subject === 'record_times' ? ['remote storage'] : []),
   ]
+  const otherwise =
+    isLost === true
+      ? 'restart the exporter: the connection has closed, so no answer can come'
+      : "check the broker's load and the exporter's connection to it"
   return {
     text: `${capitalize(broker)} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}`,
     advice: [
       `Check the disks of ${broker}, and take a thread dump (jstack).`,
-      `If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it.`,
-      noMoreRequests,
+      `If no thread is blocked on ${causes.join(' or ')}, ${otherwise}.`,
+      ...(isLost === true ? [] : [noMoreRequests]),
     ].join(' '),
   }
 }

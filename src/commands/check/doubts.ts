@@ -141,13 +141,17 @@ function silentServers({ state }: Observation): readonly TypedFinding[] {
 
 /** Sentences for the list "Not known". */
 export function limitsOf(observation: Observation): readonly string[] {
-  const { state, hasSparedBrokers, late, refused } = observation
+  const { state, hasSparedBrokers, withheld, late, refused } = observation
   if (!isClusterSeen(state)) return []
   const moreTime = rerunCaution(state) === undefined ? ' A longer --timeout distinguishes the two.' : ''
   return [
     ...hiddenQuorums(observation),
     hasSparedBrokers &&
       'Topic configs were not requested. Unless the broker reaches a ZooKeeper quorum, that request blocks one of its threads.',
+    withheld.has('offsets') &&
+      'Not every broker was asked for its offsets. Before Kafka 2.7, that request blocks a thread while an ISR change waits for ZooKeeper.',
+    withheld.has('log_dirs') &&
+      'Log directories were not requested from brokers that are out of sync or slow to respond. On a hung disk, that request blocks a thread.',
     late.length > 0 && `Not read in time: ${factsText(late)}.`,
     refused.length > 0 && refusedText(refused),
     mayTurnOutAlive(state) &&

@@ -155,7 +155,7 @@ describe('the alert', () => {
 describe('may-stop', () => {
   it.each([
     ['a late request', 'log_dirs', [3], 1, 'unknown unknown yes'],
-    ['unread offsets do not block their own broker', 'offsets', [3], 20, 'unknown unknown yes'],
+    ['no stop is safe while offsets are unread', 'offsets', [3], 20, 'unknown unknown unknown'],
     ['each of two stuck brokers relies on the other', 'log_dirs', [2, 3], 20, 'unknown unknown unknown'],
   ] as const)('%s', (_, subject, ids, seconds, expected) => {
     const { store } = new Scene().hang(subject, ids).run(seconds)

@@ -22,6 +22,7 @@ import {
 } from '../../../testbed/fake-kafka/behaviours.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
 import { seen, topologyOf, upWith, viewOf } from '../../support/views.ts'
+import { probedGates, returnAfter } from '../../support/probed-gates.ts'
 
 /**
  * One of three brokers misbehaves in each of these ways. The other brokers' data must be unaffected, and every deadline
@@ -127,7 +128,9 @@ describe.each(hostilities)('$name', ({ behaviour, reason, probed = reason }) => 
   it('in a ListOffsets request: the offsets of the other brokers are kept', async () => {
     const brokers = await cluster()
     const counters = new TestCounters()
+    const gates = probedGates(brokers, () => ({ mono: 1_000, wall: 0 }))
     const source = new OffsetsSource({
+      gates,
       connection: plain,
       clock: () => ({ mono: 1_000, wall: 0 }),
       counters,
@@ -143,6 +146,8 @@ describe.each(hostilities)('$name', ({ behaviour, reason, probed = reason }) => 
     expect(ms).toBeLessThan(5_000)
     expect(counters.failures[0]).toEqual([brokers[1].text, reason])
     expect(new Set(counters.failures.map(([target]) => target))).toEqual(new Set([brokers[1].text]))
+    // The request may still hold a thread, so its connection stays open until the broker restarts.
+    if (reason === 'hung') returnAfter('refused', gates, brokers[1])
     await brokers[1].allConnectionsClosed()
     brokers[1].behaviours = {}
     const again = await source.observe(pollOf(viewWith(brokers)))

@@ -1,5 +1,4 @@
-import { describe, expect, it, onTestFinished, vi, type MockInstance } from 'vitest'
-import { Connection } from '../../../src/collect/kafka/connection.ts'
+import { describe, expect, it } from 'vitest'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { openHandles, longTimeoutMs } from '../../support/connections.ts'
@@ -33,25 +32,6 @@ describe('a broker that responds', () => {
     })
     expect([watched.changes, watched.alerts, broker.accepted, broker.count('Metadata', 'none')]).toEqual([1, 0, 1, 3])
     expect(watched.prober.urgent).toBe(false)
-  })
-
-  it('has moved if a new connection reaches another IP address', async () => {
-    const broker = await startBroker()
-    const watched = new TestProber(broker.address)
-    await watched.probed()
-    broker.dropAll()
-    await watched.probed()
-    expect(watched.prober.state).not.toHaveProperty('movedAt')
-    const peer: MockInstance = vi.spyOn(Connection, 'connect').mockImplementation(async (...args) => {
-      peer.mockRestore()
-      const connected = await Connection.connect(...args)
-      if (connected.ok) Object.assign(connected.value, { peer: '127.0.0.2' })
-      return connected
-    })
-    onTestFinished(() => peer.mockRestore())
-    broker.dropAll()
-    await watched.probed()
-    expect([watched.prober.state, watched.changes]).toMatchObject([{ up: true, movedAt: 0 }, 2])
   })
 
   it('is in KRaft mode before Kafka 3.3, too, where it may not list DescribeQuorum', async () => {

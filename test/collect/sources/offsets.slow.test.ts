@@ -11,6 +11,7 @@ import { close, sends, silent } from '../../../testbed/fake-kafka/behaviours.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
 import { frameOf, listOffsetsBody } from '../../../testbed/fake-kafka/protocol/replies.ts'
 import { seen, topologyOf, upWith, viewOf } from '../../support/views.ts'
+import { probedGates } from '../../support/probed-gates.ts'
 
 const startBroker = useFakeBrokers()
 const unknown = Number.NaN
@@ -39,6 +40,7 @@ class Setup {
     this.#brokers = brokers
     this.source = new OffsetsSource({
       connection: plain,
+      gates: probedGates(brokers, () => ({ mono: this.now, wall: this.now })),
       clock: () => ({ mono: this.now, wall: this.now }),
       counters: this.counters,
       topologyIsStale: () => this.stale++,
@@ -182,7 +184,10 @@ describe('commits', () => {
     const { leader, setup } = await behind()
     if (wereReported) await setup.poll(two)
     leader.behaviours = { ListOffsets: close }
-    for (let i = 0; i < 3; i++) await setup.poll(two)
+    for (let i = 0; i < 3; i++) {
+      await setup.poll(two)
+      setup.now += 5_000
+    }
     leader.behaviours = {}
     const offsets = await setup.poll(two)
     expect([offsets?.latest[0], offsets?.commits !== undefined]).toEqual([100, wereReported])

@@ -16,6 +16,7 @@ import {
   type FakeTransaction,
 } from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
 import { layoutOf, seen, viewOf } from '../../support/views.ts'
+import { probedGates } from '../../support/probed-gates.ts'
 
 const startBroker = useFakeBrokers()
 const modern = {
@@ -47,6 +48,7 @@ class Setup {
       api === 'DescribeProducers' ? describeProducersBody(this.producers) : listTransactionsBody(this.transactions)
     this.#source = new TransactionsSource({
       connection: plain,
+      gates: probedGates([this.broker], () => ({ mono: this.now, wall: this.now })),
       clock: () => ({ mono: this.now, wall: this.now }),
       counters: this.counters,
       pace: paceOf({ deadlineMs: 4_000 }),
@@ -104,7 +106,8 @@ describe('partitions that a transaction blocks', () => {
     expect(await setup.poll()).toEqual([])
     setup.now += 59_999
     expect(await setup.poll()).toEqual([])
-    expect(setup.broker.requests.map(({ api }) => api)).toEqual(['ApiVersions', 'ListOffsets', 'ListOffsets'])
+    const apis = setup.broker.requests.map(({ api }) => api)
+    expect(apis.filter((api) => api !== 'ApiVersions')).toEqual(['ListOffsets', 'ListOffsets'])
     setup.now++
     expect(await setup.poll()).toEqual([billing])
     expect(setup.counters.failures).toEqual([])

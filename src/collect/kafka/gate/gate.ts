@@ -19,6 +19,8 @@ export interface GateSetup {
   readonly symptoms: () => Symptoms | undefined
   /** Whether the process may be one of many in a row, each of which would leave a blocked thread behind. */
   readonly isNewProcess: () => boolean
+  /** The process may exit before a request's deadline, so it does not wait for that to report the request. */
+  readonly isOneShot: boolean
 }
 
 /** A lane, and what the gate remembers of it. Times are in `mono` ms. */
@@ -83,8 +85,9 @@ export class Gate {
   get unanswered(): readonly UnansweredRequest[] {
     const found: UnansweredRequest[] = []
     for (const { lane } of this.#lanes.values()) {
-      const { subject, since = 0 } = lane.overdue ?? {}
-      if (subject !== undefined && this.#setup.clock().mono - since >= minReportedMs) found.push({ subject, since })
+      const { subject, since = 0, closedAt } = (this.#setup.isOneShot ? lane.unanswered : lane.overdue) ?? {}
+      if (subject === undefined || this.#setup.clock().mono - since < minReportedMs) continue
+      found.push({ subject, since, ...(closedAt !== undefined && !this.#setup.isOneShot && { isLost: true }) })
     }
     return found.sort((a, b) => a.since - b.since)
   }

@@ -22,11 +22,13 @@ export class Gates {
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
   readonly #symptomsOf: (address: string) => Symptoms | undefined
+  readonly #isOneShot: boolean
   readonly #newUntil: number
 
   constructor({ clock = systemClock, symptomsOf = () => noSymptoms, isOneShot = false }: GatesSetup = {}) {
     this.#clock = clock
     this.#symptomsOf = symptomsOf
+    this.#isOneShot = isOneShot
     this.#newUntil = isOneShot ? Infinity : clock().mono + newProcessMs
   }
 
@@ -37,6 +39,7 @@ export class Gates {
       gate = new Gate(address, {
         clock: this.#clock,
         symptoms: () => this.#symptomsOf(text),
+        isOneShot: this.#isOneShot,
         isNewProcess: () => this.#clock().mono < this.#newUntil,
       })
       this.#gates.set(text, gate)

@@ -2,7 +2,7 @@
  * What each request can wait for in a broker, and so its lane. None of these waits has a timeout, and closing the
  * connection does not end them. The names are from the sources of Kafka 2.6, 3.9 and 4.1.
  */
-import type { RequestSubject } from '../../../model/facts/unanswered.ts'
+import type { offsetsLaneSubjects, RequestSubject } from '../../../model/facts/unanswered.ts'
 import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api.ts'
 import { isKraftBroker } from '../describe-quorum.ts'
 
@@ -24,11 +24,13 @@ export const lanes = {
 
 export type LaneName = keyof typeof lanes
 
-export interface Route {
-  readonly lane: LaneName
-  /** For the status. Absent if the source's own fact shows a missing response. */
-  readonly subject?: RequestSubject
-}
+type OffsetsSubject = (typeof offsetsLaneSubjects)[number]
+
+/** `subject` is for the status. In the other lanes, the source's own fact shows a missing response. */
+export type Route =
+  | { readonly lane: 'offsets'; readonly subject: OffsetsSubject }
+  | { readonly lane: 'disk'; readonly subject: Exclude<RequestSubject, OffsetsSubject> }
+  | { readonly lane: Exclude<LaneName, 'offsets' | 'disk'>; readonly subject?: undefined }
 
 /**
  * Two kinds of request need no lane, and use their source's own connection:

@@ -4,7 +4,6 @@
  */
 import { errorCodes, errorName } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type Fetched, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
-import { produceCall } from '../../kafka/produce.ts'
 import { isCanarySetupError, type CanaryAttempt, type CanaryError } from '../../../model/facts/canary.ts'
 import type { Clock, Instant } from '../../../model/time/instant.ts'
 import type { Failure, Result } from '../../../model/helpers/result.ts'
@@ -77,7 +76,7 @@ export async function attemptWrite(
   const record = { key: 'kafka-ha-exporter', value: new Date(timestamp).toISOString(), timestamp }
   const request = { topic, partitions: [...partitions.keys()], record, timeoutMs: deadlines.replicationMs }
   const pingMs = prepared.value
-  const produced = await connection.request('Produce', (versions) => produceCall(versions, request), deadlines.writeMs)
+  const produced = await connection.write(request, deadlines.writeMs)
   if (!produced.ok) {
     const { failure } = produced
     const isStuckInWrite = failure.reason === 'hung' && failure.isUnsent !== true
@@ -205,8 +204,7 @@ function fetch(
 ): Promise<Result<Fetched>> {
   const maxBytes = fetchBytesPerPartition
   const requests = records.map(({ partition, offset }) => ({ topic, partition, offset, maxBytes }))
-  return connection.request(
-    'Fetch',
+  return connection.fetch(
     (versions) => fetchBatchHeadersCall(versions, requests, maxBytes * requests.length, 'uncommitted', 'checksum'),
     deadlines.readMs,
   )

@@ -8,6 +8,7 @@ import { wallOf, type Clock, type Instant } from '../../../model/time/instant.ts
 import { failed, success, type Result } from '../../../model/helpers/result.ts'
 import type { RequestCounters } from '../../net/network-failure.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
+import { produceCall, type Produced, type ProduceRequest } from '../../kafka/produce.ts'
 
 export interface CanaryConnectionSetup {
   readonly connection: ConnectionOptions
@@ -68,8 +69,16 @@ export class CanaryConnection {
     return pinged.ok ? success(this.#setup.clock().mono - sentAt) : this.#counted(pinged)
   }
 
-  async request<T>(
-    api: Extract<ApiName, 'Produce' | 'Fetch'>,
+  write(request: ProduceRequest, deadlineMs: number): Promise<Result<Produced>> {
+    return this.#request('Produce', (versions) => produceCall(versions, request), deadlineMs)
+  }
+
+  fetch<T>(call: (versions: ApiVersions) => Call<T> | undefined, deadlineMs: number): Promise<Result<T>> {
+    return this.#request('Fetch', call, deadlineMs)
+  }
+
+  async #request<T>(
+    api: ApiName,
     call: (versions: ApiVersions) => Call<T> | undefined,
     deadlineMs: number,
   ): Promise<Result<T>> {

@@ -6,7 +6,7 @@ import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryCause, CanaryFailure } from '../../subjects/canary/canary.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
-import { connectionFailureOf, hasStuckOffsets } from '../../subjects/brokers/standing.ts'
+import { connectionFailureOf } from '../../subjects/brokers/standing.ts'
 
 /**
  * Whether log end offsets are missing for a reason that waiting does not remove, and that is no sign of a faulty broker:
@@ -53,7 +53,6 @@ export function canaryFailures(
 /**
  * A stall of one partition says nothing about the partitions of a leader that reports no offsets. A broker without
  * metadata does not know that it leads, and may need a restart to learn it, so it does not block its own stop.
- * Neither does a broker in which the request for offsets is stuck.
  * A leader to which the exporter cannot connect is not counted on anyway.
  */
 export function isProgressKnown(situation: Situation, stopping: ReadonlySet<number>): boolean {
@@ -63,7 +62,6 @@ export function isProgressKnown(situation: Situation, stopping: ReadonlySet<numb
   if (unreadLeaders.length === 0) return stalls !== undefined
   const cannotReport = (id: number): boolean =>
     unseenFailureOf(judgement.brokers.get(id)) !== undefined ||
-    (stopping.has(id) && hasStuckOffsets(judgement.brokers.get(id))) ||
     (stopping.has(id) && degradation?.brokers.get(id)?.hasNoMetadata === true)
   return view.offsets !== undefined && history.stalls.stalls !== undefined && unreadLeaders.every(cannotReport)
 }

@@ -1,13 +1,13 @@
 /** Decides whether a request that has missed its deadline is stuck in a broker that otherwise responds. */
 import type { Liveness } from '../../../model/facts/liveness.ts'
-import type { RequestSubject, UnansweredRequest } from '../../../model/facts/unanswered.ts'
+import { offsetsLaneSubjects, type RequestSubject, type UnansweredRequest } from '../../../model/facts/unanswered.ts'
 
 /** By then the probes have noticed a pause or a cut, which delays every request. */
 const stuckAfterMs = 5_000
 /** After a pause or a cut, a broker works off its queue, and each connection has its own retransmission timer. */
 const returnGraceMs = 10_000
 
-const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(['offsets', 'groups', 'transactions'])
+const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(offsetsLaneSubjects)
 
 /** A broker's oldest unanswered request. */
 export interface Unanswered extends UnansweredRequest {

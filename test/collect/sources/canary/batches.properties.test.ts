@@ -132,13 +132,13 @@ async function attempt(log: Log, respond: (record: NewRecord) => Buffer): Promis
   const versions: ApiVersions = new Map([[apiKeys.Fetch, { min: 0, max: log.fetchVersion }]])
   const partitions = [{ partition: 0, errorCode: 0, offset: log.offset, logAppendTime: undefined }]
   let response: Buffer = Buffer.alloc(0)
-  const connection: Pick<CanaryConnection, 'connect' | 'write' | 'request'> = {
-    connect: () => Promise.resolve(success(undefined)),
+  const connection: Pick<CanaryConnection, 'prepare' | 'write' | 'fetch'> = {
+    prepare: () => Promise.resolve(success(1)),
     write({ record }) {
       response = respond(record)
-      return Promise.resolve({ produced: success({ throttleTimeMs: 0, partitions }), pingMs: 1 })
+      return Promise.resolve(success({ throttleTimeMs: 0, partitions }))
     },
-    request<T>(callOf: (offered: ApiVersions) => Call<T> | undefined) {
+    fetch<T>(callOf: (offered: ApiVersions) => Call<T> | undefined) {
       const call = callOf(versions)
       return call === undefined ? Promise.reject(new Error('no Fetch')) : Promise.resolve(call.decode(response))
     },

@@ -12,6 +12,8 @@ import { answer, type ReceivedRequest } from '../../../../testbed/fake-kafka/bro
 import { FakeCanaryBroker } from '../../../../testbed/fake-kafka/canary-broker.ts'
 import { layoutOf, refused, seen, topologyOf, upWith, viewOf, type PartitionFacts } from '../../../support/views.ts'
 import { useSteppedClock } from '../../../support/stepped-clock.ts'
+import { probedGates, returnAfter } from '../../../support/probed-gates.ts'
+import type { Gates } from '../../../../src/collect/kafka/gate/gates.ts'
 
 useSteppedClock()
 
@@ -23,6 +25,7 @@ let one: FakeCanaryBroker
 let two: FakeCanaryBroker
 let three: FakeCanaryBroker
 let source: CanarySource
+let gates: Gates
 let view: View
 let skippedMs = 0
 let staleTopologies = 0
@@ -38,6 +41,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   source.close()
+  gates.close()
   for (const { broker } of [one, two, three]) {
     await broker.allConnectionsClosed()
     await broker.stop()
@@ -45,7 +49,9 @@ afterEach(async () => {
 })
 
 function start(setup: Partial<CanarySetup> = {}): void {
+  gates = probedGates([one.broker, two.broker, three.broker], clock)
   source = new CanarySource({
+    gates,
     connection: { clientId: 'test', tls: undefined, authenticator: undefined },
     counters: new TestCounters(),
     pace: paceOf({ ...sources.canary.pace, deadlineMs: 30_000 }),
@@ -243,15 +249,20 @@ describe('an unanswered write', () => {
   })
 
   it('is followed by only one more if the broker keeps closing the connection, until the broker restarts', async () => {
-    await hangs()
-    one.broker.dropAll()
+    const closeAndWait = async (): Promise<void> => {
+      await hangs()
+      one.broker.dropAll()
+      await nextAttempts(1, 5)
+      skippedMs += 5_000
+      gates.review()
+    }
+    await closeAndWait()
     await one.broker.waitForRequests('Produce', 2)
-    await hangs()
-    one.broker.dropAll()
+    await closeAndWait()
     await nextAttempts(1, 10)
     expect(held).toHaveLength(2)
     one.broker.behaviours = {}
-    view = clusterWith([{ leader: 1 }], [upWith({}, clock().mono)])
+    returnAfter('refused', gates, one.broker)
     await writesAgain(1)
   })
 

@@ -15,6 +15,8 @@ import type { ReceivedRequest, FakeBroker } from '../../../../testbed/fake-kafka
 import { pollOf, TestCounters, paceOf } from '../../../support/counters.ts'
 import { requestedConfigs, type RequestedConfigs } from '../../../../testbed/fake-kafka/protocol/requests.ts'
 import { refused, seen, topologyOf, upWith, viewOf, type PartitionFacts } from '../../../support/views.ts'
+import { probedGates, returnAfter } from '../../../support/probed-gates.ts'
+import type { Gates } from '../../../../src/collect/kafka/gate/gates.ts'
 
 const startBroker = useFakeBrokers()
 const healthy: PartitionFacts = { leader: 1, replicas: [1, 2] }
@@ -35,7 +37,7 @@ class Setup {
   topics: Record<string, PartitionFacts[]> = { t: [healthy] }
   down: readonly FakeBroker[] = []
   returnedAt: number | undefined
-  move: { readonly movedAt?: number } = {}
+  readonly gates: Gates
   known: Configs | undefined
   zookeeper: Ensemble | undefined
   readonly #brokers: readonly FakeBroker[]
@@ -43,11 +45,13 @@ class Setup {
   constructor(brokers: readonly FakeBroker[], deadlineMs = longTimeoutMs) {
     this.#brokers = brokers
     for (const broker of brokers) broker.configOf = defaultConfigs
+    this.gates = probedGates(brokers, () => ({ mono: this.now, wall: 0 }))
     this.source = new ConfigsSource({
+      gates: this.gates,
       connection: plain,
       clock: () => ({ mono: this.now, wall: 0 }),
       counters: this.counters,
-      trigger: () => this.polls++,
+      pollAgain: () => this.polls++,
       isQuorumLost: () => this.quorumLost,
       random: () => this.random,
       pace: paceOf({ deadlineMs, calmMs: 15_000, alertMs: 15_000 }),
@@ -63,7 +67,7 @@ class Setup {
   async poll(afterMs = 0, isRefresh = false): Promise<Configs | undefined> {
     this.now += afterMs
     const states = this.#brokers.map((item) => {
-      return [item, this.down.includes(item) ? refused : { ...upWith({}, this.returnedAt), ...this.move }] as const
+      return [item, this.down.includes(item) ? refused : upWith({}, this.returnedAt)] as const
     })
     const knownBrokers: KnownBrokers = new Map(
       this.#brokers.map((item, i) => [i + 1, { address: item.address, lastListedAt: 0 }]),
@@ -403,11 +407,11 @@ describe('when a request for topic configs blocks a broker thread while it waits
     const setup = new Setup([broker], 300)
     broker.behaviours = { DescribeConfigs: withoutZooKeeper(pending) }
     await setup.poll()
-    setup.move = { movedAt: setup.now }
+    returnAfter('timeout', setup.gates, broker, '127.0.0.2')
     for (let i = 0; i < 3; i++) await setup.poll(15_000)
     expect(pending).toHaveLength(2)
     broker.behaviours = {}
-    setup.move = { movedAt: setup.now }
+    returnAfter('timeout', setup.gates, broker, '127.0.0.3')
     const found = await setup.poll(15_000)
     expect([minIsr(found), found?.unansweredSince]).toEqual([{ t: 2 }, undefined])
   })

@@ -213,9 +213,11 @@ describe('the age of the oldest unconsumed record', () => {
     broker.bodyOf = bodyOf
     setup.now += 15_000
     await ages()
-    expect([broker.count('Fetch'), broker.accepted]).toEqual([1, 2])
+    const muted = broker.requests.find(({ api }) => api === 'Fetch')
+    expect(broker.count('Fetch')).toBe(1)
     setup.now += 15_000
     expect(await ages()).toEqual([600, 300])
+    expect(broker.requests.findLast(({ connection }) => connection === muted?.connection)).toBe(muted)
     expect(setup.counters.failures).toEqual([])
   })
 
