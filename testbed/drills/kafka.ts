@@ -33,6 +33,7 @@ export interface Metadata {
 }
 
 const METADATA = { api: 3, version: 7 }
+const OFFSET_COMMIT = { api: 8, version: 5 }
 const DESCRIBE_QUORUM = { api: 55, version: 0 }
 const NOT_LEADER = 6
 
@@ -71,6 +72,28 @@ export function readMetadata(reply: Reader): Metadata {
     controller,
     partitions: new Map(partitions.map((entry) => [`${entry.topic}/${entry.partition}`, entry])),
   }
+}
+
+export interface Commit {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** Commits for a group without members, and sends nothing to the partition's leader. False if the broker refuses. */
+export async function commitOffset(broker: Endpoint, { group, topic, partition, offset }: Commit): Promise<boolean> {
+  const int = (bytes: number, value: number): Buffer => {
+    const buffer = Buffer.alloc(8)
+    buffer.writeBigInt64BE(BigInt(value))
+    return buffer.subarray(-bytes)
+  }
+  const text = (value: string): Buffer => Buffer.concat([int(2, Buffer.byteLength(value)), Buffer.from(value)])
+  const noMember = [int(4, -1), text('')]
+  const topics = [int(4, 1), text(topic), int(4, 1), int(4, partition), int(8, offset), text('')]
+  const reply = await request(broker, OFFSET_COMMIT, Buffer.concat([text(group), ...noMember, ...topics]), DEADLINE_MS)
+  reply.skip(4 + 4 + text(topic).length + 4 + 4) // up to the partition's errorCode
+  return reply.int16() === 0
 }
 
 /** The role that a voter reports for itself. A KRaft controller reports `follows` even if it has lost its leader. */

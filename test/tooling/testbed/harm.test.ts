@@ -1,0 +1,64 @@
+import { describe, expect, it } from 'vitest'
+import { arms, type ArmName } from '../../../testbed/harm/case.ts'
+import { brokenBounds, type Outcome } from '../../../testbed/harm/judge.ts'
+import { heldThreads } from '../../../testbed/harm/threads.ts'
+
+describe('held threads', () => {
+  const thread = (name: string, id: number, methods: readonly string[]): string =>
+    [`"data-plane-kafka-${name}" #${id} daemon prio=5`, ...methods.map((method) => `\tat ${method}(A.java:1)`)].join(
+      '\n',
+    )
+  const dump = (handler: readonly string[], network = ['org.apache.kafka.common.network.Selector.select']): string =>
+    [thread('request-handler-0', 1, handler), thread('network-thread-3', 2, network)].join('\n\n')
+  const idle = ['kafka.network.RequestChannel.receiveRequest']
+  const offsets = ['handleListOffsetRequestV1AndAbove', 'handleListOffsetRequest', 'handle'].map(
+    (method) => `kafka.server.KafkaApis.${method}`,
+  )
+  const delayed = ['kafka.server.DelayedFetch.tryComplete']
+  const sending = ['sun.nio.ch.FileChannelImpl.size', 'org.apache.kafka.common.record.FileRecords.writeTo']
+
+  it.each([
+    ['idle threads are not held', [dump(idle), dump(idle)], [], []],
+    ['a handler that moves on was only busy', [dump(offsets), dump(idle)], [], []],
+    ['a handler is named after its API', [dump(offsets), dump(offsets)], ['ListOffsets'], []],
+    ['a handler outside an API counts too', [dump(delayed), dump(delayed)], ['DelayedFetch.tryComplete'], []],
+    [
+      'a network thread is named after its place',
+      [dump(idle, sending), dump(idle, sending)],
+      [],
+      ['FileRecords.writeTo'],
+    ],
+  ])('%s', (_reason, dumps, handlers, network) => {
+    expect(heldThreads(dumps)).toEqual({ handlers, network })
+  })
+
+  it('refuses a dump without handlers', () => {
+    expect(() => heldThreads([thread('renamed', 1, idle)])).toThrow('no kafka-request-handler')
+  })
+})
+
+describe('the bounds', () => {
+  const calm: Outcome = { writes: { due: 90, acknowledged: 90 }, held: [], answers: [], freshAfterSeconds: 1 }
+  const holding = (...handlers: string[]): Outcome => ({ ...calm, held: [{ broker: 3, handlers, network: [] }] })
+  const lanes = ['ListOffsets', 'DescribeLogDirs']
+
+  it.each<[string, ArmName, Outcome, number]>([
+    ["the trial's own write is no finding", 'none', holding('Produce'), 0],
+    ['the control holds nothing else', 'none', holding('Fetch'), 1],
+    ['a process may hold two handlers, and one for configs', 'one', holding(...lanes, 'DescribeConfigs'), 0],
+    ['a third handler is too many', 'one', holding(...lanes, 'ListOffsets'), 1],
+    ['two processes may hold four', 'two', holding(...lanes, ...lanes), 0],
+    ['repeated starts share one bound', 'starts', holding('DescribeConfigs', 'DescribeConfigs'), 1],
+    ['no network thread may be held', 'two', { ...calm, held: [{ broker: 3, handlers: [], network: ['x'] }] }, 1],
+    ['no write may fail', 'one', { ...calm, writes: { due: 90, acknowledged: 89 } }, 1],
+    ['the offsets must return', 'one', { ...calm, freshAfterSeconds: Infinity }, 1],
+  ])('%s', (_reason, arm, outcome, findings) => {
+    expect(brokenBounds({ hungWrites: 1 }, arms[arm], outcome)).toHaveLength(findings)
+  })
+
+  it('allows a further write only with the canary', () => {
+    const outcome = holding('Produce', 'Produce')
+    expect(brokenBounds({ hungWrites: 1 }, arms.one, outcome)).toHaveLength(1)
+    expect(brokenBounds({ hungWrites: 1, hasCanary: true }, arms.one, outcome)).toEqual([])
+  })
+})
