@@ -1,6 +1,7 @@
 /** `npm run bench -- outage`: what an exporter costs in calm and in an outage, beside other builds and kafka_exporter. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { formatTable, median } from './figures.ts'
+import { timeFurtherFaults } from './outage/further-faults.ts'
 import { countSeries, measure, measureFloor, type Figures, type Measured } from './outage/measure.ts'
 import { options } from './outage/options.ts'
 import { loggedAt, programs, start, type Subject } from './outage/subject.ts'
@@ -23,7 +24,8 @@ process.exit()
 async function play(partitions: number): Promise<readonly (readonly Measured[])[]> {
   const subjects: Subject[] = []
   const addOutage = async (subject: Subject, phases: Measured[]): Promise<void> => {
-    const { outage, hasPassed } = await playOutage(subject, median(phases.at(-1)?.scrapesMs ?? []))
+    const { outage, hasPassed } = await playOutage(subject, phases.at(-1))
+    if (options['further-faults'] && subject.isBuild) Object.assign(outage.figures, await timeFurtherFaults(subject))
     phases.push(outage)
     if (subject === subjects[0] && !hasPassed) process.exitCode = 1
     await subject.stop()
@@ -56,16 +58,24 @@ async function playCalm(subject: Subject): Promise<Measured[]> {
     const wasBusy = subject.traffic === 'busy'
     subject.traffic = traffic
     // Commit the last records, or an idle phase would be a stall.
-    if (wasBusy) await subject.cluster.send({ do: 'advance', by: 5 })
+    if (wasBusy) await subject.advance(5)
     phases.push(await measure(subject, options.seconds))
   }
   return phases
 }
 
-async function playOutage(subject: Subject, calmMs: number): Promise<{ outage: Measured; hasPassed: boolean }> {
+async function playOutage(
+  subject: Subject,
+  calm: Measured | undefined,
+): Promise<{ outage: Measured; hasPassed: boolean }> {
   const killedAt = performance.now()
-  for (const broker of options.kill) await subject.cluster.send({ do: 'kill', broker, elect: true })
-  const outage = await measure(subject, options.seconds)
+  const electsAtOnce = options['elect-after'] === 0
+  await kill(subject, electsAtOnce)
+  const [outage] = await Promise.all([
+    measure(subject, options.seconds),
+    electsAtOnce ? undefined : electLater(subject),
+  ])
+  const calmMs = median(calm?.scrapesMs ?? [])
   const { scrapesMs, figures } = outage
   const shownMs = (message: RegExp): number => (loggedAt(subject, message, killedAt)[0] ?? Infinity) - killedAt
   const killMs = shownMs(/broker does not answer/)
@@ -74,6 +84,8 @@ async function playOutage(subject: Subject, calmMs: number): Promise<{ outage: M
   const slowestMs = Math.max(...scrapesMs)
   figures['median scrape / calm median'] = median(scrapesMs) / calmMs
   figures['slowest scrape / calm median'] = slowestMs / calmMs
+  figures['requests / calm requests'] =
+    Number(figures['requests a minute']) / Number(calm?.figures['requests a minute'])
   if (subject.isBuild) {
     figures['kill shown, ms'] = killMs
     if (offlineMs !== undefined) figures['offline partitions shown, ms'] = offlineMs
@@ -81,9 +93,25 @@ async function playOutage(subject: Subject, calmMs: number): Promise<{ outage: M
   return { outage, hasPassed: slowestMs < scrapeTimeoutMs && (offlineMs ?? killMs) < Infinity }
 }
 
+async function kill({ cluster }: Subject, elect: boolean): Promise<void> {
+  for (const broker of options.kill) await cluster.send({ do: 'kill', broker, elect })
+}
+
+/** Until its session expires, a dead broker stays in the ISRs, and writes wait for it. */
+async function electLater(subject: Subject): Promise<void> {
+  await subject.setStalled(true)
+  await sleep(options['elect-after'] * 1_000)
+  await kill(subject, true)
+  await subject.setStalled(false)
+}
+
 /** One column for each exporter. This build comes first, and its ratio to each other exporter is in brackets. */
 function print(title: string, all: readonly Measured[]): void {
-  const columns = all.map(({ figures, lastBody }): Figures => ({ ...figures, ...countSeries(lastBody) }))
+  const columns = all.map(({ figures, ages, lastBody }): Figures => ({
+    ...figures,
+    ...ages?.(),
+    ...countSeries(lastBody),
+  }))
   const rows = [...new Set(columns.flatMap((figures) => Object.keys(figures)))].map((row) => {
     const [ours, ...others] = columns.map((figures) => figures[row])
     return [row, cellOf(ours), ...others.map((theirs) => cellOf(theirs, ours))]

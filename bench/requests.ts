@@ -20,7 +20,7 @@ interface Requests {
   readonly seconds: number
   readonly gzip: boolean
   /** Gets each body as it was sent. Decompressing it would take CPU time from the measurement. */
-  readonly onBody?: (body: Buffer) => void
+  readonly onBody?: (body: Buffer, tookMs: number) => void
 }
 
 /** The times of repeated requests, each until its last byte. One that fails counts as Infinity. */
@@ -41,8 +41,9 @@ function timeRequest({ url }: Exporter, { path, gzip, onBody }: Requests): Promi
       response.on('data', (chunk: Buffer) => chunks.push(chunk))
       response.once('error', reject).once('end', () => {
         if (response.statusCode === 200) {
-          resolve(performance.now() - startedAt)
-          onBody?.(Buffer.concat(chunks))
+          const tookMs = performance.now() - startedAt
+          resolve(tookMs)
+          onBody?.(Buffer.concat(chunks), tookMs)
         } else reject(new Error(`status ${response.statusCode ?? 0}`))
       })
     }).once('error', reject)

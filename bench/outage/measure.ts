@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { gunzipSync } from 'node:zlib'
 import { z } from 'zod'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import { median, sum } from '../figures.ts'
@@ -10,11 +9,19 @@ import { launchMeasured } from '../launch.ts'
 import { probe } from '../probe.ts'
 import { levelOf, repeat, timeRequests } from '../requests.ts'
 import { cpuSeconds, mebibyte, usageOf } from '../usage.ts'
+import { agesOf, isGzip, textOf, type Scrape } from './ages.ts'
 import { options } from './options.ts'
 import { loggedAt, type Subject } from './subject.ts'
 
 const sampleEveryMs = 1_000
 const floorDeadlineMs = 30_000
+/** Only a phase's last scrapes are kept for their ages, because each may have 100 MB. */
+const keptScrapes = 4
+
+const countsSchema = z.object({
+  counts: z.record(z.string(), z.number()),
+  connections: z.array(z.object({ open: z.number(), opened: z.number() })),
+})
 
 /** By the title of their row. */
 export type Figures = Record<string, number | string>
@@ -25,20 +32,26 @@ export interface Measured {
   /** As it was sent. Empty if every scrape failed. */
   readonly lastBody: Buffer
   readonly figures: Figures
+  /** Blocks for long, so call it after all measurements. */
+  readonly ages?: () => Figures
 }
 
 export async function measure(subject: Subject, seconds: number): Promise<Measured> {
   const { cluster, exporter, isBuild } = subject
   const startedAt = performance.now()
-  await cluster.send({ do: 'counts' })
+  const before = countsSchema.parse(await cluster.send({ do: 'counts' }))
   const healthSeconds = isBuild && !options['no-health'] ? seconds : 0
-  const [measured, healthMs] = await Promise.all([
+  const [{ scrapes, ...scraped }, healthMs] = await Promise.all([
     measureScrapes(exporter, seconds),
     timeRequests(exporter, { path: '/-/healthy', everyMs: sampleEveryMs, seconds: healthSeconds, gzip: true }),
   ])
+  const measured = { ...scraped, ages: () => agesOf(scrapes, subject.outdatedAt) }
   const { figures } = measured
-  const counts = z.record(z.string(), z.number()).parse((await cluster.send({ do: 'counts' }))['counts'])
+  const { counts, connections } = countsSchema.parse(await cluster.send({ do: 'counts' }))
   const minutes = (performance.now() - startedAt) / 60_000
+  const opened = (all: typeof connections): number => sum(all.map((broker) => broker.opened))
+  figures['connections open at the end'] = sum(connections.map(({ open }) => open))
+  figures['connections opened a minute'] = (opened(connections) - opened(before.connections)) / minutes
   figures['requests a minute'] = sum(Object.values(counts)) / minutes
   for (const [api, count] of Object.entries(counts)) if (count > 0) figures[`${api} a minute`] = count / minutes
   if (!isBuild) return measured
@@ -68,16 +81,16 @@ export async function measureFloor(body: Buffer): Promise<Measured> {
   }
 }
 
-async function measureScrapes(exporter: Exporter, seconds: number): Promise<Measured> {
+async function measureScrapes(exporter: Exporter, seconds: number): Promise<Measured & { scrapes: Scrape[] }> {
   const { name, pid } = exporter
   const { every, plain, scrapers, delay } = options
   // Resets the peak of the resident memory, so that each phase has its own.
   writeFileSync(`/proc/${pid}/clear_refs`, '5')
   const [startedAt, cpuBefore] = [performance.now(), cpuSeconds(pid)]
   const sizes: number[] = []
-  let lastBody: Buffer = Buffer.alloc(0)
-  const onBody = (body: Buffer): void => {
-    lastBody = body
+  let scrapes: Scrape[] = []
+  const onBody = (body: Buffer, tookMs: number): void => {
+    scrapes = [...scrapes, { requestedAt: Date.now() - tookMs, body }].slice(-keptScrapes)
     // gzip's trailer has the uncompressed length.
     sizes.push(isGzip(body) ? body.readUInt32LE(body.length - 4) : body.length)
   }
@@ -108,20 +121,16 @@ async function measureScrapes(exporter: Exporter, seconds: number): Promise<Meas
     'smallest scrape, MB': Math.min(...sizes) / 1e6,
     'largest scrape, MB': Math.max(...sizes) / 1e6,
   }
-  return { name, scrapesMs, lastBody, figures }
+  return { name, scrapesMs, scrapes, lastBody: scrapes.at(-1)?.body ?? Buffer.alloc(0), figures }
 }
 
 /** Shows whether an exporter is cheaper because it exports less. Blocks for long, so call it after all measurements. */
 export function countSeries(body: Buffer): Figures {
-  const lines = (isGzip(body) ? gunzipSync(body) : body).toString('latin1').split('\n')
+  const lines = textOf(body).split('\n')
   const count = (pattern: RegExp): number => lines.filter((line) => pattern.test(line)).length
   return {
     series: count(/^\w/),
     'series with a partition label': count(/[{,]partition="/),
     'commits with a lag series': count(/^kafka_consumergroup_lag\{/),
   }
-}
-
-function isGzip(body: Buffer): boolean {
-  return body[0] === 0x1f && body[1] === 0x8b
 }

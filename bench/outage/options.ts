@@ -2,10 +2,10 @@
 import { z } from 'zod'
 import { count, positive, readOptions } from '../options.ts'
 
-const help = `Scrapes, CPU time, memory and requests of the built exporter on a fake cluster: first in calm, and then after brokers are
-killed and leaders elected. Each exporter has its own cluster. The exporters share the calm phases, and have their outages one
-after the other. Exits with 1 if this build never showed the outage, or a scrape in its outage took longer than
-Prometheus' default timeout. Linux only.
+const help = `Scrapes, CPU time, memory, requests, connections, the age of offsets and detection times of the built exporter on a fake cluster:
+first in calm, and then after brokers are killed and leaders elected. Each exporter has its own cluster.
+The exporters share the calm phases, and have their outages one after the other.
+Exits with 1 if this build never showed the outage, or a scrape in its outage took longer than Prometheus' default timeout. Linux only.
 
   npm run bench -- outage [options]
   npm run bench -- outage --partitions 4000 --groups 5 --brokers 3 --replicas 2 --kill 2,3 --plain --floor --peer PATH
@@ -19,6 +19,7 @@ The cluster
   --replicas N          default 3
   --groups N            default 5000
   --group-commits N     committed offsets of each group, default 25
+  --round-trip N        delays every response by N ms, as a slow link does; default 0
 
 The phases
   --warm-up N           seconds, default 75. The alert pace lasts a minute, and V8 has shrunk its heap a minute later
@@ -26,6 +27,8 @@ The phases
   --traffic LIST        one calm phase for each, default steady. idle: no offset moves. steady: every partition is written to.
                         busy: each log end is also ahead of its high watermark, which is the most expensive healthy state
   --kill LIST           the brokers that die, default 4,5,6
+  --elect-after N       seconds from the kill to the election, in which writes stall; default 0. ZooKeeper takes about 18
+  --further-faults      after the outage, also times a stall, a paused broker, and the end of each
   --calm-only           no outage
   --together            all exporters have their outages at the same time, which suits a small cluster
 
@@ -54,10 +57,13 @@ const schema = z
     replicas: positive.int().default(3),
     groups: count.default(5_000),
     'group-commits': positive.int().default(25),
+    'round-trip': count.default(0),
     'warm-up': positive.default(75),
     seconds: positive.default(60),
     traffic: z.array(z.enum(['idle', 'steady', 'busy'])).default(['steady']),
     kill: z.array(positive.int()).default([4, 5, 6]),
+    'elect-after': count.default(0),
+    'further-faults': flag,
     'calm-only': flag,
     together: flag,
     every: positive.default(15),
@@ -73,6 +79,7 @@ const schema = z
     heap: flag,
   })
   .refine((given) => given['calm-only'] || Math.max(...given.kill) <= given.brokers, '--kill exceeds --brokers')
+  .refine((given) => given['elect-after'] < given.seconds, '--elect-after must be less than --seconds')
   .refine(({ delay, seconds }) => delay < seconds, '--delay must be less than --seconds')
 
 export const options = readOptions(help, schema)

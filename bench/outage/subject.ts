@@ -8,6 +8,7 @@ import { atExit } from '../../testbed/helpers/at-exit.ts'
 import { launchMeasured } from '../launch.ts'
 import { probeFlags } from '../probe.ts'
 import { limitCpu } from '../../testbed/helpers/cpu-limit.ts'
+import type { OutdatedAt } from './ages.ts'
 import { limitEntries } from './entries.ts'
 import { options } from './options.ts'
 
@@ -26,6 +27,10 @@ export interface Subject extends Program {
   readonly exporter: Exporter
   readonly log: readonly { readonly at: number; readonly line: string }[]
   traffic: (typeof options.traffic)[number]
+  readonly outdatedAt: OutdatedAt
+  /** Moves every high watermark, and leaves the log end `uncommitted` records ahead of it. */
+  readonly advance: (by: number, uncommitted?: number) => Promise<unknown>
+  readonly setStalled: (isStalled: boolean) => Promise<unknown>
   readonly stop: () => Promise<void>
 }
 
@@ -57,6 +62,7 @@ export async function start(program: Program, partitions: number): Promise<Subje
     (flag) => [flag, options[flag]] as const,
   )
   const cluster = await startFakeCluster({ partitions, ...Object.fromEntries(shape) })
+  await cluster.send({ do: 'latency', ms: options['round-trip'] })
   const log: Subject['log'][number][] = []
   const output = (line: string): void => void log.push({ at: performance.now(), line })
   const exporter = await launchMeasured(
@@ -65,10 +71,22 @@ export async function start(program: Program, partitions: number): Promise<Subje
   )
   await exporter.waitUntilReady(() => exporter.text('/'), startsWithinMs)
   const removeLimit = options.cpu === undefined ? undefined : limitCpu(exporter.pid, options.cpu)
+  const outdatedAt = new Map<number, number>()
+  let written = 0
+  let isStalled = false
+  const advance: Subject['advance'] = (by, uncommitted = 0) => {
+    if (by > 0) outdatedAt.set(written, Date.now())
+    written += by
+    return cluster.send({ do: 'advance', by, uncommitted })
+  }
+  const setStalled: Subject['setStalled'] = (value) => {
+    isStalled = value
+    return isStalled ? advance(0, 5) : advance(5)
+  }
   // Traffic continues between the phases, or the groups would begin the next one as stalled.
   const writer = setInterval(() => {
     const uncommitted = subject.traffic === 'busy' ? 5 : 0
-    if (subject.traffic !== 'idle') void cluster.send({ do: 'advance', by: 100, uncommitted }).catch(() => undefined)
+    if (subject.traffic !== 'idle' && !isStalled) void advance(100, uncommitted).catch(() => undefined)
   }, writeEveryMs)
   let stopped: Promise<void> | undefined
   const stop = async (): Promise<void> => {
@@ -78,7 +96,17 @@ export async function start(program: Program, partitions: number): Promise<Subje
     removeLimit?.()
   }
   const traffic = options.traffic[0] === 'idle' ? 'idle' : 'steady'
-  const subject: Subject = { ...program, cluster, exporter, log, traffic, stop: () => (stopped ??= stop()) }
+  const subject: Subject = {
+    ...program,
+    cluster,
+    exporter,
+    log,
+    traffic,
+    outdatedAt,
+    advance,
+    setStalled,
+    stop: () => (stopped ??= stop()),
+  }
   return subject
 }
 

@@ -216,7 +216,7 @@ export async function run(cluster: FakeCluster, line: string): Promise<Readonly<
       state.firstGroup += request.groups
       return {}
     case 'counts':
-      return { counts: cluster.takeCounts() }
+      return { counts: cluster.takeCounts(), connections: cluster.brokers.map(({ listener }) => listener.connections) }
   }
 }
 

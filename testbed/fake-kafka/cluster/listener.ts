@@ -22,6 +22,7 @@ export class Listener {
   readonly #answer: Answer
   readonly #server = new FrameServer((socket) => this.#accept(socket))
   #hung = false
+  #opened = 0
 
   constructor(host: string, port: number, answer: Answer) {
     this.host = host
@@ -31,6 +32,11 @@ export class Listener {
 
   get alive(): boolean {
     return this.#server.isListening
+  }
+
+  /** `opened` counts since the start. */
+  get connections(): { readonly open: number; readonly opened: number } {
+    return { open: this.#server.open.size, opened: this.#opened }
   }
 
   /** Starts listening, on the previous port after a kill. */
@@ -57,6 +63,7 @@ export class Listener {
   }
 
   #accept(socket: net.Socket): (frame: Buffer) => void {
+    this.#opened++
     // A broker handles the requests of one connection in order.
     let handled = Promise.resolve()
     socket.setNoDelay(true)

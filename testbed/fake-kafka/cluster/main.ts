@@ -39,7 +39,7 @@ of JSON in response. A command is for the first cluster, unless the line begins 
   {"do":"flood","bytes":1000000}             all responses but a probe's announce this size, and never end; 0 stops it
   {"do":"advertise","domain":"a.test"}       the metadata names the brokers broker-1.a.test and so on
   {"do":"churn","topics":1,"groups":2}       replaces the oldest topics and groups with new ones
-  {"do":"counts"}                            requests since the previous count
+  {"do":"counts"}                            requests since the previous count, and each broker's connections
 
 Each response has "stalledMs": the longest time since the previous response in which this process could not respond.
 
