@@ -9,11 +9,38 @@ import type { History } from './history.ts'
  */
 const alertPaceDurationMs = 60_000
 
+/** New leaders report their offsets, and their followers fetch again, within this time after a change. */
+const settlesWithinMs = 5_000
+
+/** The sources whose facts show stalled writes. */
+const stallSources: readonly FactName[] = ['offsets', 'replicas']
+
 /** The pace depends on changes, not on health: a cluster that stays degraded for days without a change is calm. */
-export function paceMode({ changedAt, sessions, stalls }: History, alertedAt: number, now: number): 'calm' | 'alert' {
-  const { liveness, topology, knownBrokers, quorum } = changedAt
-  const last = Math.max(liveness, topology, knownBrokers, quorum, sessions.changedAt, stalls.changedAt, alertedAt)
+export function paceMode(history: History, alertedAt: number, now: number): 'calm' | 'alert' {
+  const last = Math.max(lastChangeAt(history, alertedAt), history.stalls.changedAt)
   return now - last < alertPaceDurationMs ? 'alert' : 'calm'
+}
+
+/**
+ * A bulk source sends several requests to every broker, just when the brokers have a failover to handle. So it leaves
+ * the alert pace as soon as the change has settled. The probes and the topology watch for the next change.
+ */
+export function bulkPaceMode(name: FactName, history: History, alertedAt: number, now: number): 'calm' | 'alert' {
+  const isSettling = now - lastChangeAt(history, alertedAt) < settlesWithinMs
+  // After a start, no poll is timed for the scrapes yet.
+  const isStarting = now - history.startedAt < alertPaceDurationMs
+  const followsStalls = stallSources.includes(name) && areStallsUnsettled(history, now)
+  return isSettling || isStarting || followsStalls ? paceMode(history, alertedAt, now) : 'calm'
+}
+
+function lastChangeAt({ changedAt, sessions }: History, alertedAt: number): number {
+  const { liveness, topology, knownBrokers, quorum } = changedAt
+  return Math.max(liveness, topology, knownBrokers, quorum, sessions.changedAt, alertedAt)
+}
+
+/** No trigger announces that a stall has ended, or that a leader reports its offsets again. */
+function areStallsUnsettled({ stalls: { stalls, unread, changedAt } }: History, now: number): boolean {
+  return (stalls?.rows.length ?? 0) > 0 || unread.length > 0 || now - changedAt < settlesWithinMs
 }
 
 /** The sources that should poll immediately because of what changed between two histories. */
@@ -22,6 +49,7 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
   const due = after.epochHistory?.queries
   const changes: Readonly<Record<Change, boolean>> = {
     liveness: changed('liveness'),
+    broker_back: changed('liveness') && isAnyBrokerBack(before, after),
     topology: changed('topology'),
     first_topology: after.changedAt.topology - before.changedAt.topology >= alertPaceDurationMs,
     offline_replicas: hasNewOfflineReplicas(before.topology, after.topology),
@@ -39,6 +67,10 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
   return new Set([...byTable, ...triggeredByStalls(before, after)])
 }
 
+function isAnyBrokerBack(before: History, after: History): boolean {
+  return [...after.brokers].some(([id, { state }]) => state === 'up' && before.brokers.get(id)?.state === 'down')
+}
+
 /** The replicas of a broker that has left the cluster are offline too, so only brokers that stay listed count. */
 export function hasNewOfflineReplicas(before: Topology | undefined, after: Topology | undefined): boolean {
   if (before === undefined || after === undefined || before.partitions === after.partitions) return false
@@ -52,6 +84,6 @@ export function hasNewOfflineReplicas(before: Topology | undefined, after: Topol
  * sources, because a pause of one second is common in a busy cluster.
  */
 function triggeredByStalls({ stalls: before }: History, { stalls: after }: History): readonly FactName[] {
-  if (after.changedAt > before.changedAt) return ['offsets', 'replicas', 'topology']
-  return after.suspectedAt > before.suspectedAt ? ['offsets', 'replicas'] : []
+  if (after.changedAt > before.changedAt) return [...stallSources, 'topology']
+  return after.suspectedAt > before.suspectedAt ? stallSources : []
 }

@@ -22,7 +22,7 @@ import { judge, type Judgement } from './judgement.ts'
 import { firstHistory, forgetSource, type History } from './history.ts'
 import { withMaintenance } from './tracking/faults/maintenance.ts'
 import { nextTurns, serversInMaintenance } from './tracking/turn-phases.ts'
-import { paceMode } from './pace.ts'
+import { bulkPaceMode, paceMode } from './pace.ts'
 import { isAnyWaitOver } from './subjects/brokers/unsettled.ts'
 import { repeatsTopology } from './subjects/partitions/topology.ts'
 import { nextPodRestarts } from './tracking/pod-restarts.ts'
@@ -183,6 +183,10 @@ export class Store {
 
   get mode(): 'calm' | 'alert' {
     return paceMode(this.#state.history, this.#alertedAt, this.#options.clock().mono)
+  }
+
+  bulkMode(name: FactName): 'calm' | 'alert' {
+    return bulkPaceMode(name, this.#state.history, this.#alertedAt, this.#options.clock().mono)
   }
 
   /**

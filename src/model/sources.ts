@@ -32,6 +32,7 @@ export interface Pace {
   /**
    * A poll's cost grows with the partitions or groups, and no server's failure shows only in it. To exceed its calm
    * pace, such a source gets only the time that is left: after a running scrape, and as far as its cost allows.
+   * It also returns to its calm pace sooner (engine/pace.ts).
    */
   readonly isBulk?: boolean
 }
@@ -59,6 +60,7 @@ export function paceForSize(pace: Pace, partitions: number): Pace {
 /**
  * A change that triggers an immediate poll.
  *
+ * - `broker_back`: a broker that was down responds again. After a short pause or cut, the topology does not change.
  * - `first_topology`: the partitions changed for the first time after a calm period.
  * - `offline_replicas`: a broker that stays registered has its first offline replicas.
  * - `knownBrokers`: the known brokers changed.
@@ -66,6 +68,7 @@ export function paceForSize(pace: Pace, partitions: number): Pace {
  */
 export type Change =
   | 'liveness'
+  | 'broker_back'
   | 'topology'
   | 'first_topology'
   | 'offline_replicas'
@@ -77,7 +80,7 @@ export type Change =
 interface SourceRecord<Fact> {
   readonly pace: Pace
   readonly triggeredBy: readonly Change[]
-  /** Users turn its values into rates, so a poll precedes each regular scrape (collect/sources/scrape-rhythm.ts). */
+  /** Its values are offsets, which age quickly, so a poll precedes each regular scrape (collect/sources/scrape-rhythm.ts). */
   readonly precedesScrapes?: true
   /**
    * What the source reads from. --help lists the source under this heading. ZooKeeper sources are off if no ZooKeeper
@@ -125,7 +128,7 @@ export const sources = {
     // Updating the groups' memory and judging them costs as much again as the poll.
     pace: { calmMs: 15_000, alertMs: 2_000, deadlineMs: 12_000, maxAgeMs: 45_000, busyShare: 20, isBulk: true },
     // A new leader of a partition of __consumer_offsets is the new coordinator of its groups.
-    triggeredBy: ['topology'],
+    triggeredBy: ['topology', 'broker_back'],
     precedesScrapes: true,
     readsFrom: 'Kafka',
     help: 'Read committed offsets and consumer lag.',
@@ -171,7 +174,8 @@ export const sources = {
   }),
   replicas: source<ReplicaEnds>({
     pace: { calmMs: 5_000, alertMs: 2_000, deadlineMs: 3_000, maxAgeMs: 15_000, isBulk: true },
-    triggeredBy: ['topology'],
+    triggeredBy: ['topology', 'broker_back'],
+    precedesScrapes: true,
     readsFrom: 'Kafka',
     help: 'Read the log end offsets of degraded and stalled partitions.',
   }),

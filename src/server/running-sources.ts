@@ -6,7 +6,7 @@ import { isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config } from '../config/config.ts'
 import type { Clock } from '../model/time/instant.ts'
 import type { Liveness } from '../model/facts/liveness.ts'
-import { factNames, sources, type FactName, type Scraper } from '../model/sources.ts'
+import { factNames, sources, type FactName, type Pace, type Scraper } from '../model/sources.ts'
 import { isScraped, overload } from '../collect/net/event-loop.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
@@ -168,7 +168,7 @@ export class RunningSources {
     const runner = new Runner(source, {
       clock: this.#deps.clock,
       view: () => handover()?.viewFor(store.state.view) ?? store.state.view,
-      mode: () => this.#mode(),
+      mode: () => this.#mode(name, source.pace),
       sliceToReport: () => (this.#config.name === undefined ? undefined : sliceToJudge(name, store.state.view)),
       isScraped,
       beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#rhythms),
@@ -192,8 +192,9 @@ export class RunningSources {
   }
 
   /** While a fleet overloads the event loop, only the clusters that are in trouble keep the alert pace. */
-  #mode(): 'calm' | 'alert' {
-    const { mode, state } = this.#store
+  #mode(name: FactName, { isBulk }: Pace): 'calm' | 'alert' {
+    const { state } = this.#store
+    const mode = isBulk === true ? this.#store.bulkMode(name) : this.#store.mode
     if (mode === 'calm' || this.#config.name === undefined || !overload.holds) return mode
     return state.conditions.some(({ holds }) => holds === true) ? mode : 'calm'
   }

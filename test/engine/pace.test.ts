@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { intLists } from '../../src/model/helpers/int-lists.ts'
 import { firstHistory, type History } from '../../src/engine/history.ts'
-import { paceMode, triggered } from '../../src/engine/pace.ts'
+import { bulkPaceMode, paceMode, triggered } from '../../src/engine/pace.ts'
 import { topologyOf } from '../support/views.ts'
 
 const begin = 1_000_000
@@ -34,6 +34,37 @@ describe('paceMode', () => {
   ])('%s', (_, history, alertedAt, now, expected) => {
     expect(paceMode(history, alertedAt, now)).toBe(expected)
   })
+})
+
+describe('bulkPaceMode', () => {
+  const at = begin + 3_600_000
+  const elected = changed({ topology: at })
+  const { layout } = topologyOf({ orders: [{ leader: 1, replicas: [1, 2] }] }).partitions
+  const withStalls = (stalls: Partial<History['stalls']>): History => ({
+    ...elected,
+    stalls: { ...elected.stalls, ...stalls },
+  })
+  const stalled = withStalls({ stalls: { layout, rows: Int32Array.of(0), since: Float64Array.of(0) }, changedAt: at })
+  const unread = withStalls({ unread: [{ row: 0, leader: 1, since: at }] })
+  const all = ['offsets', 'replicas', 'groups'] as const
+  it.each<[why: string, History, now: number, atAlertPace: readonly string[]]>([
+    ['the first minute: no scraper is regular yet', changed({}), begin + 59_999, all],
+    ['leaders have just moved', elected, at + 4_999, all],
+    ['the change has settled', elected, at + 5_000, []],
+    ['writes are stalled', stalled, at + 59_999, ['offsets', 'replicas']],
+    ['a stall that lasts gets no extra load', stalled, at + 60_000, []],
+    ['a stall has just ended', withStalls({ changedAt: at + 20_000 }), at + 21_000, ['offsets', 'replicas']],
+    ['a leader has not reported its offsets', unread, at + 30_000, ['offsets', 'replicas']],
+  ])('%s', (_, history, now, expected) => {
+    expect(all.filter((name) => bulkPaceMode(name, history, begin, now) === 'alert')).toEqual(expected)
+  })
+})
+
+it('reads groups and replicas when a broker is back, but not when it goes down', () => {
+  const up: History = { ...changed({ liveness: 1 }), brokers: new Map([[1, { state: 'up' }]]) }
+  const down: History = { ...changed({ liveness: 2 }), brokers: new Map([[1, { state: 'down', reason: 'refused' }]]) }
+  const onFailure = triggered(up, down)
+  expect([...triggered(down, up)].filter((name) => !onFailure.has(name))).toEqual(['groups', 'replicas'])
 })
 
 describe('triggered', () => {

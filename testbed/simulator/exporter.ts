@@ -107,6 +107,10 @@ export class Exporter {
     return this.#store.mode
   }
 
+  paceOf(name: FactName): 'calm' | 'alert' {
+    return sources[name].pace.isBulk === true ? this.#store.bulkMode(name) : this.#store.mode
+  }
+
   addSource(name: FactName): void {
     this.#store.addSource(name, sources[name].pace.maxAgeMs)
   }

@@ -27,7 +27,7 @@ export interface RunnerDeps<Fact> {
   readonly takeBusyMs: () => number
   /** Whether the process is writing a scrape. */
   readonly isScraped?: () => boolean
-  /** Set for a source whose values users turn into rates. */
+  /** Set for a source that polls before each regular scrape. */
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice. */
   readonly sliceToReport?: () => Promise<void> | undefined

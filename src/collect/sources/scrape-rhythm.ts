@@ -1,5 +1,5 @@
 /**
- * Times the polls of offsets and groups so that one begins a fixed time before each visit of a regular scraper. The
+ * Times the polls that read offsets so that one begins a fixed time before each visit of a regular scraper. The
  * scraper then gets fresh values, and values that are equally old, which is what keeps `rate` and `irate` steady.
  *
  * A request never causes a poll. Only a rhythm does, so the load on Kafka is bounded by `maxRhythms` and `minPeriodMs`.

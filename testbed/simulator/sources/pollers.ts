@@ -143,9 +143,9 @@ export class Pollers {
   /** Makes the polls that are due before `until`, in order. */
   pollUntil(until: number): void {
     for (;;) {
-      const pace = this.exporters[0]?.pace ?? 'alert'
       let [next, nextAt]: [Poller | undefined, number] = [undefined, until]
       for (const poller of this.#pollers) {
+        const pace = this.exporters[0]?.paceOf(poller.name) ?? 'alert'
         const dueAt = this.#dueAt(poller, this.keepsSchedule ? (poller.lastPace ?? pace) : pace)
         if (dueAt < nextAt) [next, nextAt] = [poller, dueAt]
       }
@@ -195,7 +195,7 @@ export class Pollers {
     const [{ name }, cluster, { now, brokers }] = [poller, this.#cluster, this]
     const readQuorum = cluster.setup.withoutQuorumAddresses === true ? forwardedQuorum : kraftQuorum
     if (name !== 'offsets' || this.#secondLook === undefined) [poller.polledAt, poller.triggeredAt] = [now, Infinity]
-    if (name === 'liveness') this.#notice('liveness', this.#report(name, brokers.liveness(now)))
+    if (name === 'liveness') this.#pollLiveness()
     else if (name === 'topology') this.#pollTopology()
     else if (name === 'offsets') this.#pollOffsets()
     else if (name === 'replicas') this.#report(name, this.#offsets.replicas(now, this.#canary?.isFailing ?? false))
@@ -212,7 +212,13 @@ export class Pollers {
     if (name === 'quorum' || name === 'zookeeper')
       this.#notice('quorum', `${cluster.quorumLeader} ${cluster.voters.map(({ isUp }) => isUp).join()}`)
     if (name === 'sessions') this.#notice('sessions', cluster.brokers.map(({ session }) => session?.number).join())
-    if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.pace
+    if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.paceOf(name)
+  }
+
+  #pollLiveness(): void {
+    const down = this.#cluster.brokers.filter(({ id }) => !this.brokers.isProbedUp(id))
+    this.#notice('liveness', this.#report('liveness', this.brokers.liveness(this.now)))
+    if (down.some(({ id }) => this.brokers.isProbedUp(id))) this.#triggerBy(['broker_back'])
   }
 
   #pollTopology(): void {
