@@ -11,7 +11,7 @@ import type { ConnectionOptions, Authenticator } from '../collect/kafka/connecti
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
 import type { FrameBudget } from '../collect/net/framer.ts'
 import { Gates } from '../collect/kafka/gate/gates.ts'
-import { symptomsOf } from '../collect/kafka/gate/symptoms.ts'
+import { isUnlisted, symptomsOf } from '../collect/kafka/gate/symptoms.ts'
 import type { View } from '../model/view.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
 import { tokenProvider } from '../collect/kafka/oauth-token.ts'
@@ -173,7 +173,12 @@ export function createGates(
   view: () => View,
   isQuorumLost: () => boolean,
 ): Gates {
-  return new Gates({ clock, isOneShot, symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost()) })
+  return new Gates({
+    clock,
+    isOneShot,
+    isUnlisted: (address) => isUnlisted(address, view()),
+    symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost()),
+  })
 }
 
 /** Returns a factory for each source. Keep `settingsOf` in agreement with it. */

@@ -112,7 +112,7 @@ export class RunningSources {
     this.#config = config
     const { kafka } = this.#access
     this.#access.update(config)
-    if (this.#access.kafka !== kafka) this.#gates.retireConnections()
+    if (this.#access.kafka !== kafka) this.#gates.reconnect()
     const changed = factNames.filter(
       (name) =>
         before.sources[name] !== config.sources[name] ||

@@ -146,7 +146,7 @@ export interface Configs {
    * ZooKeeper.
    */
   readonly unansweredSince?: number | undefined
-  /** No topic configs have been requested yet, because ZooKeeper's servers show no quorum. */
+  /** No topic configs are requested, because ZooKeeper's servers show no quorum. */
   readonly awaitsQuorum?: true | undefined
   /** How long it takes to read the configs of all topics, estimated from recent polls. */
   readonly fullReadMs?: number | undefined

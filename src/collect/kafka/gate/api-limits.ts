@@ -10,6 +10,7 @@ const quickMs = 50
 
 /** A closed connection does not prove that no thread is blocked. From the second in a row, this pause doubles. */
 const firstPauseMs = 1_000
+const maxPauseMs = 30 * 60_000
 
 export class ApiLimits {
   readonly #windows = new Map<ApiName, number>()
@@ -32,7 +33,7 @@ export class ApiLimits {
   /** The broker has closed the connection at once, in place of a response. */
   refused(api: ApiName, now: number): void {
     const pauseMs = this.#pauses.get(api)?.nextMs ?? 0
-    this.#pauses.set(api, { until: now + pauseMs, nextMs: Math.max(firstPauseMs, 2 * pauseMs) })
+    this.#pauses.set(api, { until: now + pauseMs, nextMs: Math.min(maxPauseMs, Math.max(firstPauseMs, 2 * pauseMs)) })
   }
 
   forgetRefusals(): void {

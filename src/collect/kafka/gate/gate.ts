@@ -6,17 +6,27 @@ import type { UnansweredRequest } from '../../../model/facts/unanswered.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Failure, type Result } from '../../../model/helpers/result.ts'
 import type { Clock } from '../../../model/time/instant.ts'
-import { isOlderThan27, type ApiVersions } from '../api.ts'
+import { apiKeys, isOlderThan27, type ApiVersions } from '../api.ts'
 import type { Connection } from '../connection.ts'
 import type { Sender } from './lane-connection.ts'
-import { Lane, unsent, type LaneRequest } from './lane.ts'
+import { Lane, unsent, type LaneRequest, type Unanswered } from './lane.ts'
 import { lanes, type LaneName, type Route } from './requests.ts'
-import { groundsToRetry, type Grounds, type Interruption } from './retry.ts'
+import {
+  groundsToRetry,
+  isRetryOpen,
+  isRetryProven,
+  retryTrialMs,
+  wasOnlyInterrupted,
+  type Interruption,
+  type Retry,
+} from './retry.ts'
 import { hasSymptom, type Symptoms } from './symptoms.ts'
 
 export interface GateSetup {
   readonly clock: Clock
   readonly symptoms: () => Symptoms | undefined
+  /** Whether the metadata lists no broker at this address. */
+  readonly isUnlisted: () => boolean
   /** Whether the process may be one of many in a row, each of which would leave a blocked thread behind. */
   readonly isNewProcess: () => boolean
   /** The process may exit before a request's deadline, so it does not wait for that to report the request. */
@@ -27,8 +37,7 @@ export interface GateSetup {
 export interface LaneState {
   readonly name: LaneName
   readonly lane: Lane
-  /** When the lane went on without a response, and since when that request had waited. */
-  retry: { readonly grounds: Grounds; readonly at: number; readonly since: number } | undefined
+  retry: Retry | undefined
   symptomAt: number
 }
 
@@ -37,10 +46,6 @@ export const withheld = unsent(failed('hung', 'not requested, because it could b
 
 /** A broker expires a forwarded request after 60 s. Until then, another would only wait in the same queue. */
 export const forwardedRequestMs = 65_000
-/** By then, the sources of a lane have sent their frequent requests again. */
-const retryTrialMs = 30_000
-/** By then, they have sent all of them. If the lane still works, nothing blocks the earlier request either. */
-const retryProvenMs = 6 * 60_000
 /** The shortest deadline of a poll. Quicker responses are not worth a new fact. */
 const minReportedMs = 3_000
 
@@ -54,7 +59,7 @@ export class Gate {
   readonly #turnedAway = new Map<Sender, Route>()
   #lastProbe: { readonly connection: Pick<Connection, 'peer'>; readonly at: number } | undefined
   /** Set while the probes fail. */
-  #outage: { readonly wasPortClosed: boolean } | undefined
+  #outage: { wasPortClosed: boolean; wasUnlisted: boolean } | undefined
   #interruption: Interruption | undefined
   #hasLostFetch = false
 
@@ -84,8 +89,8 @@ export class Gate {
   /** Oldest first. */
   get unanswered(): readonly UnansweredRequest[] {
     const found: UnansweredRequest[] = []
-    for (const { lane } of this.#lanes.values()) {
-      const { subject, since = 0, closedAt } = (this.#setup.isOneShot ? lane.unanswered : lane.overdue) ?? {}
+    for (const state of this.#lanes.values()) {
+      const { subject, since = 0, closedAt } = this.#reported(state) ?? {}
       if (subject === undefined || this.#setup.clock().mono - since < minReportedMs) continue
       found.push({ subject, since, ...(closedAt !== undefined && !this.#setup.isOneShot && { isLost: true }) })
     }
@@ -114,10 +119,10 @@ export class Gate {
   }
 
   probeFailed({ reason }: Failure): void {
+    this.#outage ??= { wasPortClosed: false, wasUnlisted: false }
     // A proxy closes the connection where the broker's host would refuse it.
-    this.#outage = {
-      wasPortClosed: this.#outage?.wasPortClosed === true || reason === 'refused' || reason === 'closed',
-    }
+    this.#outage.wasPortClosed ||= reason === 'refused' || reason === 'closed'
+    this.#outage.wasUnlisted ||= this.#setup.isUnlisted()
   }
 
   probeAnswered(connection: Pick<Connection, 'peer' | 'versions'>): void {
@@ -127,13 +132,12 @@ export class Gate {
     this.#lastProbe = { connection, at: now }
     this.#outage = undefined
     if (last === undefined || outage === undefined || last.connection === connection) return
-    this.#interruption = { from: last.at, until: now }
-    for (const { lane } of this.#lanes.values()) lane.forgetRefusals()
-    // They may be dead without having been closed.
-    this.retireConnections()
-    // A broker at another IP address is a new process, as when its pod is replaced.
-    const hasRestarted = outage.wasPortClosed || last.connection.peer !== connection.peer
-    if (!hasRestarted) return
+    // A broker whose pod is replaced gets another IP address.
+    const looksLikeRestart = outage.wasPortClosed || last.connection.peer !== connection.peer
+    this.#interruption = { from: last.at, until: now, looksLikeRestart }
+    this.reconnect()
+    // A proxy's restart does not take the broker out of the cluster.
+    if (!looksLikeRestart || !outage.wasUnlisted) return
     this.#hasLostFetch = false
     for (const state of this.#lanes.values()) this.release(state)
   }
@@ -149,7 +153,7 @@ export class Gate {
     for (const state of this.#lanes.values()) {
       const { lane, retry } = state
       lane.connection.disconnectIfUseless()
-      if (retry !== undefined && (lane.answeredAt ?? retry.at) - retry.at >= retryProvenMs) state.retry = undefined
+      if (retry !== undefined && isRetryProven(retry, lane)) state.retry = undefined
       if (state.name === 'zookeeper') this.#reviewZookeeper(state, zookeeperAnsweredAt)
       if (lane.traits.holdsHandler) this.#reviewHandler(state, now)
       else this.#reviewForwarded(lane, now)
@@ -162,8 +166,8 @@ export class Gate {
   }
 
   /** Later requests get new connections. */
-  retireConnections(): void {
-    for (const { lane } of this.#lanes.values()) lane.connection.retire()
+  reconnect(): void {
+    for (const { lane } of this.#lanes.values()) lane.reconnect()
   }
 
   close(): void {
@@ -192,19 +196,20 @@ export class Gate {
     const evidence = {
       interruption: this.#interruption,
       symptomAt: state.symptomAt,
-      hasRetried: state.retry !== undefined,
+      used: state.retry?.grounds ?? [],
       hasSpareHandler: this.#hasSpareFor(name),
     }
     const grounds = groundsToRetry(request, evidence, now)
     if (grounds === undefined) return
-    this.#hasLostFetch ||= request.subject === 'records'
-    state.retry = { grounds, at: now, since: request.since }
+    const mayFetchAgain = grounds === 'interrupted' && this.versions?.has(apiKeys.DescribeProducers) === true
+    this.#hasLostFetch ||= request.subject === 'records' && !mayFetchAgain
+    state.retry = { request, at: now, grounds: [...new Set([...evidence.used, grounds])] }
     lane.release()
   }
 
   /** A lane borrows the disk lane's handler. The disk lane itself borrows that of the offsets lane. */
   #hasSpareFor(name: LaneName): boolean {
-    const isLent = [...this.#lanes.values()].some(({ retry }) => retry?.grounds === 'spare')
+    const isLent = [...this.#lanes.values()].some(({ retry }) => retry?.grounds.includes('spare'))
     return !isLent && this.stateOf(name === 'disk' ? 'offsets' : 'disk').lane.unanswered === undefined
   }
 
@@ -212,8 +217,17 @@ export class Gate {
     const now = this.#setup.clock().mono
     return [...this.#lanes.values()].some(({ name, lane, retry }) => {
       if (name === 'disk' || retry === undefined) return false
-      return lane.takenBy !== undefined || (retry.grounds === 'spare' && now - retry.at < retryTrialMs)
+      const isSpareOnTrial = retry.grounds.at(-1) === 'spare' && now - retry.at < retryTrialMs
+      return lane.takenBy !== undefined || isSpareOnTrial || (name === 'offsets' && isRetryOpen(retry, lane, now))
     })
+  }
+
+  /** To ask again is no recovery, so the earlier request stays in the status until there is a response. */
+  #reported({ lane, retry }: LaneState): Pick<Unanswered, 'subject' | 'since' | 'closedAt'> | undefined {
+    const current = this.#setup.isOneShot ? lane.unanswered : lane.overdue
+    if (retry === undefined || wasOnlyInterrupted(retry) || !isRetryOpen(retry, lane, this.#setup.clock().mono))
+      return current
+    return { ...current, subject: retry.request.subject, since: retry.request.since }
   }
 
   #isTaken(name: LaneName): boolean {

@@ -14,6 +14,7 @@ const maxUnprobed = 100
 export interface GatesSetup {
   readonly clock?: Clock
   readonly symptomsOf?: (address: string) => Symptoms | undefined
+  readonly isUnlisted?: (address: string) => boolean
   /** The process stays new for all of its life, as `check` does. */
   readonly isOneShot?: boolean | undefined
 }
@@ -22,12 +23,19 @@ export class Gates {
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
   readonly #symptomsOf: (address: string) => Symptoms | undefined
+  readonly #isUnlisted: (address: string) => boolean
   readonly #isOneShot: boolean
   readonly #newUntil: number
 
-  constructor({ clock = systemClock, symptomsOf = () => noSymptoms, isOneShot = false }: GatesSetup = {}) {
+  constructor({
+    clock = systemClock,
+    symptomsOf = () => noSymptoms,
+    isUnlisted = () => false,
+    isOneShot = false,
+  }: GatesSetup = {}) {
     this.#clock = clock
     this.#symptomsOf = symptomsOf
+    this.#isUnlisted = isUnlisted
     this.#isOneShot = isOneShot
     this.#newUntil = isOneShot ? Infinity : clock().mono + newProcessMs
   }
@@ -39,6 +47,7 @@ export class Gates {
       gate = new Gate(address, {
         clock: this.#clock,
         symptoms: () => this.#symptomsOf(text),
+        isUnlisted: () => this.#isUnlisted(text),
         isOneShot: this.#isOneShot,
         isNewProcess: () => this.#clock().mono < this.#newUntil,
       })
@@ -82,8 +91,8 @@ export class Gates {
   }
 
   /** Call this when the settings for connecting have changed. */
-  retireConnections(): void {
-    for (const gate of this.#gates.values()) gate.retireConnections()
+  reconnect(): void {
+    for (const gate of this.#gates.values()) gate.reconnect()
   }
 
   close(): void {

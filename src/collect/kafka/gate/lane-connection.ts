@@ -22,7 +22,9 @@ export interface Sender {
 }
 
 /** Long enough for the requests of one poll to share a ping. */
-const confirmedMs = 500
+const minConfirmedMs = 500
+/** On a slow link, a poll has no time to ping again before its second look at the offsets, a second later. */
+const slowLink = { pingMs: 150, confirmedMs: 1_500 }
 
 /** Longer than the deadline of any request. */
 const brokenOffMs = 15_000
@@ -33,6 +35,7 @@ const pingCall: Call<undefined> = { ...apiVersionsCall, decode: () => success(un
 export class LaneConnection {
   readonly #address: Address
   #connection: Connection | undefined
+  #confirmedMs = minConfirmedMs
   #isRetired = false
   #isClosed = false
 
@@ -43,7 +46,7 @@ export class LaneConnection {
   /** The connection, if a request may be sent on it now. */
   get confirmed(): Connection | undefined {
     const connection = this.#usable
-    return connection !== undefined && (connection.hasPendingRequest || connection.silentMs < confirmedMs)
+    return connection !== undefined && (connection.hasPendingRequest || connection.silentMs < this.#confirmedMs)
       ? connection
       : undefined
   }
@@ -55,7 +58,7 @@ export class LaneConnection {
   /** Pings, or connects. Call this and the next two methods only while no request is unanswered. */
   async confirm(sender: Sender, deadlineMs: number): Promise<Result<Connection>> {
     const opened = await this.connect(sender, deadlineMs)
-    if (!opened.ok || opened.value.silentMs < confirmedMs) return opened
+    if (!opened.ok || opened.value.silentMs < this.#confirmedMs) return opened
     const pinged = await this.ping(sender, deadlineMs)
     if (pinged.ok) return opened
     // Brokers and load balancers close old connections.
@@ -68,6 +71,7 @@ export class LaneConnection {
     const usable = this.#usable
     if (usable !== undefined) return success(usable)
     if (this.#isRetired || this.#connection?.working === false) this.disconnect()
+    this.#isRetired = false
     const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
     if (!opened.ok && isThrottled(opened.failure) && this.#connection?.working === true)
       return success(this.#connection)
@@ -75,8 +79,10 @@ export class LaneConnection {
   }
 
   async ping({ counters }: Sender, deadlineMs: number): Promise<Result<undefined>> {
+    const sentAt = performance.now()
     const pinged = (await this.#connection?.request(pingCall, deadlineMs, counters)) ?? closedByExporter
     if (!pinged.ok) this.disconnect()
+    else this.#confirmedMs = performance.now() - sentAt < slowLink.pingMs ? minConfirmedMs : slowLink.confirmedMs
     return pinged
   }
 
@@ -96,7 +102,6 @@ export class LaneConnection {
   disconnect(): void {
     this.#connection?.destroy()
     this.#connection = undefined
-    this.#isRetired = false
   }
 
   close(): void {

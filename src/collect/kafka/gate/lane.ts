@@ -70,6 +70,8 @@ export class Lane {
   #sent: Entry[] = []
   #firstSince = 0
   #lost: Unanswered | undefined
+  #lostSender: Sender | undefined
+  readonly #answeredAtByApi = new Map<ApiName, number>()
   #isConfirming = false
 
   constructor(address: Address, traits: LaneTraits, clock: Clock) {
@@ -99,6 +101,10 @@ export class Lane {
     return overdue !== undefined && this.#clock().mono - overdue.since >= minTakenMs ? overdue : this.#lost
   }
 
+  hasAnswered(api: ApiName, since: number): boolean {
+    return (this.#answeredAtByApi.get(api) ?? -Infinity) >= since
+  }
+
   async request<T>(request: LaneRequest<T>): Promise<Result<T>> {
     const { api, sender, deadlineMs } = request
     if (this.#queued.filter((entry) => entry.sender === sender).length >= maxQueued)
@@ -120,14 +126,17 @@ export class Lane {
 
   /** Stops waiting for the unanswered request. Only the gate knows whether the broker can afford that. */
   release(): void {
-    this.#lost = undefined
+    const sender = this.#sent[0]?.sender ?? this.#lostSender
+    this.#lost = this.#lostSender = undefined
     for (const entry of this.#sent.splice(0)) entry.settle(closedByExporter)
     this.connection.disconnect()
     this.#advance()
+    if (sender?.isClosed === false) sender.pollAgain?.()
   }
 
-  /** The broker or the way to it has changed, so it may accept what it has refused. */
-  forgetRefusals(): void {
+  /** The broker or the way to it has changed. The connection may be dead, and what was refused may be accepted. */
+  reconnect(): void {
+    this.connection.retire()
     this.#limits.forgetRefusals()
   }
 
@@ -211,6 +220,7 @@ export class Lane {
     entry.isAnswered = true
     this.#sent = this.#sent.filter((other) => other !== entry)
     this.#limits.answered(api, now - this.#firstSince)
+    this.#answeredAtByApi.set(api, now)
     this.answeredAt = this.#firstSince = now
     // Not twice in a row, or a broker that is always too slow would be asked without a pause.
     if (isOverdue && !this.#late.has(sender)) sender.pollAgain?.()
@@ -232,7 +242,10 @@ export class Lane {
       if (isRefusal) this.#limits.refused(first.api, now)
       else this.#lost = { ...unanswered, closedAt: now }
     }
-    if (this.#lost !== undefined) this.#failQueued({ failure })
+    if (this.#lost !== undefined) {
+      this.#lostSender = first.sender
+      this.#failQueued({ failure })
+    }
     this.#advance()
   }
 

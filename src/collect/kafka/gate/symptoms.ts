@@ -5,6 +5,7 @@ import { leadingServer } from '../../../model/facts/zookeeper.ts'
 import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { View } from '../../../model/view.ts'
+import { addressText } from '../../../model/helpers/address.ts'
 
 export interface Symptoms {
   /** One of its replicas does not follow its leader, as on a hung disk. */
@@ -38,6 +39,10 @@ export function symptomsOf(address: string, view: View, isQuorumLost: boolean): 
     mayWaitToShrinkIsr:
       usesZookeeper && !isZookeeperLed && isAnySilent && leadersOfSilent(partitions, responding).has(id),
   }
+}
+
+export function isUnlisted(address: string, { topology }: View): boolean {
+  return topology?.value.brokers.every((broker) => addressText(broker) !== address) === true
 }
 
 /** Leaves out the replicas that are behind for a known reason: no leader, an offline directory or a reassignment. */

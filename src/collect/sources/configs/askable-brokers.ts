@@ -21,7 +21,7 @@ export function askableBrokers(
   const states = brokers.map(({ address }) => gates.of(address).stateOf('zookeeper'))
   const answeredAt = Math.max(...states.map(({ lane }) => lane.answeredAt ?? -Infinity))
   const silentSince = states
-    .flatMap(({ lane, retry }) => [lane.overdue, retry?.grounds === 'spare' ? retry : undefined])
+    .flatMap(({ lane, retry }) => [lane.overdue, retry?.grounds.at(-1) === 'spare' ? retry.request : undefined])
     .flatMap((request) => (request !== undefined && request.since >= answeredAt ? request.since : []))
   const isPaused = now < Math.max(...silentSince) + firstPauseMs * 2 ** (silentSince.length - 1)
   if (isPaused && (!hasQuorum || silentSince.length > 1)) return []

@@ -50,7 +50,7 @@ const quorumVerdictDelayMs = 10_000
 interface ConfigsSetup extends TopicConfigReaderSetup {
   /** Whether ZooKeeper has lost its quorum. A request for topic configs would then block a broker's thread. */
   readonly isQuorumLost: () => boolean
-  /** Asked before the first topic configs. Without servers, those of the brokers are asked. Absent for `check`. */
+  /** See first-read.ts. Without servers, those of the brokers are asked. Absent for `check`. */
   readonly ensemble?: EnsembleAccess | undefined
   /** Replaces the DNS lookup in tests. */
   readonly lookup?: Lookup
@@ -87,7 +87,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    */
   #dueBefore: number | undefined
   #retryMs = firstRetryMs
-  #firstRead: 'due' | 'no_quorum' | 'allowed' = 'due'
+  #quorumTest: 'due' | 'no_quorum' | 'passed' = 'due'
 
   async observe({ view, refreshAt }: Poll): Promise<Configs | undefined> {
     const before = view.configs?.value
@@ -116,7 +116,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // A poll without any response normally reports no fact. The exception is when a broker has started or stopped
     // waiting for ZooKeeper, because the fact includes that.
     const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
-    const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || this.#firstRead === 'no_quorum'
+    const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || this.#quorumTest === 'no_quorum'
     if (hasRequested && !hasNews) return undefined
     const resolvedHosts = await this.#resolveHosts(view, draft, limits)
     return this.#withReaderState(hasRequested ? draft.finish() : draft.unlessChanged(before), partitions, {
@@ -177,17 +177,18 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   /** `describing` are this poll's requests for broker configs, which name ZooKeeper's servers. */
   async #mayReadTopics(view: View, draft: ConfigDraft, describing: readonly Promise<boolean>[]): Promise<boolean> {
     const { ensemble, clock, counters } = this.setup
-    if (this.#firstRead !== 'allowed' && ensemble !== undefined && isQuorumUnseen(view)) {
+    const isInDoubt = this.#quorumTest !== 'passed' || this.#topics.unansweredSince !== undefined
+    if (isInDoubt && ensemble !== undefined && isQuorumUnseen(view)) {
       await deadline(Promise.all(describing), this.pace.deadlineMs / 2)
       // A client certificate goes only to servers that the user has named.
       const found = { servers: zookeeperOf(draft.brokers, view.knownBrokers)?.servers ?? [], tls: undefined }
       const isNew = clock().mono - this.#startedAt < newProcessMs
       if (await showsNoQuorum(ensemble.servers.length > 0 ? ensemble : found, isNew, counters)) {
-        this.#firstRead = 'no_quorum'
+        this.#quorumTest = 'no_quorum'
         return false
       }
     }
-    this.#firstRead = 'allowed'
+    this.#quorumTest = 'passed'
     return true
   }
 
@@ -225,7 +226,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     { resolvedHosts, unansweredSince }: Pick<Configs, 'resolvedHosts' | 'unansweredSince'>,
   ): Configs {
     const fullReadMs = this.#topics.fullReadMs(layout.topics.length)
-    const awaitsQuorum = this.#firstRead === 'no_quorum' || undefined
+    const awaitsQuorum = this.#quorumTest === 'no_quorum' || undefined
     const isSame =
       configs.awaitsQuorum === awaitsQuorum &&
       configs.unansweredSince === unansweredSince &&

@@ -1,6 +1,7 @@
 /**
  * Asks ZooKeeper itself before the first request for topic configs. A new exporter does not know of its predecessors'
- * requests, so without a quorum each start would block one more thread of a broker.
+ * requests, so without a quorum each start would block one more thread of a broker. It is asked again while a request is
+ * unanswered, which spares the other brokers.
  */
 import { parseServerList, type Configs } from '../../../model/facts/configs.ts'
 import type { KnownBrokers } from '../../../model/facts/liveness.ts'
