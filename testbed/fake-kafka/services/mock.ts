@@ -7,7 +7,7 @@ import { describeGroupsBody, describeLogDirsBody, listGroupsBody, offsetFetchBod
 import { describeQuorumBody } from '../protocol/kraft-replies.ts'
 import { apiVersionsBody, versionsBody, type FakeMetadata, type FakePartition } from '../protocol/replies.ts'
 import { requestedGroups, type Request, type RequestedConfigs, type RequestedOffset } from '../protocol/requests.ts'
-import { listTransactionsBody } from '../protocol/transaction-replies.ts'
+import { describeProducersBody, listTransactionsBody } from '../protocol/transaction-replies.ts'
 import { createTopicBody, epochEndsBody, produceBody } from '../protocol/exchanges.ts'
 import { inSync, rotated, type Service, type Topic, type Versions } from './service.ts'
 
@@ -60,6 +60,12 @@ export class ServiceMock {
   /** The number of records that the exporter has written. */
   get written(): number {
     return [...this.#logs.values()].flat(2).length
+  }
+
+  broker(id: number): FakeBroker {
+    const broker = this.#brokers.get(id)
+    if (broker === undefined) throw new Error(`no broker ${id}`)
+    return broker
   }
 
   takePartitionOffline(): void {
@@ -158,6 +164,7 @@ export class ServiceMock {
     if (api === 'DescribeQuorum') return this.#quorum(version)
     if (api === 'DescribeLogDirs') return this.#logDirs(version)
     if (api === 'ListTransactions') return listTransactionsBody([])
+    if (api === 'DescribeProducers') return describeProducersBody([])
     if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, this.#end)
     if (api === 'CreateTopics') return createTopicBody(request, (...topic) => this.#create(...topic))
     if (api === 'Produce') {
