@@ -45,6 +45,13 @@ HostsFile.prototype.addressesOf = () => Promise.resolve(['127.0.0.1'])
 Object.defineProperty(overload, 'holds', { value: false })
 
 export async function watch(service: Service, flags: readonly string[] = []) {
+  const watched = await prepareWatch(service, flags)
+  watched.start()
+  return watched
+}
+
+/** Starts only the mock, so that a fault can precede the exporter's start. */
+export async function prepareWatch(service: Service, flags: readonly string[] = []) {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance', 'Date'] })
   const mock = await ServiceMock.start(service)
   const alerts: Alert[] = []
@@ -57,11 +64,14 @@ export async function watch(service: Service, flags: readonly string[] = []) {
   await once(receiver.listen(0, '127.0.0.1'), 'listening')
   const webhook = `--alert.webhook=http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
   const server = `--kafka.server=${mock.bootstrap}`
-  const loaded = loadConfig([server, webhook, ...flags], {})
-  if (!loaded.ok) throw new Error(loaded.message)
+  const configWith = (more: readonly string[]) => {
+    const loaded = loadConfig([server, webhook, ...flags, ...more], {})
+    if (!loaded.ok) throw new Error(loaded.message)
+    return loaded.config
+  }
   const warnings: string[] = []
   const logger = pino({ level: 'warn', base: null, timestamp: false }, { write: (line) => warnings.push(line) })
-  const cluster = createCluster(loaded.config, {
+  const cluster = createCluster(configWith([]), {
     logger,
     build: buildInfo,
     onOtherCluster: ({ now }) => warnings.push(`another cluster: ${now}`),
@@ -89,7 +99,7 @@ export async function watch(service: Service, flags: readonly string[] = []) {
     receiver.close()
     vi.useRealTimers()
   })
-  cluster.start()
+  const pass = (seconds: number) => finish(new Promise((resolve) => setTimeout(resolve, seconds * 1_000)))
 
   const scrapes: string[] = []
   return {
@@ -98,10 +108,15 @@ export async function watch(service: Service, flags: readonly string[] = []) {
     alerts,
     warnings,
     scrapes,
+    start: () => cluster.start(),
+    reload: (more: readonly string[]) => finish(cluster.reconfigure(configWith(more))),
+    finish,
+    /** Lets time pass without a scrape. */
+    pass,
     /** Lets time pass, and returns the last scrape. */
     run: async (seconds: number): Promise<string> => {
       for (let passed = 0; passed < seconds; passed += scrapeSeconds) {
-        await finish(new Promise((resolve) => setTimeout(resolve, scrapeSeconds * 1_000)))
+        await pass(scrapeSeconds)
         scrapes.push(await text(Readable.from(cluster.view.render())))
       }
       return scrapes.at(-1) ?? ''

@@ -1,0 +1,208 @@
+import { describe, expect, it } from 'vitest'
+import { apiKeys, type ApiName, type Call } from '../../../../src/collect/kafka/api.ts'
+import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
+import { routeOf } from '../../../../src/collect/kafka/gate/requests.ts'
+import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
+import { handlerCount, maxIdleMs } from '../../../../testbed/fake-kafka/request-handlers.ts'
+import { opened } from '../../../support/connections.ts'
+import { callOf, deadlineMs, GatedBrokers, releases, type GatedBroker } from '../../../support/gated-brokers.ts'
+
+// These lists are not derived from the table, so that a wrong row fails its test instead of removing it.
+const onLocksOrDisks = [
+  callOf('ListOffsets'),
+  callOf('ListOffsets', 'search'),
+  callOf('OffsetForLeaderEpoch'),
+  callOf('OffsetFetch'),
+  callOf('DescribeGroups'),
+  callOf('ListTransactions'),
+  callOf('DescribeLogDirs'),
+  callOf('DescribeProducers'),
+  callOf('Fetch'),
+]
+const onZookeeper = [callOf('DescribeConfigs', 'topics'), callOf('CreateTopics'), callOf('CreatePartitions')]
+const blocking = [...onLocksOrDisks, ...onZookeeper, callOf('Produce')]
+const forwarded = [callOf('DescribeQuorum'), callOf('ListPartitionReassignments')]
+const shareOffsets = callOf('DescribeShareGroupOffsets')
+
+const nameOf = ({ api, variant }: Call<unknown>): string => (variant === undefined ? api : `${api} (${variant})`)
+const named = (calls: readonly Call<unknown>[]) => calls.map((call) => [nameOf(call), call] as const)
+const outOfSync = { ...noSymptoms, isOutOfSync: true }
+const pollSeconds = 5
+
+/** Three sources send each request at every poll. A reload replaces them every 20 minutes. */
+async function pollForAnHour(
+  cluster: GatedBrokers,
+  { address, handlers }: GatedBroker,
+  calls: readonly Call<unknown>[],
+  beforePoll: (second: number) => void = () => undefined,
+): Promise<void> {
+  for (let reloadAt = 0; reloadAt < 3_600; reloadAt += 1_200) {
+    const pools = [cluster.pool(), cluster.pool(), cluster.pool()]
+    for (let second = reloadAt; second < reloadAt + 1_200; second += pollSeconds) {
+      if (handlers.maxHeld === handlerCount) throw new Error(`the broker has no handler left after ${second} s`)
+      beforePoll(second)
+      for (const pool of pools) for (const call of calls) void pool.request(address, () => call, deadlineMs)
+      await cluster.pass(pollSeconds)
+    }
+    for (const pool of pools) pool.close()
+    cluster.gates.retireConnections()
+  }
+}
+
+async function blockedAt(calls: readonly Call<unknown>[], release?: keyof typeof releases) {
+  const cluster = new GatedBrokers(release)
+  const broker = await cluster.add()
+  await cluster.pass(60)
+  broker.handlers.block((request) => calls.some(({ api }) => api === request.api))
+  return { cluster, broker, handlers: broker.handlers }
+}
+
+it('has a case for every request that the table does not call harmless', () => {
+  const variants: Record<NonNullable<Call<unknown>['variant']>, Call<unknown>['variant']> = {
+    search: 'search',
+    topics: 'topics',
+  }
+  const routes = (call: Call<unknown>) => Object.values(releases).map((versions) => routeOf(call, versions))
+  const distinct = (Object.keys(apiKeys) as ApiName[]).flatMap((api) => [
+    callOf(api),
+    ...Object.values(variants)
+      .map((variant) => callOf(api, variant))
+      .filter((call) => JSON.stringify(routes(call)) !== JSON.stringify(routes(callOf(api)))),
+  ])
+  const gated = distinct.filter((call) => routes(call).some((route) => route !== 'own'))
+  expect([...blocking, ...forwarded, shareOffsets].map(nameOf).sort()).toEqual(gated.map(nameOf).sort())
+})
+
+it('without a shared gate, eight abandoned requests stop the broker until the thaw', async () => {
+  const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets')])
+  for (let i = 0; i < handlerCount; i++) {
+    expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
+    const connection = await opened(broker.address)
+    await cluster.finish(connection.request(callOf('ListOffsets'), deadlineMs))
+    connection.destroy()
+  }
+  expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ failure: { reason: 'hung' } })
+  handlers.thaw()
+  expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
+})
+
+describe('through an hour', () => {
+  // The second handler is for one retry, after the broker has closed the idle connection. A Fetch is never repeated.
+  it.each(named(blocking))('a blocked %s holds at most two handlers', async (_, call) => {
+    const { cluster, broker, handlers } = await blockedAt([call])
+    await pollForAnHour(cluster, broker, [call])
+    expect(handlers.maxHeld).toBe(call.api === 'Fetch' ? 1 : 2)
+  })
+
+  it('a broker with a symptom gets no retry until the symptom has gone', async () => {
+    const call = callOf('ListOffsets')
+    const { cluster, broker, handlers } = await blockedAt([call])
+    cluster.symptoms = outOfSync
+    await pollForAnHour(cluster, broker, [call])
+    expect(handlers.maxHeld).toBe(1)
+    handlers.thaw()
+    cluster.symptoms = noSymptoms
+    await cluster.pass(3)
+    expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
+  })
+
+  // Both responses are lost, nothing shows the thaw, and a third request could exceed the bound.
+  it('a broker that has lost the retry too stays reported until its restart', async () => {
+    const call = callOf('ListOffsets')
+    const { cluster, broker, handlers } = await blockedAt([call])
+    await pollForAnHour(cluster, broker, [call])
+    handlers.thaw()
+    await cluster.pass(60)
+    expect(broker.gate.unanswered).toMatchObject([{ subject: 'offsets', isLost: true }])
+    cluster.interruptProbes(broker, 'refused')
+    expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
+  })
+
+  it.each([
+    ['all requests for locks and disks', 2, onLocksOrDisks],
+    ['these, topic configs and the canary', 4, blocking],
+  ])('%s together hold %i handlers', async (_, bound, calls) => {
+    const { cluster, broker, handlers } = await blockedAt(calls)
+    await pollForAnHour(cluster, broker, calls)
+    expect(handlers.maxHeld).toBe(bound)
+  })
+
+  const ofBothLanes = [callOf('ListOffsets'), callOf('DescribeLogDirs')]
+
+  const ofAllLanes = [...ofBothLanes, callOf('DescribeConfigs', 'topics'), callOf('Produce')]
+
+  // Once the responses are lost, only a request can show whether the fault has ended.
+  it.each([
+    [2, ofBothLanes],
+    [4, ofAllLanes],
+  ])('a symptom that comes and goes adds one handler to %i, and only after the idle timeout', async (bound, calls) => {
+    const { cluster, broker, handlers } = await blockedAt(calls)
+    let whileOpen = 0
+    await pollForAnHour(cluster, broker, calls, (second) => {
+      cluster.symptoms = second % 120 < 60 ? outOfSync : noSymptoms
+      if (second * 1_000 < maxIdleMs) whileOpen = handlers.maxHeld
+    })
+    expect(whileOpen).toBe(bound)
+    expect(handlers.maxHeld).toBeLessThanOrEqual(bound + 1)
+  })
+
+  it('all lanes wait while the broker has a symptom, and go on when it has recovered', async () => {
+    const { cluster, broker, handlers } = await blockedAt(ofAllLanes)
+    cluster.symptoms = outOfSync
+    await pollForAnHour(cluster, broker, ofAllLanes)
+    handlers.thaw()
+    cluster.symptoms = noSymptoms
+    for (const call of ofAllLanes) {
+      await cluster.pass(2)
+      expect(await cluster.ask(broker, call), call.api).toMatchObject({ ok: true })
+    }
+  })
+
+  it.each(['hung', 'closed'] as const)(
+    'a probe that fails as %s every five minutes costs no handler',
+    async (reason) => {
+      const { cluster, broker, handlers } = await blockedAt(ofBothLanes)
+      await pollForAnHour(cluster, broker, ofBothLanes, (second) => {
+        if (second % 300 === 100) cluster.interruptProbes(broker, reason)
+      })
+      expect(handlers.maxHeld).toBe(2)
+    },
+  )
+
+  it('topic configs that block in only one broker hold at most three of its handlers', async () => {
+    const call = callOf('DescribeConfigs', 'topics')
+    const { cluster, broker, handlers } = await blockedAt([call])
+    const [other, pool] = [await cluster.add(), cluster.pool()]
+    await pollForAnHour(cluster, broker, [call], (second) => {
+      if (second % 15 === 0) void pool.request(other.address, () => call, deadlineMs)
+    })
+    expect(handlers.maxHeld).toBeLessThanOrEqual(3)
+  })
+
+  it.each(named(forwarded))('an unanswered %s is repeated only after the broker has expired it', async (_, call) => {
+    const { cluster, broker } = await blockedAt([], '4.2')
+    // A broker begins only the first request of each connection.
+    const begunAt = new Map<number, number>()
+    broker.fake.behaviours[call.api] = ({ connection }) => {
+      if (!begunAt.has(connection)) begunAt.set(connection, performance.now())
+    }
+    await pollForAnHour(cluster, broker, [call])
+    const gaps = [...begunAt.values()].map((at, i, all) => at - (all[i - 1] ?? -Infinity))
+    expect(Math.min(...gaps)).toBeGreaterThan(60_000)
+    expect(gaps.length).toBeGreaterThan(45)
+  })
+
+  it('no broker is asked for the lag of share groups while another blocks ListOffsets', async () => {
+    const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets')], '4.2')
+    const coordinator = await cluster.add()
+    cluster.symptoms = outOfSync
+    await cluster.ask(broker, callOf('ListOffsets'))
+    await pollForAnHour(cluster, coordinator, [shareOffsets])
+    expect(coordinator.fake.count(shareOffsets.api)).toBe(0)
+    expect(await cluster.ask(coordinator, shareOffsets)).toBe(withheld)
+    expect(await cluster.ask(coordinator, { ...shareOffsets, version: 0 })).toMatchObject({ ok: true })
+    handlers.kill()
+    broker.gate.probeFailed({ reason: 'refused', detail: '' })
+    expect(await cluster.ask(coordinator, shareOffsets)).toMatchObject({ ok: true })
+  })
+})

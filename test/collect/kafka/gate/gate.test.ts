@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest'
+import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
+import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
+import { callOf, GatedBrokers } from '../../../support/gated-brokers.ts'
+
+it.each([
+  ['a refused connection', 'refused', '127.0.0.1', true],
+  ['silence and a new IP address', 'timeout', '127.0.0.2', true],
+  ['silence alone', 'timeout', '127.0.0.1', false],
+] as const)('decides whether %s shows a restart', async (_, reason, peer, isRestart) => {
+  const cluster = new GatedBrokers()
+  const broker = await cluster.add()
+  broker.handlers.block(({ api }) => api === 'ListOffsets')
+  cluster.symptoms = { ...noSymptoms, isOutOfSync: true }
+  await cluster.ask(broker, callOf('ListOffsets'))
+  broker.handlers.link.drop(broker.fake.open)
+  broker.handlers.thaw()
+  cluster.interruptProbes(broker, reason, peer)
+  await cluster.pass(5)
+  expect(await cluster.ask(broker, callOf('ListOffsets'))).toMatchObject({ ok: isRestart })
+})
+
+it.each([
+  ['DescribeLogDirs', '4.2', 'isOutOfSync', false, [true, false]],
+  ['DescribeLogDirs', '4.2', 'isOutOfSync', true, [true, true]],
+  ['ListOffsets', '4.2', 'isOutOfSync', true, [false, false]],
+  ['ListOffsets', '2.6', 'mayWaitToShrinkIsr', false, [true, false]],
+  ['ListOffsets', '3.9 with ZooKeeper', 'mayWaitToShrinkIsr', true, [false, false]],
+] as const)(
+  '%s on %s with %s (check: %s) is withheld at the start and after 30 s: %j',
+  async (api, release, symptom, isOneShot, expected) => {
+    const cluster = new GatedBrokers(release, isOneShot)
+    const broker = await cluster.add()
+    cluster.symptoms = { ...noSymptoms, [symptom]: true }
+    const first = await cluster.ask(broker, callOf(api))
+    await cluster.pass(30)
+    const later = await cluster.ask(broker, callOf(api))
+    expect([first === withheld, later === withheld]).toEqual(expected)
+  },
+)
