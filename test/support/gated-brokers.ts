@@ -49,6 +49,8 @@ export interface GatedBroker extends AnsweringBroker {
 export class GatedBrokers {
   /** Those of every broker. */
   symptoms: Symptoms | undefined = noSymptoms
+  /** Whether the metadata omits the brokers whose probes fail. */
+  isUnlisted = false
   readonly gates: Gates
   readonly #versions: ApiVersions
   readonly #pools: Pool[] = []
@@ -58,7 +60,12 @@ export class GatedBrokers {
   constructor(release: keyof typeof releases = '3.9 with ZooKeeper', isOneShot = false) {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] })
     this.#versions = releases[release]
-    this.gates = new Gates({ clock: this.clock, symptomsOf: () => this.symptoms, isOneShot })
+    this.gates = new Gates({
+      clock: this.clock,
+      symptomsOf: () => this.symptoms,
+      isUnlisted: () => this.isUnlisted,
+      isOneShot,
+    })
     onTestFinished(async () => {
       for (const pool of this.#pools) pool.close()
       this.gates.close()
@@ -110,10 +117,11 @@ export class GatedBrokers {
     return this.finish(this.pool().request(address, () => call, deadlineMs))
   }
 
-  /** One probe is answered, the next fails, and the third is answered on a new connection to `peer`. */
-  interruptProbes({ gate, address }: GatedBroker, reason: Failure['reason'], peer = address.host): void {
+  /** One probe is answered, the next fails, and after `ms` the third is answered on a new connection to `peer`. */
+  interruptProbes({ gate, address }: GatedBroker, reason: Failure['reason'], peer = address.host, ms = 0): void {
     gate.probeAnswered({ peer: address.host, versions: this.#versions })
     gate.probeFailed({ reason, detail: '' })
+    vi.advanceTimersByTime(ms)
     gate.probeAnswered({ peer, versions: this.#versions })
   }
 

@@ -111,7 +111,8 @@ export function unprovenQuorumText({ kind, cause, flag, isSuspect }: UnprovenQuo
       ? []
       : [`Set ${option(kind === 'zookeeper' ? 'zookeeper.server' : 'kafka.controller')} to watch ${servers}.`]
   if (!isSuspect) return { text: `${text}.`, advice: watch.join(' ') }
-  const why = cause === 'no_leader' ? 'no leader has a majority' : 'brokers do not respond to requests that need it'
+  const silence = cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
+  const why = cause === 'no_leader' ? 'no leader has a majority' : silence
   const advice = [`Check that ${servers} are running. Until then, do not restart brokers.`, ...watch].join(' ')
   return { text: `${text}: ${why}.`, advice }
 }

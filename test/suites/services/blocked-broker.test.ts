@@ -215,13 +215,14 @@ describe('offsets return', () => {
     expect(await watched.secondsUntilOffsets()).toBeLessThanOrEqual(limit)
     expect(JSON.stringify(watched.view.status())).not.toMatch(unanswered)
   })
+})
 
-  // A known limit: this looks exactly like a blocked thread, so the lane waits for 15 minutes.
-  it.fails('within 15 s after a proxy drops one connection and its request', async () => {
-    const { handlers, inFlight, secondsUntilOffsets } = await calm()
-    await inFlight(({ socket }) => handlers.link.drop([socket]))
-    expect(await secondsUntilOffsets()).toBeLessThanOrEqual(15)
-  })
+// This looks exactly like a blocked thread, so the lane waits for 15 minutes.
+it('reports a request that a proxy drops together with only its own connection', async () => {
+  const { handlers, inFlight, pass, view } = await calm()
+  await inFlight(({ socket }) => handlers.link.drop([socket]))
+  await pass(10)
+  expect(JSON.stringify(view.status())).toMatch(unanswered)
 })
 
 describe('consumer lag is dated', () => {

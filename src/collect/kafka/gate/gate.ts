@@ -48,6 +48,8 @@ export const withheld = unsent(failed('hung', 'not requested, because it could b
 export const forwardedRequestMs = 65_000
 /** The shortest deadline of a poll. Quicker responses are not worth a new fact. */
 const minReportedMs = 3_000
+/** A broker's start takes longer, so a shorter outage is a proxy's own. */
+const minRestartMs = 3_000
 
 export class Gate {
   /** From the latest probe. A request's lane depends on them, and must be known before a connection is chosen. */
@@ -104,7 +106,7 @@ export class Gate {
 
   /** Whether the broker responds, but leaves a request for its offsets unanswered. */
   get blocksListOffsets(): boolean {
-    return this.#outage === undefined && this.#isTaken('offsets')
+    return this.#outage === undefined && this.stateOf('offsets').lane.takenBy !== undefined
   }
 
   get mayHoldThread(): boolean {
@@ -133,11 +135,12 @@ export class Gate {
     this.#outage = undefined
     if (last === undefined || outage === undefined || last.connection === connection) return
     // A broker whose pod is replaced gets another IP address.
-    const looksLikeRestart = outage.wasPortClosed || last.connection.peer !== connection.peer
+    const mayBeNewProcess = outage.wasPortClosed || last.connection.peer !== connection.peer
+    const looksLikeRestart = mayBeNewProcess && now - last.at >= minRestartMs
     this.#interruption = { from: last.at, until: now, looksLikeRestart }
     this.reconnect()
     // A proxy's restart does not take the broker out of the cluster.
-    if (!looksLikeRestart || !outage.wasUnlisted) return
+    if (!mayBeNewProcess || !outage.wasUnlisted) return
     this.#hasLostFetch = false
     for (const state of this.#lanes.values()) this.release(state)
   }
@@ -154,7 +157,7 @@ export class Gate {
       const { lane, retry } = state
       lane.connection.disconnectIfUseless()
       if (retry !== undefined && isRetryProven(retry, lane)) state.retry = undefined
-      if (state.name === 'zookeeper') this.#reviewZookeeper(state, zookeeperAnsweredAt)
+      if (state.name === 'zookeeper') this.#reviewZookeeper(state, now, zookeeperAnsweredAt)
       if (lane.traits.holdsHandler) this.#reviewHandler(state, now)
       else this.#reviewForwarded(lane, now)
     }
@@ -179,12 +182,15 @@ export class Gate {
     if (now - since >= forwardedRequestMs || since < (this.#interruption?.until ?? since)) lane.release()
   }
 
-  /** Another broker's response ends a lost request. A broker that alone is cut off from ZooKeeper leaves the ISRs. */
-  #reviewZookeeper(state: LaneState, zookeeperAnsweredAt: () => number): void {
-    const { unanswered } = state.lane
-    const lostAt = unanswered === undefined ? state.retry?.at : unanswered.closedAt
-    if (lostAt === undefined || zookeeperAnsweredAt() <= lostAt) return
-    if (this.#setup.symptoms()?.isOutOfSync === false) this.release(state)
+  /** Another broker's response shows a recovery too. A broker that alone is cut off from ZooKeeper leaves the ISRs. */
+  #reviewZookeeper(state: LaneState, now: number, zookeeperAnsweredAt: () => number): void {
+    const { lane, retry } = state
+    const request = lane.unanswered ?? retry?.request
+    if (request?.closedAt === undefined || retry?.grounds.includes('recovered') === true) return
+    if (zookeeperAnsweredAt() <= request.closedAt || this.#areOffsetsInDoubt()) return
+    if (this.#setup.symptoms()?.isOutOfSync !== false) return
+    this.release(state)
+    state.retry = { request, at: now, grounds: ['recovered'] }
   }
 
   #reviewHandler(state: LaneState, now: number): void {
@@ -201,6 +207,8 @@ export class Gate {
     }
     const grounds = groundsToRetry(request, evidence, now)
     if (grounds === undefined) return
+    // Evidence can mislead, so only one lane risks a handler to find out.
+    if (name !== 'offsets' && grounds !== 'interrupted' && this.#areOffsetsInDoubt()) return
     const mayFetchAgain = grounds === 'interrupted' && this.versions?.has(apiKeys.DescribeProducers) === true
     this.#hasLostFetch ||= request.subject === 'records' && !mayFetchAgain
     state.retry = { request, at: now, grounds: [...new Set([...evidence.used, grounds])] }
@@ -213,12 +221,17 @@ export class Gate {
     return !isLent && this.stateOf(name === 'disk' ? 'offsets' : 'disk').lane.unanswered === undefined
   }
 
+  #areOffsetsInDoubt(): boolean {
+    const { lane, retry } = this.stateOf('offsets')
+    return lane.takenBy !== undefined || (retry !== undefined && isRetryOpen(retry, lane, this.#setup.clock().mono))
+  }
+
   #isDiskHandlerLent(): boolean {
     const now = this.#setup.clock().mono
     return [...this.#lanes.values()].some(({ name, lane, retry }) => {
       if (name === 'disk' || retry === undefined) return false
       const isSpareOnTrial = retry.grounds.at(-1) === 'spare' && now - retry.at < retryTrialMs
-      return lane.takenBy !== undefined || isSpareOnTrial || (name === 'offsets' && isRetryOpen(retry, lane, now))
+      return lane.takenBy !== undefined || isSpareOnTrial
     })
   }
 
@@ -230,15 +243,11 @@ export class Gate {
     return { ...current, subject: retry.request.subject, since: retry.request.since }
   }
 
-  #isTaken(name: LaneName): boolean {
-    return this.#lanes.get(name)?.lane.takenBy !== undefined
-  }
-
   #refusal({ lane: name, subject }: Route): Result<never> | undefined {
     const { lane } = this.stateOf(name)
     const { takenBy } = lane
     if (takenBy !== undefined) return unsent(failed('hung', `an earlier ${takenBy.api} is still unanswered`))
-    if (name === 'disk' && (this.#isTaken('offsets') || this.#isDiskHandlerLent())) return withheld
+    if (name === 'disk' && (this.#areOffsetsInDoubt() || this.#isDiskHandlerLent())) return withheld
     if (subject === 'records' && !this.allowsFetch) return withheld
     const isFirst = lane.answeredAt === undefined && this.#setup.isNewProcess()
     return isFirst && this.#isLikelyToBlock(name) ? withheld : undefined

@@ -54,11 +54,13 @@ export function groundsToRetry(
   if (later?.looksLikeRestart === true && !used.includes('restarted')) return 'restarted'
   const wasInterrupted = later !== undefined && isOver(later.until)
   if (wasInterrupted && later.from < since + togetherMs) return 'interrupted'
-  if (isOver(symptomAt) && symptomAt >= since + metadataAgeMs && !used.includes('recovered')) return 'recovered'
+  const isProbablyLost = isOver(closedAt) || wasInterrupted || now - since >= maxOpenMs
+  const hasRecovered = isOver(symptomAt) && symptomAt >= since + metadataAgeMs && !used.includes('recovered')
+  // On a connection that still works, a broker that had recovered would have responded.
+  if (hasRecovered && (isProbablyLost || hasSpareHandler)) return 'recovered'
   // A request whose connection closed before its deadline was not seen to wait, so no symptom speaks against another.
   const isProbablyBlocked = overdueAt !== undefined && !isOver(symptomAt) && now - since < maxSymptomWaitMs
   if (used.length > 0 || isProbablyBlocked) return undefined
-  const isProbablyLost = isOver(closedAt) || wasInterrupted || now - since >= maxOpenMs
   return isProbablyLost && hasSpareHandler ? 'spare' : undefined
 }
 

@@ -45,7 +45,7 @@ async function pollForAnHour(
       await cluster.pass(pollSeconds)
     }
     for (const pool of pools) pool.close()
-    cluster.gates.retireConnections()
+    cluster.gates.reconnect()
   }
 }
 
@@ -114,6 +114,7 @@ describe('through an hour', () => {
     handlers.thaw()
     await cluster.pass(60)
     expect(broker.gate.unanswered).toMatchObject([{ subject: 'offsets', isLost: true }])
+    cluster.isUnlisted = true
     cluster.interruptProbes(broker, 'refused')
     expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
   })
@@ -168,6 +169,24 @@ describe('through an hour', () => {
       expect(handlers.maxHeld).toBe(2)
     },
   )
+
+  it("a proxy's restarts add one handler, however many there are", async () => {
+    const { cluster, broker, handlers } = await blockedAt(ofAllLanes)
+    await pollForAnHour(cluster, broker, ofAllLanes, (second) => {
+      if (second % 300 === 100) cluster.interruptProbes(broker, 'refused', undefined, 5_000)
+    })
+    expect(handlers.maxHeld).toBe(5)
+  })
+
+  it('a request stays reported while it is repeated', async () => {
+    const call = callOf('DescribeLogDirs')
+    const { cluster, broker } = await blockedAt([call])
+    const reported = new Set<number>()
+    await pollForAnHour(cluster, broker, [call], (second) => {
+      if (second >= 120) reported.add(broker.gate.unanswered.length)
+    })
+    expect([...reported]).toEqual([1])
+  })
 
   it('topic configs that block in only one broker hold at most three of its handlers', async () => {
     const call = callOf('DescribeConfigs', 'topics')
