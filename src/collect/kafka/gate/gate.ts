@@ -106,7 +106,7 @@ export class Gate {
 
   /** Whether the broker responds, but leaves a request for its offsets unanswered. */
   get blocksListOffsets(): boolean {
-    return this.#outage === undefined && this.stateOf('offsets').lane.takenBy !== undefined
+    return this.#outage === undefined && this.#areOffsetsInDoubt()
   }
 
   get mayHoldThread(): boolean {

@@ -63,6 +63,7 @@ describe('a broker that has not answered a request for topic configs', () => {
     all[0].fake.dropAll()
     await cluster.pass(10)
     expect(askable()).toBe('')
+    cluster.isUnlisted = true
     cluster.interruptProbes(all[0], 'refused')
     expect(askable()).toBe('123')
   })
