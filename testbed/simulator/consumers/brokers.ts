@@ -9,6 +9,7 @@ import { fetchBody } from '../../fake-kafka/protocol/fetch-replies.ts'
 import * as replies from '../../fake-kafka/protocol/group-replies.ts'
 import { listOffsetsBody } from '../../fake-kafka/protocol/replies.ts'
 import { requestedGroups, requestedOffsets, type Request } from '../../fake-kafka/protocol/requests.ts'
+import { describeProducersBody } from '../../fake-kafka/protocol/transaction-replies.ts'
 import * as facts from '../../scenes/facts.ts'
 import type { Group, Log } from './kafka.ts'
 import type { Cluster, Disturbance } from './story.ts'
@@ -23,6 +24,7 @@ const newestVersions = {
   ShareGroupDescribe: 1,
   StreamsGroupDescribe: 0,
   ListOffsets: 6,
+  DescribeProducers: 0,
   Fetch: 10,
 }
 export const versions: ApiVersions = new Map(
@@ -103,6 +105,7 @@ export class Brokers {
   respond(host: string, request: Request): Buffer | undefined {
     const { api, version } = request
     if (api === 'ListOffsets') return this.#listOffsets(request)
+    if (api === 'DescribeProducers') return describeProducersBody([])
     if (api === 'Fetch') return this.#fetch(request)
     const isCoordinator = host === facts.addressOf(this.#coordinator).host
     if (isCoordinator && this.gap === 'missed_poll') return undefined
