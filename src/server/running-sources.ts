@@ -19,7 +19,6 @@ import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.t
 import { triggered } from '../engine/pace.ts'
 import { progressSources } from '../engine/questions/what-if/freshness.ts'
 import { ProbeHandover } from './probe-handover.ts'
-import type { RequestSubject } from '../model/facts/unanswered.ts'
 
 export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf' | 'isOneShot'> {
   readonly clock: Clock
@@ -61,8 +60,8 @@ export class RunningSources {
     this.#add(factNames, config)
   }
 
-  get withheldSubjects(): ReadonlySet<RequestSubject> {
-    return this.#gates.withheldSubjects
+  get gates(): Pick<SourceDeps['gates'], 'withheldSubjects' | 'isAnyWaitingForZookeeper'> {
+    return this.#gates
   }
 
   get canary(): CanarySource | undefined {

@@ -17,10 +17,11 @@ export function isIncomplete({ late, isCutShort }: Observation): boolean {
 }
 
 /** A new process does not know of this run's unanswered requests, and would send them again. */
-function rerunCaution(state: Observation['state']): string | undefined {
+function rerunCaution({ state, areTopicConfigsUnanswered }: Observation): string | undefined {
   const ids = faultsOf(state, ['request_unanswered']).flatMap((fault) => fault.brokers ?? [])
-  if (ids.length === 0) return undefined
-  return `Do not repeat this check until you have found the cause: each run can hold another thread of ${brokers(ids)}.`
+  if (ids.length === 0 && areTopicConfigsUnanswered !== true) return undefined
+  const which = ids.length > 0 ? brokers(ids) : 'a broker that waits for ZooKeeper'
+  return `Do not repeat this check until you have found the cause: each run can hold another thread of ${which}.`
 }
 
 /** The exporter waits a few seconds before it shows these. A check has ended by then. */
@@ -50,7 +51,7 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
   const lacksFacts = findings.some(isStarting) || (isIncomplete(observation) && !hasWarning)
   const isOutage = findings.some(({ severity }) => severity === 'critical')
   const isExplained = findings.some(({ kind, severity }) => kind === 'request_unanswered' && severity === 'unknown')
-  const caution = rerunCaution(observation.state)
+  const caution = rerunCaution(observation)
   const missing = lacksFacts && !isOutage && !isExplained ? [missingFacts(observation)] : []
   // One bootstrap server that is down is no outage while another may still respond.
   if (!isClusterSeen(observation.state) && observation.late.length > 0) return [missingFacts(observation)]
@@ -78,7 +79,8 @@ function unknown(text: string, runbook?: string, advice = ''): TypedFinding {
   return { kind: 'doubt', severity: 'unknown', text, advice, runbook }
 }
 
-export function missingFacts({ state, late }: Observation): TypedFinding {
+export function missingFacts(observation: Observation): TypedFinding {
+  const { state, late } = observation
   if (areAllTopicsHidden(state)) {
     const text = 'Not known whether Kafka is serving: this user may not see any topic.'
     return unknown(text, 'KafkaHaBlind', grantAdvice('Describe and DescribeConfigs on all topics and on the cluster'))
@@ -87,11 +89,12 @@ export function missingFacts({ state, late }: Observation): TypedFinding {
   return unknown(
     `The check ran out of time before ${what}.`,
     undefined,
-    rerunCaution(state) ?? 'Run it again with a longer --timeout, such as --timeout=5m.',
+    rerunCaution(observation) ?? 'Run it again with a longer --timeout, such as --timeout=5m.',
   )
 }
 
-function unprovenQuorums({ state, zookeeperServers, late, isCutShort }: Observation): readonly TypedFinding[] {
+function unprovenQuorums(observation: Observation): readonly TypedFinding[] {
+  const { state, zookeeperServers, late, isCutShort } = observation
   return quorumDoubts(state, zookeeperServers).flatMap(({ kind, doubt }) => {
     const isLate = isCutShort || (doubt === 'unasked' && late.length > 0)
     if (doubt === 'hidden' || isLate) return []
@@ -107,7 +110,7 @@ function unprovenQuorums({ state, zookeeperServers, late, isCutShort }: Observat
     if (doubt === 'electing') {
       const text =
         'Not known whether ZooKeeper has a quorum: it is electing a leader, or too few of its servers are running.'
-      const again = rerunCaution(state) === undefined ? ', and check again' : ''
+      const again = rerunCaution(observation) === undefined ? ', and check again' : ''
       return unknown(
         text,
         'KafkaQuorumLost',
@@ -143,7 +146,7 @@ function silentServers({ state }: Observation): readonly TypedFinding[] {
 export function limitsOf(observation: Observation): readonly string[] {
   const { state, hasSparedBrokers, withheld, late, refused } = observation
   if (!isClusterSeen(state)) return []
-  const moreTime = rerunCaution(state) === undefined ? ' A longer --timeout distinguishes the two.' : ''
+  const moreTime = rerunCaution(observation) === undefined ? ' A longer --timeout distinguishes the two.' : ''
   return [
     ...hiddenQuorums(observation),
     hasSparedBrokers &&

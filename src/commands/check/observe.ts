@@ -67,6 +67,8 @@ export interface Observation {
   readonly hasSparedBrokers: boolean
   /** What else some broker was not asked for, for the same reason. */
   readonly withheld: ReadonlySet<RequestSubject>
+  /** Such a request may hold a thread. A check can end before the source `configs` reports it. */
+  readonly areTopicConfigsUnanswered?: boolean
   /** See `lateFacts`. */
   readonly late: readonly FactName[]
   /** See `isRefusing`. */
@@ -153,7 +155,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       for (const name of late) running.trigger(name)
     }
     const hasSparedBrokers = mayBlock(store.state) && unreadTopics(store.state) > 0
-    const withheld = running.withheldSubjects
+    const { withheldSubjects: withheld, isAnyWaitingForZookeeper: areTopicConfigsUnanswered } = running.gates
     // The user did not name these servers, so no finding may blame the user for them.
     if (found !== undefined && isMisleading(store.state)) await deadline(running.reconfigure(initial), closeMs)
     const { state } = store
@@ -173,6 +175,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       zookeeperServers: (found ?? given.zookeeper).servers.map(addressText),
       hasSparedBrokers,
       withheld,
+      areTopicConfigsUnanswered,
       late: missing.filter((name) => !refused.includes(name)),
       refused,
       isCutShort: !isDone,

@@ -151,6 +151,15 @@ describe('a broker that blocks requests', () => {
     expect(text).toContain('Do not repeat this check')
     expect(text).not.toMatch(/(run it|check) again|--timeout/i)
   })
+
+  it('gets no second check advised if it waits for ZooKeeper', async () => {
+    const watched = await prepare({ ...withZookeeper, brokers: [1] })
+    watched.handlers.block(needsZookeeper)
+    const text = JSON.stringify(await watched.check('--assume-quorum'))
+    expect(watched.handlers.maxHeld).toBe(1)
+    expect(text).toContain('Do not repeat this check')
+    expect(text).not.toMatch(/(run it|check) again|--timeout/i)
+  })
 })
 
 type Story = (watched: Awaited<ReturnType<typeof calm>>) => unknown

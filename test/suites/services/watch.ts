@@ -121,10 +121,10 @@ export async function prepareWatch(service: Service, flags: readonly string[] = 
       }
       return scrapes.at(-1) ?? ''
     },
-    async check(): Promise<CheckResult> {
+    async check(...more: readonly string[]): Promise<CheckResult> {
       const out = new PassThrough()
       const printed = text(out)
-      await finish(runCheck([server, '--format=json', ...flags], { out, err: new PassThrough(), env: {} }))
+      await finish(runCheck([server, '--format=json', ...flags, ...more], { out, err: new PassThrough(), env: {} }))
       out.end()
       return JSON.parse(await printed) as CheckResult
     },

@@ -109,6 +109,11 @@ export class Gate {
     return this.#outage === undefined && this.#areOffsetsInDoubt()
   }
 
+  get waitsForZookeeper(): boolean {
+    const since = this.stateOf('zookeeper').lane.unanswered?.since
+    return since !== undefined && this.#setup.clock().mono - since >= minReportedMs
+  }
+
   get mayHoldThread(): boolean {
     return [...this.#lanes.values()].some(({ lane, retry }) => lane.unanswered !== undefined || retry !== undefined)
   }

@@ -60,6 +60,10 @@ export class Gates {
     return [...this.#gates.values()].some((gate) => gate.blocksListOffsets)
   }
 
+  get isAnyWaitingForZookeeper(): boolean {
+    return [...this.#gates.values()].some((gate) => gate.waitsForZookeeper)
+  }
+
   /** What is left out as a precaution, on any broker. */
   get withheldSubjects(): ReadonlySet<RequestSubject> {
     return new Set(
