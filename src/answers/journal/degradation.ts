@@ -19,6 +19,7 @@ export class DegradationJournal {
       ...this.#stallEntries(state),
       ...this.#canaryEntries(state),
       ...this.#brokerEntries(state),
+      ...this.#requestEntries(state),
       ...this.#stuckEntries(state),
       ...this.#throttleEntries(state),
     ]
@@ -59,6 +60,15 @@ export class DegradationJournal {
       if (!this.#logged.hasChanged(`degraded ${broker}`, faultOrEnd(degraded?.reason, isEndProven))) return []
       if (degraded === undefined) return [entry('broker_not_degraded', { broker })]
       return [entry('broker_degraded', { broker, reason: degraded.reason, partitions: degraded.partitions })]
+    })
+  }
+
+  #requestEntries(state: State): readonly Entry[] {
+    return [...state.judgement.brokers].flatMap(([broker, { unanswered }]) => {
+      const isOver = unanswered === undefined && isRunning(state, broker)
+      if (!this.#logged.hasChanged(`request ${broker}`, faultOrEnd(unanswered?.isStuck === true, isOver))) return []
+      if (unanswered === undefined) return [entry('request_ended', { broker })]
+      return [entry('request_unanswered', { broker, request: unanswered.subject })]
     })
   }
 

@@ -173,6 +173,14 @@ const kinds = {
     'broker is no longer degraded',
     ({ broker }: OfBroker) => `broker ${broker} is no longer degraded`,
   ),
+  request_unanswered: warn(
+    'broker has not answered a request',
+    ({ broker }: OfBroker & { request: string }) => `broker ${broker} responds, but has not answered a request`,
+  ),
+  request_ended: info(
+    'broker has no unanswered request',
+    ({ broker }: OfBroker) => `broker ${broker} no longer has an unanswered request`,
+  ),
   replicas_stuck: warn(
     'replicas are stuck',
     (facts: { replicas: number; links: string }) => `replication is stuck: ${facts.links}`,

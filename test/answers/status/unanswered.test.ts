@@ -24,6 +24,7 @@ import {
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { everywhere, on, outcome } from '../../../testbed/scenes/stops.ts'
 import { withSymptoms } from '../../support/degraded.ts'
+import { DegradationJournal } from '../../../src/answers/journal/degradation.ts'
 
 class Scene {
   readonly store = new TestStore()
@@ -192,4 +193,16 @@ describe('check', () => {
     expect(findings.find(({ kind }) => kind === 'request_unanswered')?.advice).toContain('another thread of broker 3')
     expect(findings.map(({ advice }) => advice).join()).not.toMatch(/again|--timeout/)
   })
+})
+
+it('logs a stuck request once, and its end only when the broker runs', () => {
+  const [scene, journal] = [new Scene(), new DegradationJournal()]
+  const logged = (): readonly string[] => journal.entries(scene.run(5).state).map(({ kind }) => kind)
+  expect(logged()).toEqual([])
+  scene.hang('log_dirs')
+  expect([logged(), logged()]).toEqual([['request_unanswered'], []])
+  scene.probe = down('refused')
+  expect(logged()).toEqual([])
+  scene.answer().probe = up()
+  expect(logged()).toEqual(['request_ended'])
 })
