@@ -47,11 +47,21 @@ export interface LogDirs {
 
 /** Requests the log directories of the receiving broker. Returns undefined if it supports no version from v1 to v5. */
 export function describeLogDirsCall(versions: ApiVersions): Call<LogDirs> | undefined {
+  return callFor(versions, null) // all topics
+}
+
+/** Requests only the directories' states and free space. All sizes in the response are 0. */
+export function logDirStatesCall(versions: ApiVersions): Call<LogDirs> | undefined {
+  const call = callFor(versions, 0)
+  return call && { ...call, variant: 'no_sizes' }
+}
+
+function callFor(versions: ApiVersions, topicCount: 0 | null): Call<LogDirs> | undefined {
   return newestCall(
     versions,
     'DescribeLogDirs',
     { oldest: 1, newest: 5, flexibleFrom: 2 },
-    (body, _, flexible) => body.count(null, flexible), // all topics
+    (body, _, flexible) => body.count(topicCount, flexible),
     decodeDescribeLogDirs,
   )
 }

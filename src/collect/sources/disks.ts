@@ -3,7 +3,7 @@
  * expensive for a broker, so the source polls seldom, and speeds up only while a disk is filling quickly.
  */
 import { errorCodes, notOffered, refusals } from '../kafka/api.ts'
-import { describeLogDirsCall } from '../kafka/describe-log-dirs.ts'
+import { describeLogDirsCall, logDirStatesCall } from '../kafka/describe-log-dirs.ts'
 import type { LogDir, Disks } from '../../model/facts/disks.ts'
 import { failed } from '../../model/helpers/result.ts'
 import { asReported } from '../../model/facts/topology.ts'
@@ -12,6 +12,7 @@ import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { SizeSums } from './size-sums.ts'
 import { inSlices, requestMarginMs, type Poll, type Source } from './source.ts'
 import { UploadWatch } from './uploads.ts'
+import { withheld } from '../kafka/gate/gate.ts'
 
 /** Only success and KAFKA_STORAGE_ERROR reveal the state of a disk. */
 const hasKnownState = ({ errorCode }: { readonly errorCode: number }): boolean =>
@@ -44,12 +45,11 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
     const sums = view.topology && new SizeSums(asReported(view.topology.value).partitions)
     await Promise.all(
       brokers.map(async ({ id, address, text }) => {
-        const answer = await this.pool.request(
-          address,
-          describeLogDirsCall,
-          this.pace.deadlineMs - requestMarginMs,
-          'optional',
-        )
+        const request = (call: typeof describeLogDirsCall) =>
+          this.pool.request(address, call, this.pace.deadlineMs - requestMarginMs, 'optional')
+        const withSizes = await request(describeLogDirsCall)
+        const hasSizes = withSizes !== withheld
+        const answer = hasSizes ? withSizes : await request(logDirStatesCall)
         if (answer === notOffered) {
           found.set(id, [])
           unsupported.add(id)
@@ -74,12 +74,12 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
               .map(({ path, errorCode, size, totalBytes, usableBytes }) => ({
                 path,
                 isOnline: errorCode === 0,
-                sizeBytes: errorCode === 0 ? size : undefined,
+                sizeBytes: errorCode === 0 && hasSizes ? size : undefined,
                 totalBytes,
                 usableBytes,
               })),
           )
-          if (sums !== undefined) await inSlices(this.setup.counters, sums.add(id, online))
+          if (sums !== undefined && hasSizes) await inSlices(this.setup.counters, sums.add(id, online))
         }
       }),
     )

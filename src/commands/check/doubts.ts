@@ -154,7 +154,7 @@ export function limitsOf(observation: Observation): readonly string[] {
     withheld.has('offsets') &&
       'Not every broker was asked for its offsets. Before Kafka 2.7, that request blocks a thread while an ISR change waits for ZooKeeper.',
     withheld.has('log_dirs') &&
-      'Log directories were not requested from brokers that are out of sync or slow to respond. On a hung disk, that request blocks a thread.',
+      'Partition sizes were not requested from brokers that are out of sync or slow to respond. On a hung disk, that request blocks a thread.',
     late.length > 0 && `Not read in time: ${factsText(late)}.`,
     refused.length > 0 && refusedText(refused),
     mayTurnOutAlive(state) &&

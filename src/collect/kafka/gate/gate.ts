@@ -59,6 +59,8 @@ export class Gate {
   readonly #lanes = new Map<string, LaneState>()
   /** The last request of each source that was turned away. */
   readonly #turnedAway = new Map<Sender, Route>()
+  /** The lanes in which this process has already risked a wait for a lock. */
+  readonly #tried = new Set<LaneName>()
   #lastProbe: { readonly connection: Pick<Connection, 'peer'>; readonly at: number } | undefined
   /** Set while the probes fail. */
   #outage: { wasPortClosed: boolean; wasUnlisted: boolean } | undefined
@@ -83,9 +85,12 @@ export class Gate {
 
   request<T>(route: Route, request: LaneRequest<T>): Promise<Result<T>> {
     const refusal = this.#refusal(route)
-    if (refusal === undefined) return this.stateOf(route.lane).lane.request({ ...request, subject: route.subject })
-    this.#turnedAway.set(request.sender, route)
-    return Promise.resolve(refusal)
+    if (refusal !== undefined) {
+      this.#turnedAway.set(request.sender, route)
+      return Promise.resolve(refusal)
+    }
+    if (takesLock(route)) this.#tried.add(route.lane)
+    return this.stateOf(route.lane).lane.request({ ...request, subject: route.subject })
   }
 
   /** Oldest first. */
@@ -248,13 +253,14 @@ export class Gate {
     return { ...current, subject: retry.request.subject, since: retry.request.since }
   }
 
-  #refusal({ lane: name, subject }: Route): Result<never> | undefined {
+  #refusal(route: Route): Result<never> | undefined {
+    const { lane: name, subject } = route
     const { lane } = this.stateOf(name)
     const { takenBy } = lane
     if (takenBy !== undefined) return unsent(failed('hung', `an earlier ${takenBy.api} is still unanswered`))
     if (name === 'disk' && (this.#areOffsetsInDoubt() || this.#isDiskHandlerLent())) return withheld
     if (subject === 'records' && !this.allowsFetch) return withheld
-    const isFirst = lane.answeredAt === undefined && this.#setup.isNewProcess()
+    const isFirst = !this.#tried.has(name) && takesLock(route) && this.#setup.isNewProcess()
     return isFirst && this.#isLikelyToBlock(name) ? withheld : undefined
   }
 
@@ -263,4 +269,8 @@ export class Gate {
     const writesIsrItself = this.versions !== undefined && isOlderThan27(this.versions)
     return name === 'offsets' && writesIsrItself && this.#setup.symptoms()?.mayWaitToShrinkIsr === true
   }
+}
+
+function takesLock(route: Route): boolean {
+  return route.lane !== 'disk' || route.takesNoLock !== true
 }

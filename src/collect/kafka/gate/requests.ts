@@ -29,7 +29,7 @@ type OffsetsSubject = (typeof offsetsLaneSubjects)[number]
 /** `subject` is for the status. In the other lanes, the source's own fact shows a missing response. */
 export type Route =
   | { readonly lane: 'offsets'; readonly subject: OffsetsSubject }
-  | { readonly lane: 'disk'; readonly subject: Exclude<RequestSubject, OffsetsSubject> }
+  | { readonly lane: 'disk'; readonly subject: Exclude<RequestSubject, OffsetsSubject>; readonly takesNoLock?: boolean }
   | { readonly lane: Exclude<LaneName, 'offsets' | 'disk'>; readonly subject?: undefined }
 
 /**
@@ -64,8 +64,8 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   // TransactionStateManager.stateLock, when a coordinator moves during a hung append.
   ListTransactions: { lane: 'offsets', subject: 'transactions' },
 
-  // The file system's statistics, and in Kafka 4 UnifiedLog.lock, which every append holds.
-  DescribeLogDirs: { lane: 'disk', subject: 'log_dirs' },
+  // The file system's statistics, and for the sizes in Kafka 4 UnifiedLog.lock, which every append holds.
+  DescribeLogDirs: ({ variant }) => ({ lane: 'disk', subject: 'log_dirs', takesNoLock: variant === 'no_sizes' }),
   // UnifiedLog.lock.
   DescribeProducers: { lane: 'disk', subject: 'producers' },
   // The partition's lock and the disk. Then a network thread waits in FileRecords.writeTo for an append to that segment.

@@ -47,6 +47,8 @@ export function diskUsage({ view, judgement }: Situation, broker: number, path: 
   const directory = directories.find((each) => each.path === path)
   if (largest === undefined || directory?.isOnline !== true || judgement.brokers.get(broker)?.state === 'down')
     return undefined
+  // Without the sizes, all used space would look like other files.
+  if (directory.sizeBytes === undefined) return undefined
   const { totalBytes = 0, usableBytes = 0 } = directory
   // Directories that report the same volume size may share a volume.
   const ofKafka = directories.reduce(

@@ -16,6 +16,7 @@ const onLocksOrDisks = [
   callOf('DescribeGroups'),
   callOf('ListTransactions'),
   callOf('DescribeLogDirs'),
+  callOf('DescribeLogDirs', 'no_sizes'),
   callOf('DescribeProducers'),
   callOf('Fetch'),
 ]
@@ -61,6 +62,7 @@ it('has a case for every request that the table does not call harmless', () => {
   const variants: Record<NonNullable<Call<unknown>['variant']>, Call<unknown>['variant']> = {
     search: 'search',
     topics: 'topics',
+    no_sizes: 'no_sizes',
   }
   const routes = (call: Call<unknown>) => Object.values(releases).map((versions) => routeOf(call, versions))
   const distinct = (Object.keys(apiKeys) as ApiName[]).flatMap((api) => [

@@ -38,3 +38,11 @@ it.each([
     expect([first === withheld, later === withheld]).toEqual(expected)
   },
 )
+
+it('check gets the states of the directories of a broker that is out of sync, but no sizes', async () => {
+  const cluster = new GatedBrokers('4.2', true)
+  const broker = await cluster.add()
+  cluster.symptoms = { ...noSymptoms, isOutOfSync: true }
+  expect(await cluster.ask(broker, callOf('DescribeLogDirs', 'no_sizes'))).toMatchObject({ ok: true })
+  expect(await cluster.ask(broker, callOf('DescribeLogDirs'))).toBe(withheld)
+})
