@@ -15,7 +15,7 @@ import type { BrokerVerdicts } from './subjects/brokers/brokers.ts'
 import type { Racks } from './subjects/brokers/racks.ts'
 import { noDegradationHistory, type DegradationHistory } from './subjects/brokers/degraded.ts'
 import { noDisks, type DiskHistory } from './subjects/brokers/disks.ts'
-import type { BrokerExit } from './subjects/brokers/exit-causes.ts'
+import type { ServerExit } from './subjects/brokers/exit-causes.ts'
 import { noHandovers, type Handovers } from './subjects/brokers/handovers.ts'
 import { noRegistrations, type RegistrationHistory } from './subjects/brokers/registrations.ts'
 import { noSessions, type SessionHistory } from './subjects/brokers/sessions.ts'
@@ -111,7 +111,7 @@ export interface History extends Coordination {
   readonly registrations: RegistrationHistory
   readonly disks: DiskHistory
   /** Exit causes from the state file, for brokers that have been down since before the exporter restarted. */
-  readonly exitCauses: ReadonlyMap<number, BrokerExit>
+  readonly exitCauses: ReadonlyMap<number, ServerExit>
   /** Replica lag at each recent poll, the newest last. */
   readonly lags: readonly LagSample[]
   readonly stalls: StallHistory

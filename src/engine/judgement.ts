@@ -12,7 +12,7 @@ import { judgeAccess, type Access } from './subjects/brokers/access.ts'
 import { settledProblems, type AddressProblem } from './subjects/brokers/addresses.ts'
 import { judgeDegradation, type Degradation } from './subjects/brokers/degraded.ts'
 import { judgeDisks, type DiskProblem } from './subjects/brokers/disks.ts'
-import type { BrokerExit } from './subjects/brokers/exit-causes.ts'
+import type { ServerExit } from './subjects/brokers/exit-causes.ts'
 import { liveSessions, type LiveSessions } from './subjects/brokers/live-sessions.ts'
 import { judgeRegistrations, type Registrations } from './subjects/brokers/registrations.ts'
 import { judgeStandings, type Brokers } from './subjects/brokers/standing.ts'
@@ -116,7 +116,7 @@ export interface Judgement {
   readonly registrations: Registrations
   readonly disks: readonly DiskProblem[]
   /** Broker id -> exit cause, if the broker's own log or disks show it. `exitOfBroker` also knows weaker evidence. */
-  readonly exitCauses: ReadonlyMap<number, BrokerExit>
+  readonly exitCauses: ReadonlyMap<number, ServerExit>
   /** Lost records and unclean leader elections. */
   readonly dataLoss: DataLoss
   readonly counters: Counters
@@ -270,7 +270,7 @@ function wereReassignmentsRequested(view: View, { topologyAt }: History, now: In
 }
 
 function exitCausesOf({ lives }: History): Judgement['exitCauses'] {
-  const causes = new Map<number, BrokerExit>()
+  const causes = new Map<number, ServerExit>()
   for (const { kind, id, outage } of lives.values()) {
     const own = kind === 'broker' ? outage?.ownCause : undefined
     if (own !== undefined && own.isInferred !== true) causes.set(Number(id), own.exit)

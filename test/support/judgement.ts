@@ -7,7 +7,7 @@ import { withMaintenance } from '../../src/engine/tracking/faults/maintenance.ts
 import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.ts'
 import type { QuorumKind } from '../../src/engine/subjects/quorum/quorum.ts'
 import type { ExitCause } from '../../src/model/facts/exit-lines.ts'
-import type { BrokerExit } from '../../src/engine/subjects/brokers/exit-causes.ts'
+import type { ServerExit } from '../../src/engine/subjects/brokers/exit-causes.ts'
 import { nextLives } from '../../src/engine/tracking/lives/lives.ts'
 
 /** The state with these verdicts, and with the conditions that follow from them. */
@@ -29,7 +29,7 @@ export function withJudgement(state: State, verdicts: Partial<Judgement>): State
 /** Gives brokers that are down an exit cause, as their logs would. */
 export function withExitCauses(state: State, causes: Readonly<Record<number, ExitCause>>, detail = '/data'): State {
   const lives = new Map(state.history.lives)
-  const exitCauses = new Map<number, BrokerExit>()
+  const exitCauses = new Map<number, ServerExit>()
   for (const [id, cause] of Object.entries(causes)) {
     const exit = { cause, at: state.at.wall, detail }
     const life = lives.get(`broker ${id}`)

@@ -6,7 +6,7 @@ import { isPodCause } from '../../model/facts/pod-state.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import { isFailedStart, type BrokerExit } from '../../engine/subjects/brokers/exit-causes.ts'
+import { isFailedStart, type ServerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 import { isDiskFault, type ExitCause } from '../../model/facts/exit-lines.ts'
 import { isUnseen } from '../../engine/tracking/faults/connections.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
@@ -363,7 +363,7 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   return { ...brokerStep('make_room', [id], reason), detail: disk.path, lastFreeBytes: disk.usableBytes }
 }
 
-function factsOf(exit: BrokerExit): Pick<Step, 'detail' | 'error' | 'hasStartFailed'> {
+function factsOf(exit: ServerExit): Pick<Step, 'detail' | 'error' | 'hasStartFailed'> {
   return { detail: exit.detail, error: exit.error, hasStartFailed: isFailedStart(exit.cause, exit) }
 }
 

@@ -1,13 +1,13 @@
 /** Schemas and encodings that several sections of the state file share. */
 import * as z from 'zod'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
-import type { BrokerExit } from '../../engine/subjects/brokers/exit-causes.ts'
+import type { ServerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 
 /** Unix ms. Beyond this, a time cannot be formatted or gives durations that overflow. */
 export const maxTime = Date.UTC(9999, 0)
 export const savedTime = z.number().refine((time) => Math.abs(time) <= maxTime, 'is out of range')
 
-export const savedExitCause = z.enum(Object.keys(exitCauseText) as BrokerExit['cause'][])
+export const savedExitCause = z.enum(Object.keys(exitCauseText) as ServerExit['cause'][])
 
 export const amount = z.number().min(0)
 

@@ -1,6 +1,6 @@
 /** Words a logged error. Where its name says little, the text quotes the exception. */
 import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
-import { type BrokerExit } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { type ServerExit } from '../../../engine/subjects/brokers/exit-causes.ts'
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 
@@ -17,7 +17,7 @@ export function directoryExceptionIn(lines: readonly TimedEvent[]): string | und
 }
 
 /** Any IOException fails a log directory, so only the exception shows whether the disk is at fault. */
-export function describeExitCause({ cause, detail }: BrokerExit, lines: readonly TimedEvent[]): string {
+export function describeExitCause({ cause, detail }: ServerExit, lines: readonly TimedEvent[]): string {
   const exception = cause === 'disk_failed' ? directoryExceptionIn(lines) : undefined
   if (exception === undefined) return exitCauseText[cause](detail)
   return exitCauseText[cause](exception.includes(detail) ? exception : `${detail}: ${exception}`)

@@ -1,6 +1,6 @@
 /** Looks up the record of a server (subjects/lives/life.ts): its state, and why it exited or cannot start. */
 import type { Situation } from '../../situation.ts'
-import type { BrokerExit } from '../../subjects/brokers/exit-causes.ts'
+import type { ServerExit } from '../../subjects/brokers/exit-causes.ts'
 import { lifeKey, type Life, type Outage } from '../../subjects/lives/life.ts'
 
 type Known = Pick<Situation, 'history'>
@@ -18,11 +18,11 @@ export function outageOf(known: Known, kind: Life['kind'], id: string | number):
   return life?.state === 'unknown' ? undefined : life?.outage
 }
 
-export function exitOfServer(known: Known, kind: Life['kind'], id: string | number): BrokerExit | undefined {
+export function exitOfServer(known: Known, kind: Life['kind'], id: string | number): ServerExit | undefined {
   return outageOf(known, kind, id)?.cause
 }
 
-export const exitOfBroker = (known: Known, id: number): BrokerExit | undefined => exitOfServer(known, 'broker', id)
+export const exitOfBroker = (known: Known, id: number): ServerExit | undefined => exitOfServer(known, 'broker', id)
 
 export const isStarting = (known: Known, id: number): boolean => lifeOf(known, 'broker', id)?.state === 'starting'
 

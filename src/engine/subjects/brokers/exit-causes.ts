@@ -16,7 +16,7 @@ import type { DiskProblem } from './disks.ts'
 import { errorOf, messageOf } from './exit-quotes.ts'
 
 /** An exit cause. It is reported only with positive evidence: the broker's last disk report, or a line in its log. */
-export interface BrokerExit {
+export interface ServerExit {
   readonly cause: ExitCause
   /** Unix ms. */
   readonly at: number
@@ -40,7 +40,7 @@ const startupCauses: readonly ExitCause[] = [
   'pod_waiting',
 ]
 
-export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<BrokerExit, 'failedStartAt'>): boolean {
+export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<ServerExit, 'failedStartAt'>): boolean {
   return failedStartAt !== undefined || startupCauses.includes(cause)
 }
 
@@ -56,21 +56,21 @@ export function isDisprovedByStart(cause: ExitCause | undefined, error: string |
 }
 
 /** If a log directory fails a start, its path does not say what to repair. The error does. */
-export function detailOf({ cause, detail, error, failedStartAt }: BrokerExit): string {
+export function detailOf({ cause, detail, error, failedStartAt }: ServerExit): string {
   return cause === 'disk_failed' && failedStartAt !== undefined ? (error ?? detail) : detail
 }
 
 /** Whether it is the cluster id that differs. A disk with another node id may hold the last copy of that node's data. */
-export function isOfOtherCluster({ cause, detail }: BrokerExit): boolean {
+export function isOfOtherCluster({ cause, detail }: ServerExit): boolean {
   return cause === 'wrong_disk' && /cluster[ ._]?id/i.test(detail)
 }
 
 /** What a server has logged about an exit since its last successful start. */
 export interface ExitEvidence {
   /** The cause of the exit, set once the broker has logged a fatal line. */
-  readonly exit?: BrokerExit | undefined
+  readonly exit?: ServerExit | undefined
   /** An error that may lead to an exit. */
-  readonly clue?: BrokerExit | undefined
+  readonly clue?: ServerExit | undefined
   /** Whether the broker last logged a startup, its success or failure, or a shutdown. */
   readonly phase?: 'starting' | 'started' | 'failed' | 'stopping' | undefined
   /** The log's times of the signal to a broker that was not starting, and of the completed shutdown, if nothing has failed since. */
@@ -79,7 +79,7 @@ export interface ExitEvidence {
   readonly begunAt?: number | undefined
   readonly retriedAt?: number | undefined
   /** The errors that took log directories offline. The `detail` of each is a directory or a file. */
-  readonly dirErrors: readonly BrokerExit[]
+  readonly dirErrors: readonly ServerExit[]
 }
 
 export const noEvidence: ExitEvidence = { dirErrors: [] }
@@ -88,11 +88,11 @@ export const noEvidence: ExitEvidence = { dirErrors: [] }
  * Why the log says that a server is down, given its failed probe. An OutOfMemoryError needs no fatal line, because it can
  * keep the JVM from writing one.
  */
-export function loggedExit({ exit, clue }: ExitEvidence, reason: FailureReason | undefined): BrokerExit | undefined {
+export function loggedExit({ exit, clue }: ExitEvidence, reason: FailureReason | undefined): ServerExit | undefined {
   return exit ?? (clue?.cause === 'out_of_memory' && isPortClosed(reason) ? clue : undefined)
 }
 
-export function diskExitCause(disks: readonly DiskProblem[], id: number): BrokerExit | undefined {
+export function diskExitCause(disks: readonly DiskProblem[], id: number): ServerExit | undefined {
   const disk = disks.find(({ broker, brokerExitAt }) => broker === id && brokerExitAt !== undefined)
   if (disk?.brokerExitAt === undefined) return undefined
   const cause = disk.state === 'failed' ? 'disk_failed' : 'disk_full'
@@ -120,7 +120,7 @@ export function exitEvidenceIn(events: readonly TimedEvent[]): ExitEvidence {
 }
 
 /** The exit cause of one process, from the last events in its log. */
-export function exitCauseIn(events: readonly TimedEvent[]): BrokerExit | undefined {
+export function exitCauseIn(events: readonly TimedEvent[]): ServerExit | undefined {
   const { exit, clue } = exitEvidenceIn(events)
   return exit ?? clue
 }
@@ -171,7 +171,7 @@ function isOfCancelledStart({ text, fields }: LogEvent): boolean {
 }
 
 /** A service manager restarts a broker at once, and the error of that start does not name the full disk. */
-function stillFull({ exit }: ExitEvidence, event: LogEvent, at: number): BrokerExit | undefined {
+function stillFull({ exit }: ExitEvidence, event: LogEvent, at: number): ServerExit | undefined {
   if (exit?.cause !== 'disk_full' || !mappedFileFault.test(event.fields.reason ?? '')) return undefined
   return { cause: exit.cause, at, detail: exit.detail, error: errorOf(event) }
 }
@@ -200,7 +200,7 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
   }
 }
 
-function causeIn(logged: LogEvent, at: number): BrokerExit | undefined {
+function causeIn(logged: LogEvent, at: number): ServerExit | undefined {
   const { name, reason = logged.text } = logged.fields
   const exit = (cause: ExitCause, detail = messageOf(logged)) => ({ cause, at, detail, error: errorOf(logged) })
   for (const [cause, pattern] of causes) {

@@ -7,7 +7,7 @@ import { downReasonOf, isPortClosed, runsUnseen, type BrokerVerdicts } from './b
 import { metadataFetchOf } from './fetches.ts'
 import type { SessionState } from './session-state.ts'
 import type { LiveSessions } from './live-sessions.ts'
-import type { BrokerExit } from './exit-causes.ts'
+import type { ServerExit } from './exit-causes.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
 
 /**
@@ -25,7 +25,7 @@ export interface PresenceEvidence {
   readonly coordinator: QuorumKind | undefined
   readonly brokers: BrokerVerdicts
   readonly liveSessions: LiveSessions
-  readonly exitCauses: ReadonlyMap<number, BrokerExit>
+  readonly exitCauses: ReadonlyMap<number, ServerExit>
   /** `mono` ms. */
   readonly topologyChangedAt: number
 }

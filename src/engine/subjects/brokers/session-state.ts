@@ -13,7 +13,7 @@ import { hasJustHandedOver, type Handovers } from './handovers.ts'
 import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from './session-timeout.ts'
 import { isPortClosed, downReasonOf, type BrokerVerdicts } from './brokers.ts'
-import type { BrokerExit } from './exit-causes.ts'
+import type { ServerExit } from './exit-causes.ts'
 import type { UnseenHistory } from './unseen.ts'
 import type { LiveSessions } from './live-sessions.ts'
 import type { SessionHistory } from './sessions.ts'
@@ -55,7 +55,7 @@ export interface SessionEvidence {
   readonly view: View
   readonly mode: QuorumKind | undefined
   readonly brokers: BrokerVerdicts
-  readonly exitCauses: ReadonlyMap<number, BrokerExit>
+  readonly exitCauses: ReadonlyMap<number, ServerExit>
   readonly unseen: UnseenHistory
   readonly departures: Departures
   readonly handovers: Handovers

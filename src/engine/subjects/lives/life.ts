@@ -19,7 +19,7 @@
  */
 import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
-import { isFailedStart, type BrokerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
+import { isFailedStart, type ServerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
 
 export interface Life extends Pick<Server, 'kind' | 'id'> {
@@ -31,7 +31,7 @@ export interface Life extends Pick<Server, 'kind' | 'id'> {
   /** `mono` ms at which the server first responded after its last exit. */
   readonly returnedAt?: number | undefined
   /** The errors that have taken log directories offline since then. */
-  readonly dirErrors: readonly BrokerExit[]
+  readonly dirErrors: readonly ServerExit[]
   readonly outage?: Outage | undefined
 }
 
@@ -47,7 +47,7 @@ export interface Outage {
   /** Something has failed, so this is no maintenance, however cleanly the server stopped. */
   readonly hasFailed?: boolean
   /** Why the server exited or cannot start: the better one of `ownCause` and what Kubernetes reports. */
-  readonly cause?: BrokerExit | undefined
+  readonly cause?: ServerExit | undefined
   readonly ownCause?: OwnCause | undefined
   /** The last start that failed. `id` is a time, possibly of the log's clock. */
   readonly failedStart?: { readonly id: number; readonly isEarly: boolean } | undefined
@@ -63,7 +63,7 @@ export interface Outage {
 
 /** A cause from the server's log or disks. */
 export interface OwnCause {
-  readonly exit: BrokerExit
+  readonly exit: ServerExit
   /** The log names no server, and was matched by elimination. */
   readonly isInferred?: boolean
   /** Another server that is down may have written that log instead. */
@@ -85,7 +85,7 @@ export interface Silence {
   /** From the lines that no response has disproved. */
   readonly log: ExitEvidence
   readonly ownCause: OwnCause | undefined
-  readonly podReport: (PodReport & Pick<BrokerExit, 'failedStartAt'>) | undefined
+  readonly podReport: (PodReport & Pick<ServerExit, 'failedStartAt'>) | undefined
   readonly stop: Outage['stop']
   readonly isPortClosed: boolean
   /** Kafka shows that the broker runs. */
@@ -166,7 +166,7 @@ function nextPort(before: Outage['port'], seen: Silence['port']): Outage['port']
 }
 
 /** Without a fatal line, a start has failed if its port closes again, or if the next start follows it. */
-function newFailedStart(before: Outage, cause: BrokerExit | undefined, silence: Silence, now: Instant) {
+function newFailedStart(before: Outage, cause: ServerExit | undefined, silence: Silence, now: Instant) {
   const { isQuorumLost, mayHaveOldSession = false } = silence
   const id = cause?.failedStartAt
   if (id === undefined) {
@@ -181,7 +181,7 @@ function newFailedStart(before: Outage, cause: BrokerExit | undefined, silence: 
 }
 
 /** A log says more than an exit code, but it shows neither a kill nor a pod that cannot start. */
-function betterCause(reported: PodReport | undefined, logged: BrokerExit | undefined): BrokerExit | undefined {
+function betterCause(reported: PodReport | undefined, logged: ServerExit | undefined): ServerExit | undefined {
   if (reported?.cause !== 'container_exit' || logged === undefined) return reported ?? logged
   // The error of an earlier container's start may have been repaired since.
   const isOfEarlierStart =
