@@ -14,6 +14,7 @@ import type { Judgement } from './judgement.ts'
 import type { ConditionName, ConditionState } from './records/faults.ts'
 import type { FailoverRecords } from './records/failovers.ts'
 import type { SourceStatus } from '../model/source-status.ts'
+import type { Complaint } from './subjects/complaints.ts'
 
 export interface Situation {
   readonly at: Instant
@@ -30,6 +31,8 @@ export interface Situation {
   readonly sources?: ReadonlyMap<string, SourceStatus>
   /** Undefined while the store is still judging. */
   readonly failovers?: FailoverRecords
+  /** What the faulty servers keep logging, by `lifeKey`. */
+  readonly complaints?: ReadonlyMap<string, Complaint> | undefined
   readonly clientFiles?: ClientFiles | undefined
 }
 

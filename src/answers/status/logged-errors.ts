@@ -7,13 +7,19 @@ import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts
 import { idsOf, type Step } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import type { LoggedErrorStatus } from './status-json.ts'
+import { complaintQuote } from '../../engine/subjects/complaints.ts'
 
 /** `others` are the findings that come before these. If none of them is a problem, an error may become the headline. */
 export function errorFindingsOf(situation: Situation, others: readonly TypedFinding[]): readonly TypedFinding[] {
   const { shown, more } = shownErrors(situation)
   const isServing = others.every(({ severity }) => severity === 'note')
   const given = others.flatMap((finding) => finding.steps ?? [])
-  const unsaid = shown.filter((quoted) => !given.some((step) => isQuotedBy(step, quoted)))
+  const advised = [...(situation.complaints?.values() ?? [])]
+    .flatMap(({ line }) => line ?? [])
+    .filter((line) => others.some(({ advice }) => advice.includes(complaintQuote(line))))
+  const unsaid = shown
+    .filter(({ error }) => !advised.some(({ kind }) => kind === error.kind))
+    .filter((quoted) => !given.some((step) => isQuotedBy(step, quoted)))
   const findings = unsaid.map((quoted, i): TypedFinding => {
     const text = errorText(quoted, situation.at.wall)
     return {

@@ -23,6 +23,8 @@ import * as unknowns from './unknowns.ts'
 import { unansweredText } from './unanswered.ts'
 import { crashLoopText } from './failovers.ts'
 import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
+import { complaintAdvice } from '../advice/complaint-text.ts'
+import { votersOf } from '../../engine/questions/servers/complaints.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
@@ -95,10 +97,12 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
     detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run, state)])),
   controller_silent: each(unknowns.controllerSilentText),
   metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),
-  quorum_unstable: (faults, { judgement }) =>
+  quorum_unstable: (faults, state) =>
     detailsOf(faults).map((kind) => ({
-      text: `${quorumHas[kind]} had ${judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
-      advice: "Check the disks, the load and the network of the quorum's servers.",
+      text: `${quorumHas[kind]} had ${state.judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
+      advice:
+        complaintAdvice(state, votersOf(state, kind)) ??
+        "Check the disks, the load and the network of the quorum's servers.",
     })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperSilentText),

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { quotable, withEachText } from '../../collect/logs/parse/owned.ts'
 import { retained } from '../../collect/logs/parse/retained-events.ts'
-import { mostTelling } from '../../model/facts/log-errors.ts'
+import { isError, mostTelling } from '../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
 import type { Logs } from '../../model/facts/logs.ts'
 import { maxHoldMs, pageLimits, sidecarVersion, type SidecarPage } from '../../model/facts/sidecar-page.ts'
@@ -64,6 +64,7 @@ export class Feed {
     const { wall, mono } = this.#clock()
     if (this.#logs === undefined || mono - this.#readAt > sources.logs.pace.maxAgeMs) return undefined
     const { files, lines, events, newest, errors = [] } = this.#logs
+    const telling = mostTelling(errors, pageLimits.errors)
     const unsent = newest.filter((event) => run !== this.#run || (this.#cursors.get(event) ?? 0) > after)
     return {
       version: sidecarVersion,
@@ -79,7 +80,8 @@ export class Feed {
       lines,
       events: events.filter(({ count }) => count > 0),
       newest: retained(unsent, pageLimits.newest, pageLimits.older).map(redacted),
-      errors: mostTelling(errors, pageLimits.errors),
+      errors: telling.filter(isError),
+      warnings: telling.filter((line) => !isError(line)),
     }
   }
 }

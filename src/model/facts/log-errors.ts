@@ -1,5 +1,5 @@
 /** The errors that a server logged, whether or not a rule of logs/rules/ knows them. */
-import type { LogComponent, Severity } from './log-event.ts'
+import { logLevels, type LogComponent, type Severity } from './log-event.ts'
 
 /** The words of an error. Each part is one short line, without control characters or credentials. */
 export interface ErrorQuote {
@@ -27,8 +27,11 @@ export interface LoggedError extends ErrorQuote {
   readonly component: LogComponent
   /** The id of the server that wrote the line, if the line states it. */
   readonly self?: number | undefined
-  /** `fatal` for the level FATAL, and for a rule of the class `fatal`: Kafka logs most fatal errors at ERROR. */
-  readonly level: 'error' | 'fatal'
+  /**
+   * `fatal` for the level FATAL, and for a rule of the class `fatal`: Kafka logs most fatal errors at ERROR. `warn` is a
+   * warning with an exception, which is quoted only for a server that has a fault.
+   */
+  readonly level: 'warn' | 'error' | 'fatal'
   /** The event of the rule that knows the line or its exception, with that rule's severity and description. */
   readonly rule?: { readonly event: string; readonly severity: Severity; readonly meaning: string } | undefined
   /** Servers log this error also during an ordinary restart or leader change. */
@@ -47,6 +50,15 @@ export interface LoggedError extends ErrorQuote {
  */
 export const maxPauseMs = ({ isRoutine }: Pick<LoggedError, 'isRoutine'>): number => (isRoutine ? 20_000 : 600_000)
 
+export const isError = <Line extends LoggedError>(line: Line): line is Line & { readonly level: 'error' | 'fatal' } =>
+  line.level !== 'warn'
+
+const lostConnection =
+  /^(?:[\w.]{1,100}[.$])?(?:(?:Connect|Disconnect|NoRouteToHost|Socket|(?:Socket|Session)Timeout|EOF|EndOfStream|ClosedChannel|CancelledKey|Interrupted)Exception|IOException: (?:Connection|Broken pipe|Channel eof))/
+
+/** Every failure and restart causes these exceptions on the other servers, and they do not say why it happened. */
+export const isLostConnection = (exception: string): boolean => lostConnection.test(exception)
+
 /** `Error while writing: java.io.IOException: Broken pipe; caused by ...` */
 export function quoteText({ message, exception, middleCauses = [], rootCause = '' }: ErrorQuote): string {
   const head = exception === undefined ? message : `${message.replace(/[:.]$/, '')}: ${exception}`
@@ -62,12 +74,12 @@ export function isIgnored(error: ErrorQuote & Pick<LoggedError, 'level'>, ignore
   // The words may have been copied from a release whose quotes had no middle causes.
   const isQuoted = (words: string): boolean =>
     quoteText(error).includes(words) || quoteText({ ...error, middleCauses: [] }).includes(words)
-  return error.level === 'error' && ignored.some(isQuoted)
+  return error.level !== 'fatal' && ignored.some(isQuoted)
 }
 
-/** The fatal errors, and then the newest ones, in their original order. */
+/** The highest levels, and of these the newest, in their original order. */
 export function mostTelling(errors: readonly LoggedError[], limit: number): readonly LoggedError[] {
-  const rankOf = ({ level }: LoggedError): number => Number(level === 'fatal')
+  const rankOf = ({ level }: LoggedError): number => logLevels.indexOf(level)
   const kept = new Set(errors.toSorted((a, b) => rankOf(b) - rankOf(a) || b.lastAt - a.lastAt).slice(0, limit))
   return errors.filter((error) => kept.has(error))
 }

@@ -13,6 +13,8 @@ export const pageLimits = { files: 100, newest: 100, older: 100, errors: 60, byt
 /** The counters are those of the sidecar's run. `newest` has only the events after the request's cursor. */
 export interface SidecarPage extends Required<Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'>> {
   readonly version: typeof sidecarVersion
+  /** Apart from `errors`, where an exporter before 1.6.0 would reject their level. Older sidecars send none. */
+  readonly warnings?: Logs['errors'] | undefined
   /** Differs for each start of a sidecar. */
   readonly run: string
   /** The next request passes it as `after`, together with `run`. */

@@ -5,6 +5,7 @@ import type { Reason } from '../../answers/advice/recovery.ts'
 import type { State } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { chatSafe } from './chat-safe.ts'
+import { complaintOfStep } from '../../answers/advice/complaint-text.ts'
 
 export interface StepQuote {
   /** The sentence of the step. */
@@ -18,8 +19,9 @@ const quotedInDetail: readonly Reason[] = ['start_failed', 'fatal_error', 'wrong
 
 export const stepQuotesOf = memoize((state: State): readonly StepQuote[] =>
   nextSteps(state).flatMap((step) => {
-    const sentence = loggedErrorText(step)
-    const words = quotedInDetail.includes(step.reason) ? step.detail : step.error
+    const complaint = complaintOfStep(step, state)
+    const sentence = complaint?.sentence ?? loggedErrorText(step)
+    const words = complaint?.quote ?? (quotedInDetail.includes(step.reason) ? step.detail : step.error)
     if (sentence === undefined || words === undefined) return []
     return { sentence: chatSafe(sentence), words: chatSafe(words).replace(/\.$/, '') }
   }),

@@ -4,10 +4,13 @@ import type { Rule } from '../rules/rule.ts'
 import { withCause } from './causes.ts'
 import { needsNextLine, writerIn, type Matcher, type Message } from './matcher.ts'
 import type { ErrorLine } from './parser.ts'
+import { isLostConnection } from '../../../model/facts/log-errors.ts'
 
-/** A line that is an error by its level, or may be one by its rule. */
+/** A line that is an error by its level, or may be one by its rule, or a warning. */
 export interface Candidate extends Pick<ErrorLine, 'at' | 'line' | 'source' | 'component'> {
   readonly level: LogLevel | undefined
+  /** It counts only with an exception. If that is fatal, it is reported on its own, as output of the JVM. */
+  readonly isOnlyWarning?: boolean
   readonly message: Message
   /** The first line of the stack trace, if the line or its record includes it. */
   readonly trace: string | undefined
@@ -36,9 +39,9 @@ export class ErrorReader {
     this.#matcher = matcher
   }
 
-  /** The number of the line whose stack trace is being read. */
+  /** The number of the error line whose stack trace is being read. */
   get line(): number | undefined {
-    return this.#candidate?.line
+    return this.#candidate?.isOnlyWarning === true ? undefined : this.#candidate?.line
   }
 
   get causes(): readonly string[] {
@@ -74,18 +77,21 @@ export class ErrorReader {
   end(): ErrorLine | undefined {
     if (this.#candidate === undefined) return undefined
     const candidate = this.#candidate
-    const { at, line, source, component, level, message } = candidate
+    const { at, line, source, component, level, message, isOnlyWarning = false } = candidate
     this.#candidate = undefined
+    const thrown = this.#causes.at(-1) ?? this.#exception
+    const isTellingWarning = level === 'warn' && thrown !== undefined && !isLostConnection(thrown)
+    if (isOnlyWarning && !isTellingWarning) return undefined
     const rule = this.#ruleOf(candidate)
-    const isFatal = level === 'fatal' || rule?.class === 'fatal'
-    if (!isFatal && level !== 'error') return undefined
+    const isFatal = level === 'fatal' || (rule?.class === 'fatal' && !isOnlyWarning)
+    if (!isFatal && level !== 'error' && !isTellingWarning) return undefined
     return {
       at,
       line,
       source,
       component,
       self: message.myid ?? writerIn(message.text),
-      level: isFatal ? 'fatal' : 'error',
+      level: isFatal ? 'fatal' : isTellingWarning ? 'warn' : 'error',
       isTimeless: message.isTimeless,
       rule,
       message: message.text,

@@ -330,13 +330,14 @@ class LineParser implements LogParser {
     }
     const component = this.#componentOf(text, head, logger)
     this.#sink.line({ component, level, at, line, text: whole, source })
-    if (isError(level) || (found !== undefined && mayBeFatal(found.match))) {
+    const mayBeError = isError(level) || (found !== undefined && mayBeFatal(found.match))
+    if (mayBeError || level === 'warn') {
       const message = found?.message ?? messageAt(text, head.messageAt, logger, head, record)
       const trace = head.trace ?? record.trace
       const causes = head.trace === undefined ? record.causes : causesInText(whole)
-      this.#errors.begin({ component, level, at, line, source, message, trace, causes })
+      this.#errors.begin({ component, level, at, line, source, message, trace, causes, isOnlyWarning: !mayBeError })
       // An exception in the line or its record is an event, as it would be on a line of its own.
-      if (found === undefined && trace !== undefined)
+      if (mayBeError && found === undefined && trace !== undefined)
         this.#settleIfKnown({ message: thrownWith(message, component, trace), level: undefined, at, line, source })
     }
     if (found !== undefined) this.#settle({ message: found.message, level, at, line, source }, found.match)
@@ -438,7 +439,7 @@ class LineParser implements LogParser {
     // Skip separator lines, such as grep's `--`.
     if (!/\w/.test(rest) || this.#addToWrapped(rest)) return
     this.#endWrapped()
-    const isOfError = this.#errors.take(rest)
+    const isOfError = this.#errors.take(rest) && this.#errors.line !== undefined
     const isFrame = rest.startsWith('\t')
     if (this.#waiting !== undefined) this.#complete(isFrame ? undefined : rest.slice(0, maxTraceLength).trim())
     else if (isFrame && !indentedLevel.test(rest)) return

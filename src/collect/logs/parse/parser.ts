@@ -18,7 +18,7 @@ export interface ReadLine {
   readonly source: string
 }
 
-/** A line at level ERROR or FATAL, or one that a rule of the class `fatal` knows. Copy its strings before keeping them. */
+/** A line of a `LoggedError`. Copy its strings before keeping them. */
 export interface ErrorLine
   extends Pick<ReadLine, 'at' | 'line' | 'source'>, Pick<LoggedError, 'component' | 'self' | 'level'> {
   /** The line is JVM output, and `at` may be the time of the line before it. */

@@ -121,6 +121,7 @@ const page = z.object({
   events: listOf(tally, 1_000),
   newest: listOf(event, pageLimits.newest + pageLimits.older),
   errors: listOf(error, pageLimits.errors),
+  warnings: listOf(error.extend({ level: z.literal('warn') }), pageLimits.errors).optional(),
 })
 
 /** Leaves out the events that only a later release knows, because their names would become labels. */

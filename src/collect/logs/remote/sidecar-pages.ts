@@ -68,7 +68,11 @@ export class SidecarPages {
         at: event.at && dated(event.at),
         ...(event.readAt !== undefined && { readAt: dated(event.readAt) }),
       })),
-      errors: page.errors.map((error) => ({ ...error, firstAt: dated(error.firstAt), lastAt: dated(error.lastAt) })),
+      errors: [...page.errors, ...(page.warnings ?? [])].map((error) => ({
+        ...error,
+        firstAt: dated(error.firstAt),
+        lastAt: dated(error.lastAt),
+      })),
     }
   }
 

@@ -4,6 +4,7 @@ import type { Evidence } from '../../../model/records/incident.ts'
 import type { LogFileFacts, TimedEvent } from '../parsed-logs.ts'
 import type { Proof, Timeline } from '../timeline/types.ts'
 import type { IncidentParts } from './grouping.ts'
+import type { CountedError } from '../input/unknown-errors.ts'
 
 /** Converts a log line to the form in which the report shows it. */
 export type Cite = (proof: Proof) => Evidence
@@ -12,6 +13,7 @@ export interface Context {
   readonly timeline: Timeline
   /** In time order. */
   readonly events: readonly TimedEvent[]
+  readonly errors: readonly CountedError[]
   /** The time of the last line in any log. */
   readonly logsEndAt: number
   /** False if input was skipped or not understood. */

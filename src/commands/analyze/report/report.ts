@@ -67,7 +67,15 @@ export function reportOf(findings: Findings, whole: Timeline, window: TimeRange)
   const logsEndAt = until ?? 0
   const { events } = reading.record
   const isInternal = internalTopicsOf(events, options.canaryTopic)
-  const context = { timeline: whole, events, logsEndAt, isInputComplete: omissions === undefined, isInternal, cite }
+  const context = {
+    timeline: whole,
+    events,
+    errors: reading.unknownErrors,
+    logsEndAt,
+    isInputComplete: omissions === undefined,
+    isInternal,
+    cite,
+  }
   const incidents = incidentsOf(context, window)
   return {
     ...findings,

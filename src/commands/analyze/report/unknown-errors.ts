@@ -1,13 +1,15 @@
 /** Groups the errors across all files, and words them: all that no rule knows, and the fatal and repeated ones that one does. */
-import { quoteText } from '../../../model/facts/log-errors.ts'
+import { isError, quoteText } from '../../../model/facts/log-errors.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, list } from '../../../model/text/text.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
 import type { Proof } from '../timeline/types.ts'
 import { spanText, type LogClock } from '../wording.ts'
 
+type ListedError = CountedError & Pick<ErrorGroup, 'level'>
+
 export interface ErrorGroup {
-  readonly level: CountedError['level']
+  readonly level: 'error' | 'fatal'
   /** undefined if no rule knows the error. */
   readonly event: string | undefined
   readonly lines: number
@@ -37,7 +39,8 @@ const maxGroups = 20
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 /** `errors` must be in time order. */
-export function errorGroupsOf(errors: readonly CountedError[]): ErrorGroups {
+export function errorGroupsOf(lines: readonly CountedError[]): ErrorGroups {
+  const errors = lines.filter(isError)
   const unknown = errors.filter(({ rule, isRoutine, isRepeating }) => rule === undefined && (!isRoutine || isRepeating))
   const known = errors.filter(
     ({ rule, level, isRepeating }) => rule !== undefined && (level === 'fatal' || isRepeating),
@@ -45,7 +48,7 @@ export function errorGroupsOf(errors: readonly CountedError[]): ErrorGroups {
   return { ...listOf('Unrecognized errors', unknown), recognized: listOf('Fatal and repeated errors', known) }
 }
 
-function listOf(heading: string, errors: readonly CountedError[]): ErrorList {
+function listOf(heading: string, errors: readonly ListedError[]): ErrorList {
   const groups = [...groupBy(errors, ({ kind, isOverflow }) => `${isOverflow} ${kind}`).values()]
     .flatMap(groupOf)
     .sort((a, b) => Number(b.level === 'fatal') - Number(a.level === 'fatal'))
@@ -54,7 +57,7 @@ function listOf(heading: string, errors: readonly CountedError[]): ErrorList {
   return { heading, groups, lines, moreLines: lines - sum(groups.map((group) => group.lines)) }
 }
 
-function groupOf(same: readonly CountedError[]): ErrorGroup[] {
+function groupOf(same: readonly ListedError[]): ErrorGroup[] {
   const [earliest] = same
   if (earliest === undefined) return []
   const { level, rule, file, line, firstAt: at } = earliest

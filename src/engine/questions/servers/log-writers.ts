@@ -1,16 +1,18 @@
 /** Sorts the events and errors of the followed logs by the server that wrote them. A server may write several files. */
-import type { LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogComponent, LogEvent } from '../../../model/facts/log-event.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Situation } from '../../situation.ts'
+import { hostWarningsIn, type Line } from '../../subjects/complaints.ts'
+import { candidatesFor, processesOn } from './processes.ts'
 
 export interface LogWriter {
   readonly isZookeeper: boolean
   /** The node id, or ZooKeeper's myid. If it is undefined, all events and errors are from one file. */
   readonly id: number | undefined
   readonly events: readonly LogEvent[]
-  readonly errors: readonly LoggedError[]
+  readonly errors: readonly Line[]
   /** The time of the newest of them, in Unix ms. */
   readonly lastAt: number
 }
@@ -27,8 +29,14 @@ const programOf = ({ component }: Origin): string => (component === 'zookeeper' 
 /** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
 const logOf = (origin: Origin): string => `${programOf(origin)} file ${origin.file}`
 
-/** Only the servers that have logged an error. */
-export const logWritersOf = memoize(({ newest: events, errors = [] }: Logs): readonly LogWriter[] => {
+export const linesOf = memoize(({ newest, errors = [] }: Logs): readonly Line[] => [
+  ...errors,
+  ...hostWarningsIn(newest),
+])
+
+/** Only the servers that have logged an error or a warning. */
+export const logWritersOf = memoize((logs: Logs): readonly LogWriter[] => {
+  const [events, errors] = [logs.newest, linesOf(logs)]
   const owners = ownersOf([...events.map(originOf), ...errors])
   const idOf = (origin: Origin): number | undefined => origin.self ?? owners.get(logOf(origin))
   const keyOf = (origin: Origin): string => {
@@ -44,6 +52,15 @@ export const logWritersOf = memoize(({ newest: events, errors = [] }: Logs): rea
     return { isZookeeper: first.component === 'zookeeper', id: idOf(first), events: ownEvents, errors: own, lastAt }
   })
 })
+
+/** The processes that may be this writer, and the one that is. */
+export function processOf(situation: Situation, writer: LogWriter) {
+  const host = writer.errors[0]?.host
+  const peers = candidatesFor(situation, writer.isZookeeper, host)
+  const id = writer.id ?? (peers.length === 1 && processesOn(situation, host).length > 0 ? peers[0]?.nodeId : undefined)
+  const own = peers.find(({ nodeId }) => id !== undefined && nodeId === id)
+  return { peers, id, own }
+}
 
 /** The id that the lines of each log state. undefined if they differ, as in a pipe from several servers. */
 function ownersOf(origins: readonly Origin[]): ReadonlyMap<string, number | undefined> {

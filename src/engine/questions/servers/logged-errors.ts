@@ -3,17 +3,17 @@
  * of a server that is down. None of them is a fault, because a client can cause such an error, and even forge its line.
  */
 import { firstLineOfFailedStart, lastLineOfFailedStart } from '../../../model/facts/exit-lines.ts'
-import { maxPauseMs, type LoggedError } from '../../../model/facts/log-errors.ts'
+import { isError, maxPauseMs, type LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
-import { logWritersOf, type LogWriter } from './log-writers.ts'
-import { allProcesses, mayLogOn, candidatesFor, lossesOf, processesOn, type Process } from './processes.ts'
+import { logWritersOf, processOf, type LogWriter } from './log-writers.ts'
+import { allProcesses, mayLogOn, lossesOf, processesOn, type Process } from './processes.ts'
 
 export interface QuotedError {
-  readonly error: LoggedError
+  readonly error: LoggedError & { readonly level: 'error' | 'fatal' }
   readonly reason: 'before_exit' | 'fatal' | 'repeating'
   /** undefined if no line of the file has named its server. `node`: a Kafka process that the exporter does not watch. */
   readonly server: { readonly kind: Server['kind'] | 'node'; readonly id: number } | undefined
@@ -57,7 +57,7 @@ export function shownErrors(situation: Situation): ShownErrors {
  */
 function quotedErrors(situation: Situation): readonly QuotedError[] {
   const logs = situation.history.logs
-  if (logs?.errors === undefined) return []
+  if (logs?.errors?.some(isError) !== true) return []
   const all = logWritersOf(logs)
     .flatMap((writer) => oncePerException(errorsOf(situation, writer)))
     .sort((a, b) => a.error.firstAt - b.error.firstAt)
@@ -98,9 +98,7 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const { isZookeeper } = writer
   const host = writer.errors[0]?.host
   if (isOfOtherCluster(situation, writer, host)) return []
-  const peers = candidatesFor(situation, isZookeeper, host)
-  const id = writer.id ?? (peers.length === 1 && processesOn(situation, host).length > 0 ? peers[0]?.nodeId : undefined)
-  const own = peers.find(({ nodeId }) => id !== undefined && nodeId === id)
+  const { peers, id, own } = processOf(situation, writer)
   const isVoter = kraftVoters(situation)?.some((voter) => voter.id === id) === true
   const kind = own?.kind ?? (isZookeeper ? 'zookeeper' : isVoter ? 'controller' : 'node')
   const server: QuotedError['server'] = id === undefined ? undefined : { kind, id }
@@ -115,7 +113,7 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const failedStartAt = Math.max(...writer.errors.filter(endsStart).map(({ lastAt }) => lastAt))
   const isUp = possible.length > 0 && possible.every(({ state }) => state === 'up')
 
-  return writer.errors.flatMap((error): QuotedError[] => {
+  return writer.errors.filter(isError).flatMap((error): QuotedError[] => {
     const isOfLastAttempt = Math.abs(error.lastAt - failedStartAt) <= attemptMs
     if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return []
     const isFatal = error.level === 'fatal'

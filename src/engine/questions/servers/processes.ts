@@ -95,7 +95,11 @@ const originsByServer = memoize((situation: Judged) => {
 const originsByHost = memoize((origins: readonly LogOrigin[]) => groupBy(origins, ({ host }) => host))
 const logsById = memoize((logs: readonly ServerLog[]) => groupBy(logs, ({ id }) => id))
 
-export function isNamedBy({ id, isZookeeper, host }: ServerLog, server: Named, situation: Situation): boolean {
+export function isNamedBy(
+  { id, isZookeeper, host }: Pick<ServerLog, 'id' | 'isZookeeper' | 'host'>,
+  server: Named,
+  situation: Situation,
+): boolean {
   const hasSameId = id !== undefined && id === server.nodeId && isZookeeper === (server.kind === 'zookeeper')
   return hasSameId && mayLogOn(situation, server, host)
 }

@@ -15,7 +15,7 @@ const onlyExit =
 const displayed = (text: string): string =>
   text.replaceAll('`', "'").replace(/\p{C}/gu, ' ').replace(/ +/g, ' ').trim().replace(/:$/, '')
 
-function quoteOf(chain: readonly string[], maxLength: number): string {
+export function quoteOf(chain: readonly string[], maxLength: number): string {
   // Not every event was redacted when it was read.
   const messages = distinctMessages(chain.map((text) => displayed(quoteOfLine(text, Infinity))))
   const length = fairLength(messages, maxLength)

@@ -1,0 +1,106 @@
+/**
+ * Chooses a faulty server's complaint: the line that it keeps logging since its fault began. Advice quotes that in place
+ * of a guess. It is no proven cause, and decides nothing. Shared by the exporter and `analyze`.
+ */
+import { isLostConnection, quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
+import type { LogEvent } from '../../model/facts/log-event.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { quoteOf } from './brokers/exit-quotes.ts'
+
+export interface Line extends LoggedError {
+  /** A rule knows it as a warning about the server's own disk or JVM, so neither a peer nor a client has caused it. */
+  readonly isAboutHost?: boolean
+}
+
+/** What the exporter keeps of a faulty server. The times are `mono` ms. */
+export interface Complaint {
+  /** The earliest time at which the fault can have begun. */
+  readonly since: number
+  readonly lastFaultyAt: number
+  readonly line: Line | undefined
+}
+
+export interface FaultPeriod {
+  /** Unix ms. */
+  readonly from: number
+  readonly until: number
+  /** The other servers that are down, by node id, address or host. */
+  readonly downPeers: readonly (number | string)[]
+}
+
+/** One failure is often logged many times at once, so the lines must also span some time. */
+const minCount = 3
+const minSpanMs = 5_000
+/** Longer than Kafka's request timeout, after which a server tries again. */
+export const maxSilenceMs = 60_000
+/** A disk or a JVM slows down for a while before anything fails. */
+const hostLeadMs = 300_000
+/** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
+export const isrDetectionMs = 45_000
+
+/** `lines` are those of one server. Among equals the earliest wins, because later ones are often its consequences. */
+export function complaintIn(lines: readonly Line[], { from, until, downPeers }: FaultPeriod): Line | undefined {
+  const fitting = lines.filter(mayExplainFault).filter((line) => {
+    const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
+    const isRepeated = line.count >= minCount && Math.min(line.lastAt, until) - line.firstAt >= minSpanMs
+    return isNew && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
+  })
+  return fitting.sort((a, b) => rankOf(a) - rankOf(b) || a.firstAt - b.firstAt || a.line - b.line)[0]
+}
+
+function rankOf({ isAboutHost, isRoutine, level }: Line): number {
+  if (isAboutHost === true) return 0
+  if (isRoutine) return 3
+  return level === 'error' ? 1 : 2
+}
+
+/** A fatal line is an exit cause. A routine one only restates a failover, unless it says what fails with a peer. */
+export function mayExplainFault(line: Line): boolean {
+  if (line.level === 'fatal') return false
+  const thrown = line.rootCause ?? line.exception
+  return !line.isRoutine || (thrown !== undefined && !isLostConnection(thrown) && peersIn(line).length > 0)
+}
+
+/** How Kafka and ZooKeeper name a server: `node 2`, `leaderId=2`, `(id: 2 rack: null)`, `channel to 2`. */
+const serverId =
+  /\b(?:node|broker|voter|(?:leader|source|destination|s)?id|(?:channel|connection) to)[ =:]{1,2}(\d+)\b(?!\.\d)/gi
+
+function peersIn(line: Line): readonly number[] {
+  return [...quoteText(line).matchAll(serverId)].map(([, id]) => Number(id)).filter((id) => id !== line.self)
+}
+
+function isAbout(line: Line, peer: number | string): boolean {
+  if (typeof peer === 'number') return peersIn(line).includes(peer)
+  const words = quoteText(line).split(/[^\w.:-]+/)
+  return words.some((word) => word === peer || word.startsWith(`${peer}:`))
+}
+
+function isHostWarning({ level, class: kind, fields }: LogEvent): boolean {
+  const isPause = kind === 'lifecycle' && fields.durationMs !== undefined
+  return level === 'warn' && (kind === 'disk' || isPause)
+}
+
+/** These warnings have no exception, so they arrive only as events, which a sidecar of any release serves. */
+export function hostWarningsIn(events: readonly LogEvent[]): readonly Line[] {
+  const kinds = groupBy(events.filter(isHostWarning), ({ file, fields, event }) => `${file} ${fields.self} ${event}`)
+  return [...kinds.values()].flatMap((all) => {
+    // A single slow sync of yesterday must not make today's look old.
+    const followsPause = ({ at = 0 }: LogEvent, i: number): boolean => at - (all[i - 1]?.at ?? -Infinity) > hostLeadMs
+    const run = all.slice(all.findLastIndex(followsPause))
+    const [first, last] = [run[0], run.at(-1)]
+    if (first?.at === undefined || last?.at === undefined) return []
+    const { event: kind, text: message, file, host, line, component, fields } = last
+    const times = { count: run.length, firstAt: first.at, lastAt: last.at }
+    const traits = { level: 'warn', isRoutine: false, isRepeating: false, isAboutHost: true } as const
+    return { kind, message, file, host, line, component, self: fields.self, ...times, ...traits }
+  })
+}
+
+/** Leaves room for the rest of an alert's problem. */
+const maxQuoteLength = 170
+
+/** Without a prefix such as `[ReplicaFetcher replicaId=3, leaderId=1, fetcherId=0]`, which would take a third of it. */
+export function complaintQuote({ message, exception, rootCause }: Line): string {
+  const chain = [message.replace(/^\[[^\]]*\]:? (?=\S)/, ''), rootCause ?? exception ?? []].flat()
+  return `"${quoteOf(chain, maxQuoteLength)}"`
+}

@@ -1,0 +1,119 @@
+/** Follows since when each server has had a fault of any kind, and its complaint (subjects/complaints.ts). */
+import { parseAddressText } from '../../model/helpers/address.ts'
+import { wallOf } from '../../model/time/instant.ts'
+import { linesOf, logWritersOf, processOf, type LogWriter } from '../questions/servers/log-writers.ts'
+import { absentVotersOf, votersOf } from '../questions/servers/complaints.ts'
+import type { Watched } from '../situation.ts'
+import {
+  complaintIn,
+  isrDetectionMs,
+  maxSilenceMs,
+  mayExplainFault,
+  type Complaint,
+  type Line,
+} from '../subjects/complaints.ts'
+import { lifeKey, type Life } from '../subjects/lives/life.ts'
+import { faultsOf, shownFaults, type Fault } from './faults/faults.ts'
+import type { FaultKind } from './faults/kinds.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { lifeOf } from '../questions/servers/exits.ts'
+import { isNamedBy } from '../questions/servers/processes.ts'
+
+/** How long a fault may have lasted when the exporter finds it. */
+const detectionMs = 20_000
+/** The same for a fault that is a series of failures, or that began before the exporter started. */
+const longDetectionMs = 300_000
+
+/** By `lifeKey`. `state` has the complaints of the last judgement. */
+export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> | undefined {
+  const { at, history, complaints } = state
+  if (history.logs === undefined) return undefined
+  const isCandidate = (line: Line): boolean => at.wall - line.lastAt <= maxSilenceMs && mayExplainFault(line)
+  // This runs for every fact, and most logs have nothing to quote.
+  if (complaints === undefined && !linesOf(history.logs).some(isCandidate)) return undefined
+  const starts = faultStarts(state)
+  // One fault often leads to the next, as when a broker starts and then does not catch up.
+  const next = new Map([...(complaints ?? [])].filter(([, { lastFaultyAt }]) => at.mono - lastFaultyAt <= detectionMs))
+  const writers = starts.size === 0 ? [] : logWritersOf(history.logs)
+  const byServer = groupBy(writers, (writer) => serverKeyOf(state, writer))
+  for (const [life, start] of starts) {
+    const key = lifeKey(life)
+    const { since = start, line: quoted } = next.get(key) ?? {}
+    // A server that has given up its start logs no more.
+    const lastRunAt = life.outage?.cause?.at ?? at.wall
+    const currentFrom = Math.max(lastRunAt - maxSilenceMs, wallOf(life.returnedAt ?? -Infinity, at))
+    const lines = (byServer.get(key) ?? [])
+      .flatMap(({ errors }) => errors)
+      .filter(({ lastAt }) => lastAt >= currentFrom)
+      .map((line) => withSteadyWords(line, quoted))
+    const downPeers = lines.length === 0 ? [] : downPeersOf(state, life)
+    const line = complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers })
+    next.set(key, { since, lastFaultyAt: at.mono, line })
+  }
+  return next.size === 0 ? undefined : next
+}
+
+/** The lines of a series differ in their numbers, and each new text of an alert is a new series in Prometheus. */
+function withSteadyWords(line: Line, quoted: Line | undefined): Line {
+  const isSameSeries = line.kind === quoted?.kind && line.file === quoted.file
+  return isSameSeries && thrownWords(line) === thrownWords(quoted) ? quoted : line
+}
+
+const thrownWords = ({ exception = '', rootCause = exception }: Line): string =>
+  rootCause
+    .split(' ')
+    .filter((word) => !/\d/.test(word))
+    .join(' ')
+
+/** A ZooKeeper server without a quorum does not report its myid. Its record may have it, or else its host shows it. */
+function serverKeyOf(state: Watched, writer: LogWriter): string | undefined {
+  const log = { ...writer, host: writer.errors[0]?.host }
+  const { own, peers } = processOf(state, writer)
+  const onlyUnnamed = peers.length === 1 && peers[0]?.nodeId === undefined ? peers[0] : undefined
+  const server = own ?? [...state.history.lives.values()].find((life) => isNamedBy(log, life, state)) ?? onlyUnnamed
+  return server && lifeKey(server)
+}
+
+/** The faulty servers, and from when (`mono` ms) each may have been so. The best dated fault comes last, and wins. */
+function faultStarts(state: Watched): ReadonlyMap<Life, number> {
+  const starts = new Map<Life, number>()
+  const holding = (...kinds: readonly FaultKind[]) => faultsOf(state, kinds).filter(({ holds }) => holds === true)
+  const add = (leadMs: number, faults: readonly Fault[]): void => {
+    for (const fault of faults)
+      for (const life of serversOf(state, fault)) starts.set(life, (fault.since ?? state.at.mono) - leadMs)
+  }
+  add(longDetectionMs, holding('quorum_unstable', 'broker_crash_loop'))
+  add(isrDetectionMs, holding('under_replicated', 'link_broken', 'replicas_stuck', 'isr_not_expanding'))
+  add(detectionMs, holding('broker_degraded', 'broker_unregistered', 'no_new_connections', 'request_unanswered'))
+  add(detectionMs, shownFaults(state, ['writes_stalled', 'canary_failing', 'unreachable_leader']))
+  add(detectionMs, holding('quorum_lost', 'voters_missing'))
+  for (const life of state.history.lives.values())
+    if (life.outage !== undefined) starts.set(life, life.outage.since - (life.outage.isDated ? 0 : longDetectionMs))
+  return starts
+}
+
+function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Fault): readonly Life[] {
+  // The fault lists the followers, but it is their leader that fails.
+  const ids =
+    kind === 'isr_not_expanding'
+      ? (state.judgement.degradation?.notAdmitted ?? []).map(({ leader }) => leader)
+      : brokers
+  const quorum = subject['kind'] ?? detail
+  if (quorum !== 'kraft' && quorum !== 'zookeeper') return ids.flatMap((id) => lifeOf(state, 'broker', id) ?? [])
+  return kind === 'voters_missing' ? absentVotersOf(state, quorum) : votersOf(state, quorum)
+}
+
+function downPeersOf({ history, judgement }: Watched, server: Life): readonly (number | string)[] {
+  const all = [...history.lives.values()]
+  const hostOf = ({ kind, id }: Life) =>
+    (kind === 'broker' ? judgement.brokers.get(Number(id))?.address : parseAddressText(id))?.host
+  const down = all.filter((life) => life !== server && life.outage !== undefined)
+  const liveHosts = new Set(all.filter((life) => !down.includes(life)).map(hostOf))
+  // The ids of Kafka and of ZooKeeper are unrelated.
+  const ids = down
+    .filter(({ kind }) => (kind === 'zookeeper') === (server.kind === 'zookeeper'))
+    .map(({ nodeId }) => nodeId)
+  const addresses = down.map(({ id }) => id).filter((id) => id.includes(':'))
+  const hosts = down.map(hostOf).filter((host) => !liveHosts.has(host))
+  return [...ids, ...addresses, ...hosts].filter((name) => name !== undefined)
+}
