@@ -103,6 +103,11 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
         "The application's log names the topic. Check that it exists, and that the application may create its internal topics.",
       )
     case 'missing':
+      if ((verdict.group?.members ?? 0) > 0)
+        return said(
+          'The group has no offsets, and no member is assigned a partition.',
+          'Check that the subscribed topics exist, and that the consumers may read them. If the consumers started before their topic was created, restart them.',
+        )
       return said(
         `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither offsets nor working consumers of it.`,
         'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',

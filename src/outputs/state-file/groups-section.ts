@@ -142,7 +142,7 @@ function topicRow(use: TopicUse, hasPasts: boolean, unix: ToUnix): object {
     wasOverLimit: use.wasOverLimit,
     wasComplete: use.wasComplete,
     commitsExactly: use.commitsExactly,
-    uncommitted: use.uncommitted.map((partition) => ({ ...partition, since: unix(partition.since) })),
+    uncommitted: longestWaiting(use).map((partition) => ({ ...partition, since: unix(partition.since) })),
     committed: use.committed,
     partitions: use.partitions,
     records: use.records,
@@ -153,6 +153,12 @@ function topicRow(use: TopicUse, hasPasts: boolean, unix: ToUnix): object {
     jumps: use.jumps.length === 0 ? undefined : use.jumps.map((jump) => ({ ...jump, at: unix(jump.at) })),
     pasts: hasPasts ? encodePasts(use) : undefined,
   }
+}
+
+/** Bounds the file. The longest wait decides the alert, and the other partitions are found again. */
+function longestWaiting({ uncommitted }: TopicUse): TopicUse['uncommitted'] {
+  const byWait = uncommitted.toSorted((a, b) => (a.since ?? Number.MAX_VALUE) - (b.since ?? Number.MAX_VALUE))
+  return byWait.slice(0, maxUncommitted).sort((a, b) => a.partition - b.partition)
 }
 
 /** For each partition its offset, followed by its cells. JSON has null for NaN. */

@@ -91,9 +91,10 @@ const neverCommitted: Check = ({ topic, totals, use, limit }, verdict, { nowMs }
   // Records that were there at first sight may predate the group. But an earlier exporter process may have seen them arrive.
   const isNewProcess = nowMs - history.startedAt < firstCommitWithinMs
   if (use.uncommitted.length === 0) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
-  const assigned = verdict.group?.assignment?.get(topic)
+  const numbers = verdict.group?.assignment?.get(topic)
+  const assigned = numbers && new Set(numbers)
   const waiting = use.uncommitted.filter(
-    ({ partition, since }) => (since !== undefined || isNewProcess) && assigned?.includes(partition) !== false,
+    ({ partition, since }) => (since !== undefined || isNewProcess) && assigned?.has(partition) !== false,
   )
   if (waiting.length === 0) return 'ruled_out'
   if (assigned === undefined) return 'unknown'

@@ -10,7 +10,13 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import { resumptionOf, vanishedPositions, withoutUndone, type Resumption } from './expired-offsets.ts'
 import { totalsOf } from './lag-totals.ts'
 import { lagTrendOf, nextMarks, overGap, type LagMarks } from './lag-trend.ts'
-import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from '../../../model/settings/limit-matching.ts'
+import {
+  expectedGroups,
+  expectsTopic,
+  limitsOfAll,
+  limitsOfGroup,
+  type LimitOf,
+} from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { detached } from './pasts.ts'
 import { noProgress, Progress, type Movement } from './progress.ts'
@@ -274,9 +280,10 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     const totals = totalsOf(poll, movement)
     const resumption = earlier && followExpired(earlier, movement, totals.known + totals.unknown, poll)
     const expired = resumption?.pending
+    const isExpected = expectedGroups(poll.limits).has(group.id) && expectsTopic(limitOf(name), name)
     const use = nextTopicUse(
       earlier,
-      { group, topicId: id, totals, movement, expired, lastSeenAt: before.seenAt },
+      { group, topicId: id, totals, isExpected, movement, expired, lastSeenAt: before.seenAt },
       poll,
     )
     found.topics.push(use)

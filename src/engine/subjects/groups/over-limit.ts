@@ -94,5 +94,5 @@ function uncommittedSince(use: TopicUse, limit: GroupLimit, mustCommit: boolean)
   // Some applications never commit, and some read one partition for each group.
   const isSubscribed = use.wasAssigned && (use.partitions > 0 || mustCommit)
   if (!isSubscribed && !use.wasComplete && !expectsTopic(limit, use.topic)) return Infinity
-  return Math.min(...use.uncommitted.map(({ since = Infinity }) => since))
+  return use.uncommitted.reduce((oldest, { since = Infinity }) => Math.min(oldest, since), Infinity)
 }

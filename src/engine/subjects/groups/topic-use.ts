@@ -57,8 +57,8 @@ export interface TopicFacts {
 }
 
 /**
- * The most partitions without a commit that are followed for a group in one topic. A fault in a further one is missed.
- * More would cost memory, because thousands of groups may each read one partition of a large topic.
+ * The most partitions without a commit that are followed in one topic, besides those that the group has to read. More
+ * would cost memory, because thousands of groups may each read one partition of a large topic.
  */
 export const maxUncommitted = 16
 const noneUncommitted: readonly Uncommitted[] = []
@@ -68,6 +68,8 @@ interface PolledTopic {
   readonly group: Group
   readonly topicId: string | undefined
   readonly totals: TopicTotals
+  /** A limit names both the group and the topic. */
+  readonly isExpected: boolean
   readonly movement: Movement
   readonly expired: readonly Position[] | undefined
   /** The poll before, of those that showed the group. */
@@ -105,7 +107,7 @@ export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, 
     wasAssigned,
     wasOverLimit,
     wasComplete: isComplete || before?.wasComplete === true,
-    uncommitted: isComplete || (isDropped && !wasOverLimit) ? noneUncommitted : nextUncommitted(before, totals, facts),
+    uncommitted: isComplete || (isDropped && !wasOverLimit) ? noneUncommitted : nextUncommitted(before, polled, facts),
     committed,
     partitions,
     records: isKnown ? readable : Math.max(readable, before?.records ?? 0),
@@ -115,12 +117,15 @@ export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, 
   }
 }
 
-function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, facts: TopicFacts): readonly Uncommitted[] {
+function nextUncommitted(before: TopicUse | undefined, polled: PolledTopic, facts: TopicFacts): readonly Uncommitted[] {
+  const { group, totals, isExpected } = polled
   const { commits, offsets, nowMs } = facts
   const { partitions, partitionOf } = commits.layout
   const withCommit = new Set<number | undefined>()
+  const assigned = new Set<number | undefined>()
   for (let row = totals.firstRow; row < totals.endRow; row++) {
-    if (!Number.isNaN(commits.committed[row])) withCommit.add(partitions.partition[partitionOf[row] ?? -1])
+    const set = Number.isNaN(commits.committed[row]) ? assigned : withCommit
+    set.add(partitions.partition[partitionOf[row] ?? -1])
   }
   const earlier = (before?.uncommitted ?? []).filter(({ partition }) => !withCommit.has(partition))
   const topic = offsets && topicsByName(offsets.layout).get(totals.topic)
@@ -129,12 +134,19 @@ function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, fact
   // expiry would pass for a recovery. Under half of the retention (3.5 of 7 days), it counts as deleted on purpose.
   const { oldestAt = nowMs, partitions: hadCommits = 0 } = before ?? {}
   const hasExpired = hadCommits > withCommit.size && nowMs - oldestAt >= facts.offsetsRetentionMs / 2
+  // A rebalance hides the assignment, and must not restart the partitions' waits.
+  if (!group.assignment?.size) for (const { partition } of earlier) assigned.add(partition)
+  const mustReadAll = isExpected || before?.wasComplete === true
+  const byPartition = new Map(earlier.map((each) => [each.partition, each]))
   const found: Uncommitted[] = []
-  for (let row = topic.first; row < topic.first + topic.count && found.length < maxUncommitted; row++) {
+  for (let row = topic.first; row < topic.first + topic.count; row++) {
     const partition = offsets.layout.partition[row] ?? -1
-    if (withCommit.has(partition)) continue
+    const isAssigned = assigned.delete(partition)
+    const isFollowed = isAssigned || mustReadAll || found.length < maxUncommitted
+    if (!isFollowed && assigned.size === 0) break
+    if (!isFollowed || withCommit.has(partition)) continue
     const end = offsets.latest[row] ?? Number.NaN
-    const known = earlier.find((each) => each.partition === partition)
+    const known = byPartition.get(partition)
     if (known !== undefined)
       found.push(known.since === undefined && end > known.end ? { ...known, since: nowMs } : known)
     else if (end > (offsets.earliest[row] ?? 0))
@@ -158,7 +170,7 @@ export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts):
   if (expiredAt !== undefined) return nowMs - expiredAt < keepExpiredMs ? stillMissing(before, facts) : undefined
   // The offsets of the partitions with unread records may have been the first to expire.
   const waiting = before.wasComplete ? uncommitted.flatMap(({ since }) => since ?? []) : []
-  const oldestAt = Math.min(before.oldestAt ?? nowMs, ...waiting)
+  const oldestAt = waiting.reduce((oldest, since) => Math.min(oldest, since), before.oldestAt ?? nowMs)
   const records = Math.max(before.records, waiting.length)
   // A classic group counts from when it became empty. Other groups, and dropped topics, count from the last commit.
   const lastCommitAt = movedAfter ?? Math.min(oldestAt, before.observedSince, usedAt ?? Infinity)

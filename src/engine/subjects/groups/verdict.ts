@@ -126,7 +126,7 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
 
   const ofGroup = !isReported ? unknown('unreported') : diagnoseGroup(isWanted ? group : undefined, activity, totals)
   const hasNotStarted = !activity.hasOffsets && ['not_ready', 'rebalancing'].includes(ofGroup.kind)
-  const isAbsent = facts.isAbsent || (isReported && !activity.hasOffsets && group?.members === 0)
+  const isAbsent = facts.isAbsent || (isReported && !activity.hasOffsets && readsNothing(group))
   const isMissing = expectedBy !== undefined && (isAbsent || hasNotStarted)
   const found: Diagnosis[] = [isMissing && !hasNotStarted ? { kind: 'missing' } : ofGroup, ...losses.filter(counts)]
   if (stall !== undefined) found.push({ kind: 'stalled', stall })
@@ -154,6 +154,11 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     isRetired: expectedBy === undefined && isRetired(id, use),
     awaitsAssignment: awaitsAssignment(group, use, nowMs),
   }
+}
+
+/** Members that joined before their topic existed have no partition, and some clients never rebalance. */
+function readsNothing({ members, assignment }: Partial<Group> = {}): boolean {
+  return members === 0 || (assignment !== undefined && [...assignment.values()].every(({ length }) => length === 0))
 }
 
 const worstFirst = (a: Diagnosis, b: Diagnosis): number => rankOf[a.kind] - rankOf[b.kind]
