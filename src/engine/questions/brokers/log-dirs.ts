@@ -2,6 +2,15 @@
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
 
+/** Long enough for a new controller to load a large cluster. */
+export const maxControllerDelayMs = 60_000
+
+/** Whether the controller has had time to bring a broker's replicas online, since the broker or the quorum returned. */
+export function hasSettled({ at, history }: Situation, id: number): boolean {
+  const returnedAt = history.sessions.responseTimes.get(id)?.silence?.to ?? -Infinity
+  return at.mono - Math.max(returnedAt, history.changedAt.quorum) >= maxControllerDelayMs
+}
+
 /** The paths in the broker's current report, whether online or not. */
 export function reportedLogDirs({ view }: Situation, broker: number): readonly string[] {
   return (view.disks?.value.brokers.get(broker) ?? []).map(({ path }) => path)
@@ -16,7 +25,8 @@ export function logDirProblems(situation: Situation): readonly DiskProblem[] {
 
 /**
  * Infers that a running broker has an offline log directory from the fact that it has offline replicas. Used for
- * brokers without a DescribeLogDirs response, so the directory's path is unknown.
+ * brokers without a DescribeLogDirs response, so the directory's path is unknown. The replicas of a broker that was
+ * down are offline too, until the controller has handled its return.
  */
 export function unnamedOfflineDirs(situation: Situation): readonly DiskProblem[] {
   const { view, judgement } = situation
@@ -26,6 +36,6 @@ export function unnamedOfflineDirs(situation: Situation): readonly DiskProblem[]
   const isUndescribed = (id: number): boolean =>
     judgement.brokers.get(id)?.state === 'up' && view.disks?.value.brokers.has(id) !== true
   return brokers
-    .filter(({ id }) => isUndescribed(id) && partitions.offline.values.includes(id))
+    .filter(({ id }) => isUndescribed(id) && hasSettled(situation, id) && partitions.offline.values.includes(id))
     .map(({ id }) => ({ broker: id, path: '', state: 'failed', usableBytes: undefined, totalBytes: undefined }))
 }

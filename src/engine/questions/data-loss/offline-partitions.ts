@@ -9,6 +9,7 @@ import { awaitedAt } from '../../subjects/partitions/partitions.ts'
 import { replicaEndOf } from '../partitions/followers.ts'
 import { needsReplicas, type PartitionTable } from '../../subjects/partitions/table.ts'
 import type { Situation } from '../../situation.ts'
+import { hasSettled, maxControllerDelayMs } from '../brokers/log-dirs.ts'
 import { awaitedReplicas } from './election-loss.ts'
 
 /** An unclean election, which takes the first running replica of the assignment, whatever its log holds. */
@@ -113,14 +114,10 @@ function lacksCandidate({ layout, elr, isr, leaderEpoch }: PartitionTable, row: 
   return reported?.eligible.length === 0 && reported.lastKnown.length === 0 && reported.leaderEpoch === leaderEpoch[row]
 }
 
-/** Long enough for a new controller to load a large cluster. */
-const maxElectionDelayMs = 60_000
-
-function isElectionOverdue({ at, history, judgement }: Situation, row: number, id: number): boolean {
-  const returnedAt = history.sessions.responseTimes.get(id)?.silence?.to ?? -Infinity
-  const possibleMs = at.mono - Math.max(returnedAt, history.changedAt.quorum)
+function isElectionOverdue(situation: Situation, row: number, id: number): boolean {
+  const { at, judgement } = situation
   const offlineMs = at.wall - (judgement.health?.since[row] ?? at.wall)
-  return judgement.lostQuorums.size === 0 && Math.min(possibleMs, offlineMs) >= maxElectionDelayMs
+  return judgement.lostQuorums.size === 0 && hasSettled(situation, id) && offlineMs >= maxControllerDelayMs
 }
 
 /** The last ISR, without the members that have returned with less than the committed records, as on a new disk. */
