@@ -379,7 +379,8 @@ function causeSentence(facts: FactsWithImpact): string {
   const text = `${clauses.join('; ')}${more}${consequencesText('; during the incident', unplaced)}`
   if (kind === 'maintenance' || isTest === true)
     return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
-  if (kind === 'unconfirmed') return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
+  if (kind === 'unconfirmed' && origin === 'exporter')
+    return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
   if (causes.every((cause) => cause.kind === 'unconfirmed'))
     return `The cause is not known: the exporter saw only that ${text}.`
   if (first.isStartUnseen === true) return `How it began is not known: ${text}.`

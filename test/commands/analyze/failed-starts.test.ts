@@ -56,6 +56,12 @@ describe('an excerpt', () => {
     expect(out).toContain('>failed to start<')
   })
 
+  it('of one broker claims no redundancy during a crash', async () => {
+    const { incidentReports } = await analyzeInput(started + line(9, 'ERROR Halting Kafka.'))
+    expect(incidentReports).toMatchObject([{ kind: 'unconfirmed' }])
+    expect(JSON.stringify(incidentReports)).not.toContain('no sign of a failure')
+  })
+
   it("of one KRaft broker claims no redundancy, and asks for no ZooKeeper's log", async () => {
     const report = await analyzeInput(stopped + line(9, 'ERROR Exiting Kafka due to fatal exception during startup.'))
     expect(report.incidentReports).toMatchObject([{ kind: 'unconfirmed', title: 'Broker 1 failed to start' }])

@@ -141,7 +141,9 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     from,
     ...facts,
     ...story,
-    ...(kind === 'unconfirmed' && { summary: { ...story.summary, cause: loneStartText } }),
+    ...(kind === 'unconfirmed' && {
+      summary: { ...story.summary, cause: `${story.summary.cause} These logs show no server that could take over.` },
+    }),
     isProvisional: until === undefined,
     impact,
     worst: worstOf(ofClients, isLowerBound, context),
@@ -168,18 +170,30 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
 }
 
 /** These show that there are other servers, but name none. */
-const ensembleEvents: ReadonlySet<string> = new Set(['zk_following', 'zk_quorum_formed', 'kraft_raft_follower'])
-const loneStartText = 'These logs show a failed start, and no other server.'
+const ensembleEvents: ReadonlySet<string> = new Set([
+  'zk_following',
+  'zk_learner_goodbye',
+  'zk_follower_lost_leader',
+  'zk_quorum_formed',
+  'kraft_raft_follower',
+])
 
-/** A server that fails to start may be the only one, or may never have been part of a cluster. */
+/** Redundancy needs a second server. One that is alone in the logs may be the only one. */
 function kindWithoutImpact(parts: IncidentParts, { timeline: { files, brokers }, events }: Context): Incident['kind'] {
   if (isMaintenance(parts)) return 'maintenance'
-  const losses = parts.failovers.flatMap(serverLossesOf)
-  if (!losses.some(({ hasFailedStart }) => hasFailedStart)) return 'reduced_redundancy'
-  const ids = [...brokers, ...files.flatMap(({ node, myid, peers }) => [node ?? myid ?? -1, ...peers])]
-  const isAlone =
-    new Set(ids.filter((id) => id >= 0)).size <= 1 && !events.some(({ event }) => ensembleEvents.has(event))
-  return isAlone ? 'unconfirmed' : 'reduced_redundancy'
+  // A ZooKeeper server is no spare for a broker, or the other way around.
+  const lost = parts.failovers.flatMap(serverLossesOf).map(({ actor }) => actor)
+  const isZookeeper = lost.length > 0 && lost.every(({ role }) => role === 'zookeeper')
+  const ids = [
+    ...(isZookeeper ? [] : brokers),
+    ...files
+      .filter(({ roles }) => roles.some((role) => (role === 'zookeeper') === isZookeeper))
+      .flatMap(({ node, myid, peers }) => [(isZookeeper ? myid : node) ?? -1, ...peers]),
+  ]
+  const isInEnsemble = events.some(
+    ({ event, component }) => ensembleEvents.has(event) && (component === 'zookeeper') === isZookeeper,
+  )
+  return isInEnsemble || new Set(ids.filter((id) => id >= 0)).size > 1 ? 'reduced_redundancy' : 'unconfirmed'
 }
 
 function lostQuorumOf({ quorumGaps }: IncidentParts): Consequence[] {
