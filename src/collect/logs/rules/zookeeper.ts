@@ -105,6 +105,7 @@ const peers: RuleTable = {
     'Closing connection to peer due to transaction timeout',
   ]),
   zk_learner_goodbye: quorum.major('A follower or observer disconnected from this leader.', [
+    '******* GOODBYE sid:<peer> <address> ********',
     '******* GOODBYE <address> ********',
   ]),
   zk_learner_sync: quorum.info('The leader is synchronizing a follower.', [
@@ -200,7 +201,7 @@ const processes: RuleTable = {
   ),
   zk_exited: lifecycle.info('A server exited normally.', ['Exiting normally']),
   zk_fatal: fatal.critical(
-    'A fatal error ended the server or its election listener. Counted once in five seconds.',
+    'The server or one of its threads had a severe error. Counted once in five seconds.',
     [
       // A server survives the error of a thread, and may exit a moment later.
       'Severe unrecoverable error, <state:exiting>\n…',
