@@ -301,6 +301,11 @@ function missingVotersText(quorum: QuorumKind, verdict: QuorumVerdict | undefine
     const margin = uncounted.mayLackMargin === false ? 'It tolerates' : 'Not known whether it tolerates'
     return `ZooKeeper has a quorum, but does not serve at ${list(uncounted.missing)}. ${margin} another failure.`
   }
+  if (verdict?.isCountedByProbes === true) {
+    const margin = (spare ?? 0) > 0 ? 'The quorum tolerates another failure.' : 'One more failure can lose the quorum.'
+    const servers = quorum === 'zookeeper' ? 'ZooKeeper servers' : 'controllers'
+    return `${servingVoters ?? 0} of ${configuredVoters ?? 0} ${servers} answer as leader or follower. ${margin}`
+  }
   const noMargin =
     weighted === undefined
       ? 'One more failure loses the quorum and stops failover.'

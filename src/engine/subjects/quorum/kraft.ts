@@ -250,6 +250,7 @@ function judgeDescribed(
     ...(lagging.length > 0 && { lagging }),
     ...(available === true && newDisks.length > 0 && { newDisks }),
     ...(!hasFetchTimes(best) && running === undefined && { isUnconfirmed: true }),
+    ...(serving < caughtUp.size && { isCountedByProbes: true }),
     ...(isPresumed && { isPresumedAvailable: true }),
   }
 }

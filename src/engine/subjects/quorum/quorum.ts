@@ -14,6 +14,8 @@ export interface QuorumVerdict {
    * leader and the voters that fetch and are caught up.
    */
   readonly servingVoters?: number | undefined
+  /** The leader does not report which voters are alive, so one that the exporter cannot reach may be serving too. */
+  readonly isCountedByProbes?: boolean
   /** Whether the quorum works. undefined unless there is proof either way. */
   readonly available?: boolean | undefined
   /** How many more voters may fail. For a lost quorum it is negative: the number of voters that have to come back. */

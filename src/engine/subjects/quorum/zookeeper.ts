@@ -100,6 +100,7 @@ export function judgeZookeeper(
   return {
     ...configured,
     servingVoters: voters.count === undefined ? undefined : servingVoters(tally, available, nonServing),
+    isCountedByProbes: leader?.server.syncedFollowers === undefined,
     available,
     failureMargin: margin,
     ...(available === true && margin === undefined && { uncounted: judgeUncounted(tally, voters.count, ensemble) }),
