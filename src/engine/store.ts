@@ -461,9 +461,13 @@ export class Store {
 }
 
 /** The servers' records need the verdicts, and an exit cause in turn proves that a broker is down. */
-function judgeWithLives({ conditions, turns, podRestarts, failovers }: State, view: View, known: History, at: Instant) {
+function judgeWithLives(before: State, view: View, known: History, at: Instant) {
+  const { conditions, turns, podRestarts, failovers } = before
   const judgement = judge(view, known, at)
-  const lives = nextLives({ at, view, history: known, judgement, conditions, turns, podRestarts, failovers })
+  const lives = nextLives(
+    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers },
+    before.judgement,
+  )
   if (lives === known.lives) return { history: known, judgement }
   const history = { ...known, lives }
   return { history, judgement: judge(view, history, at) }

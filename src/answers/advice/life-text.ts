@@ -9,6 +9,7 @@ import { detailOf } from '../../engine/subjects/brokers/exit-causes.ts'
 export function failureCause(situation: Situation, { kind, id }: ServerName): string | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}
   if (outage?.cause !== undefined) return exitCauseText[outage.cause.cause](detailOf(outage.cause))
+  if (outage?.phase === 'interrupted') return exitCauseText.start_interrupted()
   return state === 'cannot_start' ? exitCauseText.start_failed() : undefined
 }
 

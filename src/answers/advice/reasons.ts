@@ -434,6 +434,13 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   evicted: { why: 'Kubernetes evicted the pod.', words: lookAtPod('was evicted') },
   container_exit: { why: 'The container exited, and its log shows no cause.', words: lookAtPod('exited') },
   pod_waiting: { why: 'Kubernetes cannot start the container.', words: lookAtPod('is waiting') },
+  start_interrupted: {
+    why: 'A signal ended the last start.',
+    words: (step) => ({
+      clause: `check whether a liveness probe or a start timeout stops ${targetsText(step)} too early`,
+      cautions: [],
+    }),
+  },
   start_failed: {
     why: 'The last start failed, and another would probably fail too.',
     words: (step) => ({

@@ -13,11 +13,11 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
-import { cannotStart, isStarting, outageOf } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, currentAttempt, isStarting, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { slowStartMs } from '../../engine/subjects/brokers/session-state.ts'
+import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
 import { isPortClosed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { Server } from '../../engine/subjects/quorum/metadata-mode.ts'
 import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
@@ -254,7 +254,20 @@ export function recoverBrokers(
   ]
   const chosen = withoutRepairIfEnough(situation, gone, needed)
   const repairs = withOneRenewal(chosen.flatMap((id) => repairBeforeStart(situation, id) ?? []))
-  return [...repairs, ...startSteps(situation, chosen, reason, needed), ...checks]
+  const idle = chosen.filter((id) => !needsNoStart(situation, 'broker', id))
+  return [...repairs, ...startSteps(situation, idle, reason, needed), ...checks]
+}
+
+function attemptMs(situation: Situation, kind: Server['kind'], id: string | number): number {
+  return situation.at.mono - (currentAttempt(situation, kind, id)?.since ?? situation.at.mono)
+}
+
+/** A supervisor's attempts fail every few seconds, and the steps must not change with each of them. */
+const minAttemptMs = 60_000
+
+/** During a shorter attempt after a failed start, the step's text warns against a second process. */
+export function needsNoStart(situation: Situation, kind: Server['kind'], id: string | number): boolean {
+  return lifeOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
 }
 
 /** What accepts connections for a broker that cannot start is its next attempt, or the process that took its port. */
@@ -330,7 +343,8 @@ function groupsByAction<Each>(
 function isOnlyRefusing(situation: Situation, id: number): boolean {
   const { judgement } = situation
   const isListCurrent = judgement.reachable === true && judgement.hasMetadata && lostQuorum(situation) === undefined
-  if (sessionStateOf(situation, id).isStopping === true) return false
+  if (sessionStateOf(situation, id).isStopping === true || currentAttempt(situation, 'broker', id) !== undefined)
+    return false
   return isListCurrent && isPortClosed(downReasonOf(judgement, id)) && presenceOf(situation, id) === 'unknown'
 }
 
@@ -364,12 +378,12 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
 }
 
 function factsOf(exit: ServerExit): Pick<Step, 'detail' | 'error' | 'hasStartFailed'> {
-  return { detail: exit.detail, error: exit.error, hasStartFailed: isFailedStart(exit.cause, exit) }
+  return { detail: exit.detail || undefined, error: exit.error, hasStartFailed: isFailedStart(exit.cause, exit) }
 }
 
 function repairOf(cause: ExitCause): Action {
   if (cause === 'disk_full') return 'make_room'
-  if (cause === 'id_in_use') return 'check_settings'
+  if (cause === 'id_in_use' || cause === 'start_interrupted') return 'check_settings'
   if (cause === 'quorum_timeout') return 'check_network'
   return cause === 'disk_failed' || cause === 'fatal_error' || isPodCause(cause) ? 'check_broker' : 'repair'
 }
@@ -387,12 +401,7 @@ export function failedDirAction(situation: Situation, id: number, error: string 
  * operator must decide, because only the broker's log shows whether it is recovering its logs or is stuck.
  */
 function waitForStart(situation: Situation, ids: readonly number[]): readonly Step[] {
-  const { at } = situation
-  // If only the quorum shows the start, its time is not known, and the whole downtime counts.
-  const downSince = (id: number): number => outageOf(situation, 'broker', id)?.since ?? at.mono
-  const slow = ids.filter(
-    (id) => (sessionStateOf(situation, id).startingForMs ?? at.mono - downSince(id)) >= slowStartMs,
-  )
+  const slow = ids.filter((id) => attemptMs(situation, 'broker', id) >= slowStartMs)
   // Do not call a slow start stuck while the quorum is lost, because no broker can finish starting without a quorum.
   const isStuck = slow.length > 0 && lostQuorum(situation) === undefined
   return [brokerStep('wait', ids, 'starting'), ...(isStuck ? [brokerStep('restart', slow, 'stuck')] : [])]
@@ -472,15 +481,29 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
   const silent = all.filter(({ state }) => state === 'down')
   if (silent.length === 0) return []
   const { failureMargin = -1, weighted } = situation.judgement.quorums.get(quorum) ?? {}
-  const needed = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length
+  const missing = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length
+  const kind = serverKinds[quorum]
+  const starting = silent.filter(({ id }) => lifeOf(situation, kind, id)?.state === 'starting')
+  if (starting.length >= missing)
+    return [
+      {
+        action: 'wait',
+        kind,
+        targets: targetsOf(situation, quorum, starting),
+        needed: starting.length,
+        reason: 'starting',
+      },
+    ]
+  const needed = missing - starting.length
+  const idle = silent.filter(({ id }) => !needsNoStart(situation, kind, id))
   const repairs = repairServers(situation, quorum)
   const isRepaired = ({ id }: Server, { targets }: Step): boolean => targets.some((target) => target.id === id)
-  const intact = silent.filter((server) => !repairs.some((step) => isRepaired(server, step)))
+  const intact = idle.filter((server) => !repairs.some((step) => isRepaired(server, step)))
   const areEnough = intact.length >= needed
-  const starts = groupsByAction(areEnough ? intact : silent, ({ reason }) => reason, needed).map(
+  const starts = groupsByAction(areEnough ? intact : idle, ({ reason }) => reason, needed).map(
     ([action, group]): Step => ({
       action,
-      kind: serverKinds[quorum],
+      kind,
       targets: targetsOf(situation, quorum, group),
       needed: Math.min(needed, group.length),
       reason: action === 'check_settings' ? 'refused' : 'quorum',

@@ -4,6 +4,7 @@ import type { Situation } from '../../engine/situation.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import type { Step } from './recovery.ts'
 import { cautionWithReason, isCaution, type Caution, type Scope, type Sentence } from './sentences.ts'
+import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
 /** The narrower cautions that each one makes needless, together with those that they replace in turn. */
 const replaces: Readonly<Record<Scope, readonly Scope[]>> = {
@@ -52,9 +53,12 @@ export function keepDisks(ids: readonly number[]): Caution {
 }
 
 /** A broker that hangs, starts or is cut off still has a process that a restart would end. */
-export function possiblyRunning({ judgement }: Situation): readonly number[] {
+export function possiblyRunning(situation: Situation): readonly number[] {
+  const { judgement } = situation
   return [...judgement.brokers].flatMap(([id, { session }]) =>
-    !isPortClosed(downReasonOf(judgement, id)) || session.hasNewProcess === true || session.sessionAlive === true
+    !isPortClosed(downReasonOf(judgement, id)) ||
+    currentAttempt(situation, 'broker', id) !== undefined ||
+    session.sessionAlive === true
       ? [id]
       : [],
   )

@@ -5,14 +5,13 @@ import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copi
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
-import { idsOf, type Step } from './recovery.ts'
+import { idsOf, needsNoStart, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { withoutStartMs, lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
+import { withoutStartMs, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
 import { silentStartAdvice } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
-import { lossesOf } from '../../engine/questions/servers/processes.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -81,22 +80,22 @@ function timeoutText(step: Step): string {
   return `Connections to ${targetsText(step)} time out: if the process is paused, resume it; otherwise check the host and the network.`
 }
 
-/** A supervisor's attempts fail every few seconds, and the advice must not change with each of them. */
-const minAttemptMs = 60_000
+const serversOf = ({ kind, targets }: Step): readonly ServerName[] =>
+  kind === 'topic' ? [] : targets.map(({ id }) => ({ kind, id }))
 
-function hasLastingAttempt(situation: Situation, { kind, id }: ServerName): boolean {
-  if (lifeOf(situation, kind, id)?.state !== 'cannot_start' || !hasStartBegun(situation, kind, id)) return false
-  const failedAt = lossesOf(situation).findLast((loss) => loss.kind === kind && loss.id === id)?.failedStartSeenAt
-  return situation.at.wall - (failedAt ?? -Infinity) >= minAttemptMs
-}
-
-/** The operator may have started the server already. */
+/** The operator, or a supervisor, may have started the server already. A second process can corrupt its metadata log. */
 export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
-  const servers = steps.flatMap(({ action, kind, targets }) =>
-    action === 'start' && kind !== 'topic' ? targets.map(({ id }) => ({ kind, id })) : [],
-  )
-  const isRetried = servers.some((server) => hasLastingAttempt(situation, server))
-  if (isRetried) return ['If you have fixed the cause, let the current start finish.']
+  const repaired = steps
+    .filter(({ hasStartFailed, reason }) => hasStartFailed === true || reason === 'start_failed')
+    .flatMap(serversOf)
+  if (repaired.some(({ kind, id }) => needsNoStart(situation, kind, id)))
+    return ['If you have fixed the cause, let the current start finish.']
+  const servers = steps.filter(({ action }) => action === 'start').flatMap(serversOf)
+  const mayRun = ({ kind, id }: ServerName): boolean => {
+    const { isRetried, attempt } = outageOf(situation, kind, id) ?? {}
+    return isRetried === true || attempt !== undefined
+  }
+  if (servers.some(mayRun)) return ['If a start is in progress, do not start a second process.']
   const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
   const isPromised = ({ kind, id }: ServerName): boolean =>
     promised.some((each) => lifeOf(situation, each.kind, each.id) === lifeOf(situation, kind, id))

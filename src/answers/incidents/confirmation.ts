@@ -13,7 +13,7 @@ import { isStillLost } from './episodes.ts'
 import type { Loss } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 import { simultaneousWithinMs } from './story.ts'
-import { wasStillNeeded } from '../../engine/tracking/failovers/server-loss.ts'
+import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
 import { isMetadataCurrent } from '../../engine/history.ts'
 
 /** Brokers have been unreachable since `from`, and nothing has confirmed a failure yet. */

@@ -26,6 +26,7 @@ export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => stri
   wrong_setting: (message) => withoutPeriod(message) ?? 'invalid configuration',
   id_in_use: () => 'its id was still registered in ZooKeeper (NodeExists)',
   quorum_timeout: withDetail('it could not register with ZooKeeper or the controllers'),
+  start_interrupted: () => 'a signal ended its start',
   start_failed: (message) => withoutPeriod(message) ?? 'it exited during startup',
   fatal_error: (message) => withoutPeriod(message) ?? 'a fatal error',
   oom_killed: (report = 'OOMKilled') => report,

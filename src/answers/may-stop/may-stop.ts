@@ -62,6 +62,7 @@ import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.t
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
+import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
 export interface Premise extends Evidence {
   readonly name: PremiseName
@@ -213,7 +214,7 @@ function judgePremises(
   const ids = [...stop.brokers]
   const isDegraded = (id: number): boolean => degradedAdvice(situation).some(({ broker }) => broker === id)
   const running = ids.filter(
-    (id) => brokers.get(id)?.state === 'up' || presenceOf(situation, id) === 'starting' || isDegraded(id),
+    (id) => brokers.get(id)?.state === 'up' || currentAttempt(situation, 'broker', id) !== undefined || isDegraded(id),
   )
   const unconfirmed = ids.filter((id) => !running.includes(id) && presenceOf(situation, id) !== 'down')
   const ifDown = judge(running)
@@ -433,7 +434,8 @@ function mayCatchUp(situation: GateSituation, id: number): boolean {
   const { judgement, sources } = situation
   const broker = judgement.brokers.get(id)
   // The log ends of a broker that is out of reach cannot be read, so nothing shows that it is stuck.
-  const isOutOfReach = broker?.state === 'down' && broker.reason !== 'hung' && broker.presence !== 'starting'
+  const isOutOfReach =
+    broker?.state === 'down' && broker.reason !== 'hung' && currentAttempt(situation, 'broker', id) === undefined
   if (isOutOfReach || runsUnseen(broker) || hasLagJustFallen(situation, id)) return true
   const trend = judgement.degradation?.catchUp.get(id) ?? 'unknown'
   if (trend !== 'unknown') return trend === 'shrinking'
@@ -492,9 +494,9 @@ function hasNoReassignments({ situation: { judgement }, running }: Case): Eviden
 }
 
 /** A fenced broker counts as starting only if it responds, because KRaft also lists decommissioned brokers as fenced. */
-const startingBrokers = memoize(({ judgement }: Situation): readonly number[] =>
-  [...judgement.brokers].flatMap(([id, { presence, state, isFenced }]) =>
-    presence === 'starting' || (state === 'up' && isFenced) ? [id] : [],
+const startingBrokers = memoize((situation: Situation): readonly number[] =>
+  [...situation.judgement.brokers].flatMap(([id, { state, isFenced }]) =>
+    currentAttempt(situation, 'broker', id) !== undefined || (state === 'up' && isFenced) ? [id] : [],
   ),
 )
 

@@ -42,7 +42,7 @@ import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
-import { cannotStart } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, currentAttempt } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/life-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
 
@@ -516,7 +516,8 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
     return quorums.get(kind)?.available === false ? nothingWorse : 'Yes. The other servers keep their majority.'
   }
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
-  if (ids.every((id) => presenceOf(state, id) === 'down' && !isDegraded(id))) {
+  const hasProcess = (id: number): boolean => isDegraded(id) || currentAttempt(state, 'broker', id) !== undefined
+  if (ids.every((id) => presenceOf(state, id) === 'down' && !hasProcess(id))) {
     return `Yes. ${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} already down.`
   }
   const isStalled = (state.judgement.stalls?.rows.length ?? 0) > 0 || degradedAdvice(state).length > 0

@@ -14,12 +14,13 @@ import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { brokerFailure, isClosedInHandshake } from '../../engine/situation.ts'
-import { slowStartMs, type SessionState } from '../../engine/subjects/brokers/session-state.ts'
+import type { SessionState } from '../../engine/subjects/brokers/session-state.ts'
 import { controllerIdAt, isSingleNode } from '../../engine/questions/servers/controllers.ts'
-import { hasStartBegun, lifeOf } from '../../engine/questions/servers/exits.ts'
+import { currentAttempt, lifeOf } from '../../engine/questions/servers/exits.ts'
 import { isOutsideQuorum, quorumServers, type QuorumRole } from '../../engine/questions/servers/quorum-servers.ts'
 import { symptoms } from '../advice/replication-clauses.ts'
 import { failureClause } from '../advice/life-text.ts'
+import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
 
 /** A broker, a ZooKeeper server or a KRaft controller. Part of the public JSON. */
 export interface ServerStatus {
@@ -168,7 +169,7 @@ export function brokerText(state: State, id: number, { omitsState = false } = {}
   const planned = serversInMaintenance(state).brokers.has(id) ? 'in maintenance, ' : ''
   const { session } = broker
   const life = lifeOf(state, 'broker', id)
-  if (life?.state === 'starting') return `${planned}${startText(session)}`
+  if (life?.state === 'starting') return `${planned}${startText(state, 'broker', id, session)}`
   if (life?.state === 'stopping')
     return `${planned}is shutting down: ${mode === 'kraft' ? 'only its controller still runs' : 'it is still registered'}`
   return `${planned}${[downReasonText(state, id, omitsState), ...sessionTexts(session, state)].join('. ')}`
@@ -178,7 +179,9 @@ function exitText(state: State, kind: ServerStatus['kind'], id: string): string 
   const clause = failureClause(state, { kind, id })
   const pod = podOfServer(state, id)
   const where = pod === undefined ? '' : ` (${podClause(pod)})`
-  return clause && `${clause}${where}${hasStartBegun(state, kind, id) ? '. Another start has begun' : ''}`
+  return (
+    clause && `${clause}${where}${currentAttempt(state, kind, id) === undefined ? '' : '. Another start has begun'}`
+  )
 }
 
 function backOffText(state: State, id: string): string {
@@ -187,6 +190,7 @@ function backOffText(state: State, id: string): string {
 }
 
 function quorumFailureText(state: State, kind: ServerStatus['kind'], address: string, failure: Failure): string {
+  if (lifeOf(state, kind, address)?.state === 'starting') return startText(state, kind, address)
   return exitText(state, kind, address) ?? `${failureText(failure)}${backOffText(state, address)}`
 }
 
@@ -209,11 +213,17 @@ function symptomText(state: State, id: number, omitsState: boolean): string {
   return withState(brokers.get(id)?.presence === 'down' ? 'down' : 'does not answer', 'connection refused')
 }
 
-function startText({ startingForMs }: SessionState): string {
-  if (startingForMs === undefined) return 'is starting: it has registered again, but does not answer yet'
-  const how =
-    startingForMs < slowStartMs ? 'is starting' : `has been starting for ${Math.floor(startingForMs / 60_000)} min`
-  return `${how}: it accepts connections again, but does not answer yet`
+function startText(
+  state: State,
+  kind: ServerStatus['kind'],
+  id: string | number,
+  { listensSince }: SessionState = {},
+): string {
+  const { since = state.at.mono, shownBy } = currentAttempt(state, kind, id) ?? {}
+  const ms = state.at.mono - since
+  const how = ms < slowStartMs ? 'is starting' : `has been starting for ${Math.floor(ms / 60_000)} min`
+  if (shownBy === 'log') return `${how}, according to its log`
+  return `${how}: it ${listensSince === undefined ? 'runs' : 'accepts connections'} again, but does not answer yet`
 }
 
 function sessionTexts(

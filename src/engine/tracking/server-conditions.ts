@@ -37,7 +37,7 @@ export interface BrokerCondition {
 }
 
 export interface MemberCondition {
-  readonly kind: SharedKind | 'not_serving' | 'no_quorum'
+  readonly kind: SharedKind | 'starting' | 'not_serving' | 'no_quorum'
   readonly level: ServerLevel
 }
 
@@ -127,6 +127,7 @@ function probedCondition(situation: Situation, server: QuorumServer, id: string)
   if (server.state === 'unknown' && !isOutsideQuorum(server)) return unknown
   if (serversInMaintenance(situation)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
   if (server.state === 'unknown') return { kind: 'not_serving', level: 'warning' }
+  if (lifeOf(situation, server.kind, server.id)?.state === 'starting') return { kind: 'starting', level: 'warning' }
   return { kind: server.reason === 'refused' ? 'down' : 'no_answer', level: 'critical' }
 }
 

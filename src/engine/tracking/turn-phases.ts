@@ -27,8 +27,8 @@ import { isPreferred } from '../subjects/partitions/replication.ts'
 import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
-import { hasStartBegun, outageOf } from '../questions/servers/exits.ts'
-import { hasLeftQuorum, isDeregistered } from './lives/signs.ts'
+import { mayBeCleanStop, outageOf } from '../questions/servers/exits.ts'
+import { hasLeftQuorum, isDeregistered } from './lives/stop.ts'
 import { controllerReach } from '../questions/servers/controllers.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -97,7 +97,7 @@ export function nextTurns(turns: readonly Turn[], moment: Moment): readonly Turn
 /** A JVM that fails before it opens its log looks like a server that was left stopped, so only the caller's limit helps. */
 function isStartOverdue({ startWithinMs = Infinity }: Turn, { kind, id, phase }: TurnServer, moment: Moment): boolean {
   const outage = phase === 'down' ? outageOf(moment, kind, id) : undefined
-  return outage !== undefined && moment.at.mono - outage.since > startWithinMs && !hasStartBegun(moment, kind, id)
+  return outage !== undefined && moment.at.mono - outage.since > startWithinMs && outage.attempt === undefined
 }
 
 export function followServers(servers: readonly TurnServer[], moment: Moment): readonly TurnServer[] {
@@ -133,9 +133,15 @@ function enterPhase(server: TurnServer, phase: TurnServer['phase'], { at }: Mome
 }
 
 /** A stop that the turn already knows may have been seen by another exporter, or before this one restarted. */
-function exitOf({ kind, id, exit }: TurnServer, moment: Moment): TurnServer['exit'] {
+function exitOf({ kind, id, exit, seen }: TurnServer, moment: Moment): TurnServer['exit'] {
   const outage = outageOf(moment, kind, id)
-  return outage?.hasFailed === true ? 'unclean' : (exit ?? outage?.stop)
+  if (outage === undefined) return exit
+  if (outage.hasFailed === true) return 'unclean'
+  if (mayBeCleanStop(outage)) return exit ?? 'clean'
+  if (exit !== undefined) return outage.stop === 'unclean' ? 'unclean' : exit
+  // A broker that is still registered may yet hand over its partitions, if it was only a proxy that refused the probes.
+  const isTooLate = seen?.wasInSync === true && isDeregistered(Number(id), moment)
+  return isTooLate ? 'unclean' : undefined
 }
 
 // Brokers
@@ -214,7 +220,7 @@ function observeBroker({ id: name, since, seen = {} }: TurnServer, moment: Momen
   return {
     ...seen,
     isPortClosed: seen.isPortClosed === true || isPortClosed(down?.reason),
-    hasLeft: seen.hasLeft === true || isDeregistered(id, moment) || hasHandedOver(id, seen, moment),
+    hasLeft: seen.hasLeft === true || isDeregistered(id, moment) || hasLeftIsrsInTurn(id, seen, moment),
     wasListed: seen.wasListed === true || (down !== undefined && isListedAfter(since, id, moment)),
     answersSince: verdict === undefined || down !== undefined ? undefined : (seen.answersSince ?? moment.at.mono),
   }
@@ -232,7 +238,7 @@ function isListed(id: number, { view }: Moment): boolean {
   return view.topology?.value.brokers.some((broker) => broker.id === id) === true
 }
 
-function hasHandedOver(id: number, { wasInSync }: StopEvidence, { view }: Moment): boolean {
+function hasLeftIsrsInTurn(id: number, { wasInSync }: StopEvidence, { view }: Moment): boolean {
   return wasInSync === true && view.topology !== undefined && !sharingAnIsr(view.topology.value.partitions).has(id)
 }
 

@@ -20,6 +20,8 @@ export type ExitCause =
   | 'id_in_use'
   /** The broker gave up waiting for ZooKeeper or the controllers. */
   | 'quorum_timeout'
+  /** A signal ended its start, as a liveness probe or a start timeout sends it. */
+  | 'start_interrupted'
   /** Any other error that ends a start. */
   | 'start_failed'
   /** Any other error that ends a running server. */
@@ -49,6 +51,13 @@ export const transientCauses: readonly (readonly [ExitCause, RegExp])[] = [
 /** The JVM's own output if it, or a tool in the start script, fails before the server runs. */
 export const failedLaunch =
   /^(?:Exception in thread "main" |Invalid \w+ heap size|Unrecognized VM option|Error opening zip file|Error: Could not create the Java)/
+
+export const uncaughtException = 'Exception in thread "main"'
+
+/** The fatal lines that a process can write before it has logged its start. */
+export const beforeLoggedStart = new RegExp(
+  `^Exiting Kafka due to fatal exception(?! during)|^Could not reserve|${failedLaunch.source}`,
+)
 
 /** A server checks its configuration and storage before it logs that it is starting, and WARN hides that line anyway. */
 const failedStartOfServer =

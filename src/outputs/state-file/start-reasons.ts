@@ -9,6 +9,7 @@ import { isObject } from './unknown-fields.ts'
 const startReasons = new Set<unknown>([
   'id_in_use',
   'quorum_timeout',
+  'start_interrupted',
   'start_failed',
   'fatal_error',
   ...podCauses,

@@ -638,7 +638,7 @@ describe('a killed broker in ZooKeeper mode', () => {
     })
     const status = statusIn(store)
     const broker = status.nodes.flatMap(({ servers }) => servers).find(({ name }) => name === 'broker 2')
-    expect(broker?.text).toMatchInlineSnapshot(`"is starting: it has registered again, but does not answer yet"`)
+    expect(broker?.text).toMatchInlineSnapshot(`"is starting: it runs again, but does not answer yet"`)
     expect(broker?.refusedForSeconds).toBeUndefined()
     expect(status.advice).not.toMatch(/wait \d+ s/i)
   })

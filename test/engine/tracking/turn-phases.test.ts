@@ -144,8 +144,12 @@ describe('a turn', () => {
     expect(held(running().turn([1]).poll(500, gone).poll(11_000, gone))).toEqual([])
   })
 
-  it("treats a signal in the broker's log as a clean stop", () => {
-    const cluster = logs(running().turn([1]), { event: 'kafka_signal', class: 'lifecycle' })
+  it("treats a completed shutdown in the broker's log as a clean stop", () => {
+    const cluster = logs(
+      running().turn([1]),
+      { event: 'kafka_signal', class: 'lifecycle' },
+      { event: 'kafka_stopped', class: 'lifecycle' },
+    )
     expect(cluster.poll(30_000, stopped).maintenance).toEqual([1])
   })
 

@@ -2,6 +2,7 @@
 import type { Situation } from '../../situation.ts'
 import type { ServerExit } from '../../subjects/brokers/exit-causes.ts'
 import { lifeKey, type Life, type Outage } from '../../subjects/lives/life.ts'
+import { isInProgress, type Attempt } from '../../subjects/lives/attempt.ts'
 
 type Known = Pick<Situation, 'history'>
 
@@ -28,16 +29,18 @@ export const isStarting = (known: Known, id: number): boolean => lifeOf(known, '
 
 export const cannotStart = (known: Known, id: number): boolean => lifeOf(known, 'broker', id)?.state === 'cannot_start'
 
-/** Newer brokers open no port while they load their logs, so only their log shows the attempt. */
-export function hasStartBegun(known: Known, kind: Life['kind'], id: string | number): boolean {
-  const { phase, port, cause } = outageOf(known, kind, id) ?? {}
-  if (phase === 'starting' || (phase === 'started' && cause === undefined)) return true
-  return lifeOf(known, kind, id)?.state === 'starting' || (port === 'reopened' && cause?.cause !== 'port_taken')
+/** The start that is in progress. Its server is `starting`, or else `cannot_start` because an earlier one has failed. */
+export function currentAttempt(known: Known, kind: Life['kind'], id: string | number): Attempt | undefined {
+  const { attempt } = outageOf(known, kind, id) ?? {}
+  return isInProgress(attempt) ? attempt : undefined
 }
 
 /** How long a server that was seen to stop cleanly has shown no start. undefined for any other server. */
 export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'kind' | 'id'>): number | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}
-  if (state !== 'down' || outage?.stop !== 'clean' || !outage.isDated || outage.cause !== undefined) return undefined
-  return hasStartBegun(situation, kind, id) ? undefined : situation.at.mono - outage.since
+  if (state !== 'down' || outage?.isDated !== true || !mayBeCleanStop(outage)) return undefined
+  const hasShownStart = outage.attempt !== undefined || outage.phase === 'interrupted'
+  return hasShownStart || outage.cause !== undefined ? undefined : situation.at.mono - outage.since
 }
+
+export const mayBeCleanStop = ({ stop }: Outage): boolean => stop === 'clean' || stop === 'presumed_clean'

@@ -23,6 +23,7 @@ import { cutOffBrokers } from './cut-off-brokers.ts'
 import { controllerResponse, identifiedController } from '../quorum/controller-response.ts'
 import { isQuorumNeeded } from '../migration/phase.ts'
 import { presenceOf } from '../brokers/presence.ts'
+import { currentAttempt } from '../servers/exits.ts'
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
 export function canFailOver(question: Question): Evidence {
@@ -93,8 +94,10 @@ export function canFailOverWithout(situation: Situation, broker: number): boolea
  */
 function unlessInDoubt(evidence: Evidence, { kind }: QuorumProof, { situation, stop }: Question): Evidence {
   if (evidence.assumption === undefined) return evidence
+  const isUnexplained = (id: number): boolean =>
+    presenceOf(situation, id) === 'unknown' && currentAttempt(situation, 'broker', id) === undefined
   const brokers = [...situation.judgement.brokers].flatMap(([id, { state }]) =>
-    state === 'down' && !stop.brokers.has(id) && presenceOf(situation, id) === 'unknown' ? [id] : [],
+    state === 'down' && !stop.brokers.has(id) && isUnexplained(id) ? [id] : [],
   )
   return brokers.length === 0 ? evidence : fails({ cause: 'quorum_in_doubt', quorum: kind, brokers })
 }

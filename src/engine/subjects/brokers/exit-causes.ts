@@ -1,7 +1,9 @@
 /** Decides why a server exited or fails to start, from the last lines of its log and a broker's last report of its disks. */
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 import {
+  beforeLoggedStart,
   causes,
+  failedLaunch,
   firstLineOfFailedStart,
   mappedFileFault,
   mayBeFatalEvent,
@@ -26,6 +28,8 @@ export interface ServerExit {
   readonly error?: string | undefined
   /** Set if the exit ended a start. It is the log's time of the first fatal line, and so identifies the attempt. */
   readonly failedStartAt?: number | undefined
+  /** The JVM, or a tool in the start script, failed before the server ran. A logged start disproves that. */
+  readonly isLaunchError?: true
 }
 
 /** The causes that can only end a start. The other causes can also end a running broker. */
@@ -36,6 +40,7 @@ const startupCauses: readonly ExitCause[] = [
   'wrong_setting',
   'id_in_use',
   'quorum_timeout',
+  'start_interrupted',
   'start_failed',
   'pod_waiting',
 ]
@@ -71,8 +76,10 @@ export interface ExitEvidence {
   readonly exit?: ServerExit | undefined
   /** An error that may lead to an exit. */
   readonly clue?: ServerExit | undefined
-  /** Whether the broker last logged a startup, its success or failure, or a shutdown. */
-  readonly phase?: 'starting' | 'started' | 'failed' | 'stopping' | undefined
+  /** Whether the broker last logged a startup, its outcome, or a shutdown. A signal interrupts a startup. */
+  readonly phase?: 'starting' | 'started' | 'failed' | 'interrupted' | 'stopping' | undefined
+  /** A signal has ended a start since the last one that succeeded. */
+  readonly wasInterrupted?: boolean
   /** The log's times of the signal to a broker that was not starting, and of the completed shutdown, if nothing has failed since. */
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
   /** The log's time of the broker's last start, and of the last one that followed a start without an outcome. */
@@ -127,16 +134,13 @@ export function exitCauseIn(events: readonly TimedEvent[]): ServerExit | undefin
 
 function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvidence {
   if (startedEvents.has(event.event)) return { dirErrors: [], phase: 'started' }
-  if (event.event === 'kafka_signal')
-    return {
-      dirErrors: before.dirErrors,
-      phase: 'stopping',
-      shutdown: before.phase === 'starting' ? undefined : { from: at },
-    }
+  if (event.event === 'kafka_signal') return addSignal(before, at)
   if (event.event === 'kafka_controlled_shutdown_fail') return { ...before, shutdown: undefined }
   if (event.event === 'kafka_stopped')
     return { ...before, shutdown: before.shutdown && { until: at, ...before.shutdown } }
   if (startEvents.has(event.event)) return addStart(before, event, at)
+  // An interrupted start fails in whatever it was doing, so its errors show no cause.
+  if (before.phase === 'interrupted' && !beforeLoggedStart.test(event.text)) return before
   if (mayBeFatalEvent(event)) return { ...addFatalLine(before, event, at), shutdown: undefined }
   const logged = causeIn(event, at)
   // A refused cluster id is fatal only while the broker is starting. A running broker logs the same error without
@@ -158,16 +162,29 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
 
 /** One start logs several of these lines, but the broker's own only once. */
 function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEvidence {
+  const exit = before.exit?.isLaunchError === true ? undefined : before.exit
   const next: ExitEvidence =
-    before.phase === 'starting' ? before : { ...before, clue: undefined, shutdown: undefined, phase: 'starting' }
+    before.phase === 'starting' ? before : { ...before, exit, clue: undefined, shutdown: undefined, phase: 'starting' }
   if (event !== 'kafka_starting') return next
   return { ...next, begunAt: at, retriedAt: at > (before.begunAt ?? at) ? at : before.retriedAt }
 }
 
-/** Kafka logs these lines as fatal also when a signal ends a start. */
-function isOfCancelledStart({ text, fields }: LogEvent): boolean {
-  if (/CancellationException|waiting for the controller to acknowledge/.test(fields.reason ?? '')) return true
-  return text.startsWith(lastLineOfFailedStart) && !firstLineOfFailedStart.test(text)
+function addSignal(before: ExitEvidence, at: number): ExitEvidence {
+  if (before.phase === 'interrupted') return before
+  if (before.phase === 'starting') return interrupted(before, at)
+  return { dirErrors: before.dirErrors, phase: 'stopping', shutdown: { from: at } }
+}
+
+/** An operator may restart a server that is still starting, so only the second such start has failed. */
+function interrupted({ dirErrors, wasInterrupted }: ExitEvidence, at: number): ExitEvidence {
+  const clue: ServerExit = { cause: 'start_interrupted', at, detail: '', failedStartAt: at }
+  return {
+    dirErrors,
+    phase: 'interrupted',
+    wasInterrupted: true,
+    clue,
+    exit: wasInterrupted === true ? clue : undefined,
+  }
 }
 
 /** A service manager restarts a broker at once, and the error of that start does not name the full disk. */
@@ -181,7 +198,6 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
     earlier !== undefined && at - earlier.at <= maxCauseAgeMs ? earlier : undefined,
   )
   const known = causeIn(event, at) ?? clue ?? stillFull(before, event, at)
-  if (before.phase === 'stopping' && known === undefined && isOfCancelledStart(event)) return before
   const isNewAttempt = before.phase === 'starting' || firstLineOfFailedStart.test(event.text)
   // The first fatal line has the cause. Later ones come from the shutdown that follows it.
   if (!isNewAttempt && before.phase === 'failed' && recent !== undefined) return before
@@ -189,14 +205,19 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
   if (!isNewAttempt && !event.text.startsWith(lastLineOfFailedStart))
     return { ...before, exit: known ?? recent ?? { cause: 'fatal_error', ...quoted } }
 
+  // The start that this signal ended was not read.
+  const isAfterSignal = before.shutdown !== undefined && before.shutdown.until === undefined
+  if (isAfterSignal && known === undefined && !beforeLoggedStart.test(event.text)) return interrupted(before, at)
+
   const [transient] = transientCauses.find(([, pattern]) => pattern.test(event.fields.reason ?? '')) ?? []
   const failure = known ?? { cause: transient ?? 'start_failed', ...quoted }
+  const isLaunchError = before.phase !== 'starting' && failedLaunch.test(event.text)
   // A restart that comes too early must not hide why the running broker has just exited.
   const followsCrash = transient !== undefined && recent !== undefined && recent.failedStartAt === undefined
   return {
     dirErrors: before.dirErrors,
     phase: 'failed',
-    exit: followsCrash ? recent : { ...failure, failedStartAt: at },
+    exit: followsCrash ? recent : { ...failure, failedStartAt: at, ...(isLaunchError && { isLaunchError }) },
   }
 }
 

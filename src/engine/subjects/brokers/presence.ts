@@ -12,11 +12,10 @@ import type { QuorumKind } from '../quorum/quorum.ts'
 
 /**
  * - `running`: the broker responds, or it keeps its session alive.
- * - `starting`: a new process is running but does not respond yet.
  * - `down`: the broker does not respond, and one of `proofsOfDown` confirms that it serves no clients.
  * - `unknown`: the broker does not respond, but nothing confirms a failure. It may still lead partitions.
  */
-export type Presence = 'running' | 'starting' | 'down' | 'unknown'
+export type Presence = 'running' | 'down' | 'unknown'
 
 /** What can confirm that a broker is down. */
 export interface PresenceEvidence {
@@ -34,7 +33,8 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   const state = evidence.brokers.get(id)?.state
   if (state === 'up' || runsUnseen(evidence.brokers.get(id))) return 'running'
   if (state !== 'down') return 'unknown'
-  if (session.hasNewProcess === true) return 'starting'
+  // The proofs below are about the old process. Its successor may register at any time.
+  if (session.hasNewProcess === true) return 'unknown'
   if (session.sessionAlive === true) return 'running'
   if (session.isFencingOverdue === true) return isPortClosed(downReasonOf(evidence, id)) ? 'down' : 'unknown'
   return proofsOfDown.some((holds) => holds(evidence, id)) ? 'down' : 'unknown'

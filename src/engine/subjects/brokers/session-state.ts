@@ -42,11 +42,8 @@ export interface SessionState {
    * KRaft, the broker of a combined node has shut down, and its controller still runs.
    */
   readonly isStopping?: true
-  /**
-   * How long the new process has been accepting connections. undefined if the start was detected only from the broker's
-   * session.
-   */
-  readonly startingForMs?: number
+  /** Since when (`mono` ms) the new process has accepted connections, if it does. */
+  readonly listensSince?: number
 }
 
 /** What shows the state of a session. Times are `mono` ms. */
@@ -70,9 +67,6 @@ export interface SessionEvidence {
   readonly watchedSince: number | undefined
 }
 
-/** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
-export const slowStartMs = 300_000
-
 /** If a broker still has its session this long after the session should have timed out, the broker is alive. */
 const certainlyAliveMs = 20_000
 /** A session that first appears this long after the broker's last response belongs to a new process. */
@@ -90,13 +84,13 @@ const expirySlackMs = 6_000
 const fencingSlackMs = 6_000
 
 export function judgeSessionState(evidence: SessionEvidence, id: number): SessionState {
-  const { at, mode, brokers, exitCauses } = evidence
+  const { mode, brokers, exitCauses } = evidence
   const verdict = brokers.get(id)
   if (verdict?.state !== 'down') return {}
   // If another process has taken the broker's port, accepted connections do not mean that the broker is starting.
   const isPortTaken = exitCauses.get(id)?.cause === 'port_taken'
   if (verdict.startingSince !== undefined && !isPortTaken) {
-    return { hasNewProcess: true, startingForMs: at.mono - verdict.startingSince }
+    return { hasNewProcess: true, listensSince: verdict.startingSince }
   }
   const silentMs = unrenewedForMs(evidence, id)
   return mode === 'kraft' ? kraftSessionState(evidence, id, silentMs) : zookeeperSessionState(evidence, id, silentMs)

@@ -10,7 +10,7 @@
  * | responds    |                                                  | running      | the same                         |
  * | is unprobed |                                                  | unknown      | stays                            |
  * | is silent   | a start has failed, and none has succeeded since | cannot_start | stays through further attempts   |
- * | is silent   | its port, session or vote is a new process's     | starting     |                                  |
+ * | is silent   | a start is in progress (attempt.ts)              | starting     |                                  |
  * | is silent   | its session or vote is the old process's         | stopping     |                                  |
  * | is silent   |                                                  | down         |                                  |
  *
@@ -21,6 +21,8 @@ import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { isFailedStart, type ServerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
+import { isInProgress, nextAttempt, type Attempt } from './attempt.ts'
+import type { LogEvidence } from './server-logs.ts'
 
 export interface Life extends Pick<Server, 'kind' | 'id'> {
   /** The node id, or ZooKeeper's myid. A ZooKeeper server that is down keeps the one that it last reported. */
@@ -42,8 +44,14 @@ export interface Outage {
   readonly isDated: boolean
   /** The port was closed. A process that only hung still has its earlier lines when it responds again. */
   readonly hasExited?: boolean
-  /** How the process went down. The first verdict stays. */
-  readonly stop?: 'clean' | 'unclean' | undefined
+  /**
+   * How the process went down (tracking/lives/stop.ts). `presumed_clean`: its shutdown has not completed yet, or nothing
+   * can witness it. That is enough for maintenance, but not for the cause of a failover.
+   */
+  readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
+  readonly attempt?: Attempt | undefined
+  /** A start has followed one that failed, so a supervisor may begin the next at any time. */
+  readonly isRetried?: boolean
   /** Something has failed, so this is no maintenance, however cleanly the server stopped. */
   readonly hasFailed?: boolean
   /** Why the server exited or cannot start: the better one of `ownCause` and what Kubernetes reports. */
@@ -53,10 +61,11 @@ export interface Outage {
   readonly failedStart?: { readonly id: number; readonly isEarly: boolean } | undefined
   /** What the log last showed. */
   readonly phase?: ExitEvidence['phase']
-  readonly shutdown?: ExitEvidence['shutdown']
   readonly retriedAt?: number | undefined
   /** `reopened` after `closed` is a new process. */
   readonly port?: 'closed' | 'reopened' | undefined
+  /** `mono` ms at which a reopened port last closed. */
+  readonly closedAgainAt?: number | undefined
   /** Kafka has listed the broker's new process. */
   readonly wasRelisted?: boolean
 }
@@ -83,7 +92,8 @@ export interface Silence {
   /** The outage so far, or a new one. */
   readonly outage: Outage
   /** From the lines that no response has disproved. */
-  readonly log: ExitEvidence
+  readonly log: LogEvidence
+  readonly isLogReadable: boolean
   readonly ownCause: OwnCause | undefined
   readonly podReport: (PodReport & Pick<ServerExit, 'failedStartAt'>) | undefined
   readonly stop: Outage['stop']
@@ -91,6 +101,8 @@ export interface Silence {
   /** Kafka shows that the broker runs. */
   readonly isAlive?: boolean
   readonly process?: 'old' | 'new' | undefined
+  /** Since when (`mono` ms) the new process has accepted connections. */
+  readonly listensSince?: number | undefined
   /** A port that a start opens long before the server responds. */
   readonly port?: 'open' | 'closed' | undefined
   readonly isRelisted?: boolean
@@ -116,46 +128,58 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
     : { state, ...same }
 }
 
-function silentState({ failedStart, cause }: Outage, { process }: Silence): Life['state'] {
-  if (failedStart?.isEarly === false) return 'cannot_start'
-  const isOfStart = cause !== undefined && isFailedStart(cause.cause, cause)
-  if (isOfStart && (failedStart === undefined || process !== 'new')) return 'cannot_start'
-  if (process === undefined) return 'down'
-  return process === 'new' ? 'starting' : 'stopping'
+function silentState({ failedStart, cause, attempt }: Outage, { process }: Silence): Life['state'] {
+  const hasStartFailed = failedStart?.isEarly === false || (cause !== undefined && isFailedStart(cause.cause, cause))
+  const retriesEarlyStart = failedStart?.isEarly === true && isInProgress(attempt)
+  if (hasStartFailed && !retriesEarlyStart) return 'cannot_start'
+  if (isInProgress(attempt)) return 'starting'
+  return process === 'old' ? 'stopping' : 'down'
 }
 
 function nextOutage(silence: Silence, now: Instant): Outage {
   const { log, podReport } = silence
-  const before = withoutDisproved(silence)
+  const before = withoutRefutedCause(silence)
   const ownCause = silence.ownCause ?? before.ownCause
-  const cause = betterCause(podReport, ownCause?.isUncertain === true ? undefined : ownCause?.exit)
+  const certainCause = ownCause?.isUncertain === true ? undefined : ownCause?.exit
+  // If the container's exit already shows a failed start, even the first signal explains it.
+  const signal = podReport !== undefined && log.phase === 'interrupted' ? log.clue : undefined
+  const cause = betterCause(podReport, certainCause ?? signal)
   const failedStart = newFailedStart(before, cause, silence, now) ?? before.failedStart
   const wasRelisted = before.wasRelisted === true || silence.isRelisted === true
   // A pod that waits for a node does not turn a drain into a failure.
   const hasCause = ownCause !== undefined || (cause !== undefined && cause.cause !== 'pod_waiting')
   const isLostAgain = wasRelisted && silence.isMissed === true
-  return {
+  const outage: Outage = {
     since: before.since,
     isDated: before.isDated,
     hasExited: before.hasExited === true || silence.isPortClosed,
-    stop: before.stop ?? silence.stop,
+    stop: silence.stop,
+    attempt: before.attempt,
     hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || isLostAgain,
     cause,
     ownCause,
     failedStart,
     phase: log.phase,
-    shutdown: log.shutdown,
     retriedAt: log.retriedAt,
     port: nextPort(before.port, silence.port),
+    closedAgainAt: hasClosedAgain(silence) ? now.mono : before.closedAgainAt,
     wasRelisted,
   }
+  const attempt = nextAttempt(outage, silence, now)
+  const isNewAttempt = attempt !== undefined && attempt.since !== before.attempt?.since
+  return { ...outage, attempt, isRetried: failedStart !== undefined && (before.isRetried === true || isNewAttempt) }
 }
 
+const hasClosedAgain = ({ outage, port }: Silence): boolean => outage.port === 'reopened' && port === 'closed'
+
 /** A cause outlasts its lines, which go with a replaced pod, unless there is evidence against it. */
-function withoutDisproved({ outage, log, isAlive }: Silence): Outage {
+function withoutRefutedCause({ outage, log, isAlive }: Silence): Outage {
   // The exporter may be unable to reach a server that has started.
   const hasStarted = isAlive === true || (log.phase === 'started' && outage.phase !== 'started')
-  if (hasStarted) return { ...outage, ownCause: undefined, failedStart: undefined }
+  const hasLaunched = log.phase === 'starting' && outage.ownCause?.exit.isLaunchError === true
+  // The signal that closed a start's port can be read after the probe has failed.
+  const isOnlyInterrupted = log.phase === 'interrupted' && outage.phase === 'starting' && outage.cause === undefined
+  if (hasStarted || hasLaunched || isOnlyInterrupted) return { ...outage, ownCause: undefined, failedStart: undefined }
   const wasAskedToStop = log.phase === 'stopping' && outage.failedStart === undefined
   return wasAskedToStop || outage.ownCause?.isUncertain === true ? { ...outage, ownCause: undefined } : outage
 }
@@ -170,10 +194,10 @@ function newFailedStart(before: Outage, cause: ServerExit | undefined, silence: 
   const { isQuorumLost, mayHaveOldSession = false } = silence
   const id = cause?.failedStartAt
   if (id === undefined) {
-    const hasClosedAgain = before.port === 'reopened' && silence.port === 'closed'
+    const hasDied = hasClosedAgain(silence) && silence.log.phase !== 'interrupted'
     const { retriedAt = before.retriedAt } = silence.log
-    const isRetried = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
-    return hasClosedAgain || isRetried ? { id: now.wall, isEarly: isQuorumLost || mayHaveOldSession } : undefined
+    const isFollowedByStart = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
+    return hasDied || isFollowedByStart ? { id: now.wall, isEarly: isQuorumLost || mayHaveOldSession } : undefined
   }
   const wasEarly = before.failedStart?.id === id && before.failedStart.isEarly
   const isEarly = cause?.cause === 'quorum_timeout' ? isQuorumLost : cause?.cause === 'id_in_use' && mayHaveOldSession

@@ -2,7 +2,7 @@
  * Sorts the log lines that can explain an exit by their writer, and dates them on the exporter's clock. A line can then
  * be compared with its server's last response, which ends all older evidence.
  */
-import { mayBeFatalEvent } from '../../../model/facts/exit-lines.ts'
+import { mayBeFatalEvent, uncaughtException } from '../../../model/facts/exit-lines.ts'
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -23,6 +23,11 @@ export interface ServerLog {
   /** See `LogEvent`. */
   readonly host: string | undefined
   readonly lines: readonly Line[]
+}
+
+export interface LogEvidence extends ExitEvidence {
+  /** When the last start was logged, and when its last line was, in `mono` ms. */
+  readonly start?: { readonly from: number; readonly lastLineAt: number }
 }
 
 const lineKey = ({ file, line, event, at }: LogEvent): string => `${file} ${line} ${event} ${at}`
@@ -120,10 +125,20 @@ const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly Line[] =
  * broker has outlived that line by more than 10 s, so the kill has no cause. Likewise, a broker that has responded after
  * the line "starting" has started, even if the line "started" was never read.
  */
-export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respondedAt: number): ExitEvidence => {
+export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respondedAt: number): LogEvidence => {
   const lines = linesSince(log, returnedAt).filter((line) => !isOutlived(line, respondedAt))
-  return exitEvidenceIn(lines.map(({ event }) => event))
+  const evidence = exitEvidenceIn(lines.map(({ event }) => event))
+  const begun = lines.findLast(({ event }) => startEvents.has(event.event))
+  if (begun === undefined) return evidence
+  const last = lines.slice(lines.indexOf(begun)).find(({ event }) => startedEvents.has(event.event)) ?? begun
+  return { ...evidence, start: { from: begun.writtenAt, lastLineAt: last.writtenAt } }
 })
+
+/** A start script may tolerate a tool's exception. One that was logged after `until` (`mono` ms) does not count yet. */
+export function withoutNewLaunchErrors(log: ServerLog, until: number): ServerLog {
+  const isNew = ({ event, writtenAt }: Line): boolean => writtenAt > until && event.text.startsWith(uncaughtException)
+  return log.lines.some(isNew) ? { ...log, lines: log.lines.filter((line) => !isNew(line)) } : log
+}
 
 /** A broker runs on with an offline log directory, so only a restart ends these errors. */
 export const dirErrorsSince = memoize(

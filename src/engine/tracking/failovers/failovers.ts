@@ -1,7 +1,7 @@
 /**
  * Keeps the failover records: which servers were lost together, how long each phase took, and the impact on clients. A
  * record opens when a server goes down, and closes when all its servers are back and in sync, or decommissioned.
- * server-loss.ts follows each lost server and decides its cause.
+ * server-loss.ts follows each lost server.
  */
 import { newEvents } from '../../../model/records/data-loss.ts'
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
@@ -26,7 +26,6 @@ import {
   serverKey,
   sourceOfKind,
   withCauseOfProcess,
-  withLateShutdown,
 } from './server-loss.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
@@ -327,9 +326,7 @@ function withLoss(
 }
 
 function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous: Moment, current: Moment): Failover {
-  const known = record.members
-    .map((member) => followMember(member, servers.get(serverKey(member)), current))
-    .map((member) => withLateShutdown(member, previous, current))
+  const known = record.members.map((member) => followMember(member, servers.get(serverKey(member)), current))
   const voters = current.history.quorums.kraft?.voters ?? []
   const members = known.map((member) => withCauseOfProcess(member, known, voters))
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')

@@ -70,13 +70,13 @@ export function nextFailureRuns(
     const upSince = broker.state === 'up' ? (run.upSince ?? at.wall) : undefined
     if (upSince !== undefined && at.wall - upSince >= stableAfterMs) return []
     const followed = upSince === run.upSince ? run : { ...run, upSince, failedStartAt: undefined }
-    return isMember(broker) ? withoutDisproved(followed) : [followed]
+    return isMember(broker) ? withoutRepairedStarts(followed) : [followed]
   })
   return isSameInput(next, before) ? before : next
 }
 
 /** A wrong setting that failed 18 starts cannot fail the broker that now runs. Too little memory can. */
-function withoutDisproved(run: FailureRun): readonly FailureRun[] {
+function withoutRepairedStarts(run: FailureRun): readonly FailureRun[] {
   const { failures, disprovable = 0 } = run
   if (disprovable === 0) return [run]
   return failures > disprovable ? [{ ...run, failures: failures - disprovable, disprovable: 0 }] : []

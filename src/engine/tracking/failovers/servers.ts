@@ -4,7 +4,7 @@ import { runsUnseen } from '../../subjects/brokers/brokers.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
-import { leavesWithinMs } from './server-loss.ts'
+import { leavesWithinMs } from './departure.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
 
 export function allServers(situation: Situation): readonly Server[] {

@@ -26,8 +26,8 @@ function readings({ view, judgement }: Measured, ofListener: boolean): readonly 
     if (failure !== undefined && isOutOfValidity(failure) && view.certificates !== undefined)
       return { broker, holds: false }
     // A controlled shutdown has left every ISR, and a load balancer drops the broker long before its port closes.
-    const hasHandedOver = standing.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
-    if (failure !== undefined && hasHandedOver) return { broker, holds: undefined, restartsTimer: true }
+    const isInNoIsr = standing.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
+    if (failure !== undefined && isInNoIsr) return { broker, holds: undefined, restartsTimer: true }
     if (failure !== undefined && isOfListener(standing, failure) === ofListener) return { broker, holds: true }
     // A broker that is down must not stay excused as the exporter's problem. It takes no connections either.
     const isOver = ofListener ? standing.state === 'up' : standing.state !== 'unknown' || failure !== undefined

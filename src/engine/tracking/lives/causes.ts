@@ -7,7 +7,7 @@ import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../question
 import type { Situation } from '../../situation.ts'
 import { diskExitCause, loggedExit, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import type { Outage, OwnCause } from '../../subjects/lives/life.ts'
-import { evidenceSince, type ServerLog } from '../../subjects/lives/server-logs.ts'
+import { evidenceSince, withoutNewLaunchErrors, type ServerLog } from '../../subjects/lives/server-logs.ts'
 
 export interface Followed extends Process {
   /** Set while the server is down. */
@@ -15,11 +15,14 @@ export interface Followed extends Process {
   /** See `evidenceSince`. */
   readonly returnedAt: number
   readonly respondedAt: number
+  /** See `withoutNewLaunchErrors`. */
+  readonly launchedUntil: number
 }
 
 export function ownCauseOf(server: Process, log: ExitEvidence, { judgement }: Situation): OwnCause | undefined {
   const logged = loggedExit(log, server.reason)
-  const mayBeDisk = server.kind === 'broker' && log.phase !== 'stopping'
+  const hasSignal = log.phase === 'stopping' || log.phase === 'interrupted'
+  const mayBeDisk = server.kind === 'broker' && !hasSignal
   const byDisks = mayBeDisk ? diskExitCause(judgement.disks, Number(server.id)) : undefined
   const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
   return exit && { exit }
@@ -35,8 +38,8 @@ export function inferredCauses(servers: readonly Followed[], situation: Situatio
   const byId = groupBy(servers, ({ nodeId }) => nodeId)
   const found = situation.history.serverLogs.flatMap((log) => {
     if (byId.get(log.id)?.some((server) => isNamedBy(log, server, situation)) === true) return []
-    const exitOf = ({ returnedAt, respondedAt, reason }: Followed) =>
-      loggedExit(evidenceSince(log, returnedAt, respondedAt), reason)
+    const exitOf = ({ returnedAt, respondedAt, launchedUntil, reason }: Followed) =>
+      loggedExit(evidenceSince(withoutNewLaunchErrors(log, launchedUntil), returnedAt, respondedAt), reason)
     const writers = down.filter((server) => mayHaveWritten(server, log, situation) && exitOf(server) !== undefined)
     const exit = writers[0] && exitOf(writers[0])
     return exit === undefined ? [] : [{ exit, writers, id: log.id }]

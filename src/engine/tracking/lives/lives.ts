@@ -10,13 +10,23 @@ import { isPortClosed, runsUnseen } from '../../subjects/brokers/brokers.ts'
 import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
-import { lifeKey, nextLife, type Life, type LifeEvidence, type Lives, type Outage } from '../../subjects/lives/life.ts'
-import { dirErrorsSince, evidenceSince } from '../../subjects/lives/server-logs.ts'
+import {
+  lifeKey,
+  nextLife,
+  type Life,
+  type LifeEvidence,
+  type Lives,
+  type Outage,
+  type Silence,
+} from '../../subjects/lives/life.ts'
+import { dirErrorsSince, evidenceSince, withoutNewLaunchErrors } from '../../subjects/lives/server-logs.ts'
 import { inferredCauses, ownCauseOf, type Followed } from './causes.ts'
-import { brokerSigns, voterStop } from './signs.ts'
+import { brokerSigns } from './signs.ts'
+import { brokerStop, voterStop } from './stop.ts'
+import type { Judgement } from '../../judgement.ts'
 
-/** Returns the same map if no record has changed. The failovers of `situation` are those of the last judgement. */
-export function nextLives(situation: Situation): Lives {
+/** Returns the same map if no record has changed. The failovers of `situation` are those of the `previous` judgement. */
+export function nextLives(situation: Situation, previous: Judgement = situation.judgement): Lives {
   const before = situation.history.lives
   const probed = allProcesses(situation).map((each) => follow(each, situation))
   const unprobed = unprobedControllers(situation).map((each) => follow(each, situation))
@@ -24,7 +34,10 @@ export function nextLives(situation: Situation): Lives {
   const next = new Map<string, Life>()
   for (const server of [...probed, ...unprobed]) {
     const key = lifeKey(server)
-    next.set(key, nextLife(before.get(key), evidenceOf(server, inferred.get(server), situation), situation.at))
+    next.set(
+      key,
+      nextLife(before.get(key), evidenceOf(server, inferred.get(server), situation, previous), situation.at),
+    )
   }
   // A stale source lists no servers, which ends no outage.
   for (const [key, life] of before) {
@@ -51,6 +64,8 @@ function unprobedControllers(situation: Situation): readonly Process[] {
  * last. A supervisor renews them: Kubernetes waits up to five minutes between two starts.
  */
 const recentLinesMs = 900_000
+/** A start script that tolerates a tool's exception has started the server within this time. */
+const launchMs = 20_000
 
 function follow(process: Process, situation: Situation): Followed {
   const { kind, id, state, reason } = process
@@ -58,6 +73,8 @@ function follow(process: Process, situation: Situation): Followed {
   const outage = state === 'down' ? (before?.outage ?? newOutage(process, before, situation)) : undefined
   const { since = situation.at.mono, isDated = true } = outage ?? {}
   const answeredAt = outage && lastResponseOf(process, situation)
+  const hasContainerExited =
+    outage !== undefined && podReportOf(process, outage, situation)?.failedStartAt !== undefined
   return {
     kind,
     id,
@@ -67,6 +84,7 @@ function follow(process: Process, situation: Situation): Followed {
     outage,
     returnedAt: before?.returnedAt ?? -Infinity,
     respondedAt: Math.max(since - recentLinesMs, answeredAt ?? (isDated ? since : -Infinity)),
+    launchedUntil: hasContainerExited ? Infinity : situation.at.mono - launchMs,
   }
 }
 
@@ -93,12 +111,18 @@ function newOutage({ kind, id }: Process, before: Life | undefined, situation: S
   }
 }
 
-function evidenceOf(server: Followed, inferred: Outage['ownCause'], situation: Situation): LifeEvidence {
+function evidenceOf(
+  server: Followed,
+  inferred: Outage['ownCause'],
+  situation: Situation,
+  previous: Judgement,
+): LifeEvidence {
   const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
   const own = ownLogOf(server, situation)
   // A proxy can close the port of a broker that is still shutting down, so a return does not end its signal.
   const from = outage === undefined ? -Infinity : returnedAt
-  const log = own === undefined ? noEvidence : evidenceSince(own, from, respondedAt)
+  const log =
+    own === undefined ? noEvidence : evidenceSince(withoutNewLaunchErrors(own, server.launchedUntil), from, respondedAt)
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined)
     return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
@@ -112,11 +136,15 @@ function evidenceOf(server: Followed, inferred: Outage['ownCause'], situation: S
     outage,
     ownCause: ownCauseOf(server, log, situation) ?? inferred,
     podReport: podReportOf(server, outage, situation),
+    isLogReadable: situation.history.logs?.origins?.find(({ host }) => host === own?.host)?.up !== false,
     isPortClosed: isPortClosed(server.reason),
     isQuorumLost: lostQuorum(situation) !== undefined,
     ...(kind === 'broker'
-      ? brokerSigns(Number(id), outage, log, situation)
-      : { stop: voterStop(server, outage, situation) }),
+      ? {
+          ...brokerSigns(Number(id), outage, situation),
+          stop: brokerStop({ id: Number(id), outage, log, situation, previous }),
+        }
+      : { stop: outage.stop ?? voterStop(server, outage, situation) }),
   }
 }
 
@@ -126,7 +154,7 @@ function isRunning({ kind, id, state }: Process, { view, history, judgement }: S
 }
 
 /** A container that began and ended within the outage is a start that failed. */
-function podReportOf({ id }: Process, outage: Outage, situation: Situation) {
+function podReportOf({ id }: Process, outage: Outage, situation: Situation): Silence['podReport'] {
   const report = podReportsOf(situation, id, outage).at(-1)
   const isOfStart = (report?.startedAt ?? -Infinity) > wallOf(outage.since, situation.at)
   return report !== undefined && isOfStart ? { ...report, failedStartAt: report.at } : report

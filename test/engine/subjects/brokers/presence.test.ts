@@ -12,6 +12,7 @@ import {
 import { down, liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, rf3, running, statusIn, stepsIn } from '../../../support/outages.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
+import { isStarting } from '../../../../src/engine/questions/servers/exits.ts'
 
 /** Broker 2 refuses connections, and Kafka lists it as the only in-sync replica. */
 const t = [rf3(2, [2])]
@@ -121,9 +122,9 @@ describe('a combined KRaft node', () => {
     const store = poll(healthy(), false, 4_000, [1, 2])
     const fetching = kraftQuorum([], described([replica(1, 9, 0), replica(2, 9, 100), replica(3, 9, 100)]))
     store.pass(500).receives('quorum', { ...fetching, fenced: new Set([3]) })
-    expect(presenceOf(store.state, 3)).toBe('starting')
+    expect(isStarting(store.state, 3)).toBe(true)
     store.pass(500).receives('topology', topology({ topics: { t: [rf3(1, [1, 2])] }, brokers: all }))
-    expect(presenceOf(store.state, 3)).toBe('starting')
+    expect(isStarting(store.state, 3)).toBe(true)
     expect(stepsIn(store).join()).not.toContain('start 3')
   })
 

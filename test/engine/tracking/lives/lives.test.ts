@@ -230,3 +230,74 @@ it('a broker that responds for long after its handover has stopped cleanly', () 
   const cluster = running().turn([1]).poll().poll(500, handedOver).poll(14_000, handedOver)
   expect(cluster.poll(500, { ...killed, ...handedOver }).poll(14_000, stopped).maintenance).toEqual([1])
 })
+
+const completed = 'INFO [KafkaServer id=1] shut down completed (kafka.server.KafkaServer)'
+const stateOf = (cluster: Restarts) => lifeOf(cluster.state, 'broker', 1)?.state
+const lossOf = (cluster: Restarts) => cluster.state.failovers.records[0]?.members[0]
+const crashes = (cluster: Restarts) => cluster.poll(500, killed).poll(4_000, killed).poll(20_000, stopped)
+
+describe.each(['zookeeper', 'kraft'] as const)('with %s', (mode) => {
+  const recovering = () => logs(crashes(running(mode)), [starting], { host: 'kafka1' }).poll(120_000, stopped)
+
+  it('a start that only the log shows is starting, in every output', () => {
+    const cluster = recovering()
+    expect(rowOf(cluster)).toBe('is starting, according to its log')
+    expect(actionsOf(cluster)).toEqual(['wait'])
+    expect(mayStopText(cluster)).toMatch(/roker 1 is still starting/)
+  })
+
+  it('a logged start counts for 15 minutes, and the step then warns against a second process', () => {
+    const cluster = recovering()
+    expect(statusIn(cluster.poll(300_000, stopped)).advice).toContain('If its log shows no progress')
+    expect(stateOf(cluster.poll(500_000, stopped))).toBe('down')
+    expect(statusIn(cluster).advice).toContain('do not start a second process')
+  })
+
+  it('a log that cannot be read shows no start', () => {
+    const cluster = recovering()
+    const origins = [{ name: 'kafka1', host: 'kafka1', isListed: false, up: false }]
+    expect(stateOf(cluster.receives('logs', logsOf({ ...cluster.state.history.logs, origins })))).toBe('down')
+  })
+
+  it('a kill after a signal is a crash, and no maintenance', () => {
+    const cluster = logs(running(mode).turn([1]), [started, signal])
+    for (let second = 0; second < 30; second++) cluster.poll(1_000)
+    expect(crashes(cluster).maintenance).toEqual([])
+    expect(lossOf(cluster)?.cause).toBe('crash')
+  })
+
+  const interruptsStart = (cluster: Restarts): Restarts => {
+    logs(cluster.poll(5_000, stopped), [starting]).poll(30_000, attempting)
+    return logs(cluster, [signal, failure('java.lang.IllegalStateException: closed'), completed]).poll(500, stopped)
+  }
+
+  it('one signal during a start is no failure', () => {
+    const cluster = interruptsStart(running(mode).turn([1]).poll(500, stopped))
+    expect(rowOf(cluster)).toContain('a signal ended its start')
+    expect(stateOf(logs(cluster.poll(2_000, stopped), [starting]).poll(45_000, attempting))).toBe('starting')
+    expect(cluster.maintenance).toEqual([1])
+  })
+
+  it('a signal in each start points at probes, and does not explain the crash before them', () => {
+    const cluster = interruptsStart(interruptsStart(crashes(running(mode))))
+    expect(rowOf(cluster)).toBe('cannot start: a signal ended its start')
+    expect(statusIn(cluster).advice).toContain('a liveness probe or a start timeout')
+    expect(lossOf(cluster)).toMatchObject({ cause: 'crash', reason: 'start_interrupted' })
+  })
+})
+
+describe("a tool's exception in the start script", () => {
+  const exception = `${completed}\nException in thread "main" java.lang.RuntimeException: Invalid cluster.id in: /data`
+  const throwing = () => logs(running('kraft').poll(9_000).turn([1]).poll(500, stopped), [exception])
+
+  it('is no failure if a start follows it', () => {
+    const cluster = logs(throwing().poll(4_000, stopped), [starting]).poll(60_000, stopped)
+    expect([stateOf(cluster), cluster.maintenance]).toEqual(['starting', [1]])
+  })
+
+  it('is a failed start otherwise, until a start is logged', () => {
+    const cluster = throwing().poll(21_000, stopped)
+    expect([stateOf(cluster), cluster.maintenance]).toEqual(['cannot_start', []])
+    expect(stateOf(logs(cluster, [starting]))).toBe('starting')
+  })
+})

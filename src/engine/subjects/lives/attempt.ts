@@ -1,0 +1,41 @@
+/** Decides whether a start of a silent server is in progress. life.ts keeps the result in the server's record. */
+import { wallOf, type Instant } from '../../../model/time/instant.ts'
+import type { Outage, Silence } from './life.ts'
+
+/** A start that was not seen to end. */
+export interface Attempt {
+  /** `mono` ms. */
+  readonly since: number
+  /** `nothing`: the log's lines are too old to show that the process still runs, or the log cannot be read. */
+  readonly shownBy: 'process' | 'log' | 'nothing'
+}
+
+/** A killed process logs nothing, so the last line of a start shows it only for this long. */
+const loggedForMs = { starting: 900_000, started: 20_000 } as const
+
+/** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
+export const slowStartMs = 300_000
+
+export const isInProgress = (attempt: Attempt | undefined): boolean =>
+  attempt !== undefined && attempt.shownBy !== 'nothing'
+
+/** `outage` has the current port and cause, and the previous attempt. */
+export function nextAttempt(outage: Outage, silence: Silence, now: Instant): Attempt | undefined {
+  if (silence.isAlive === true) return undefined
+  const logged = loggedAttempt(outage, silence, now)
+  const hasOpenedPort = outage.port === 'reopened' && silence.port === 'open' && outage.cause?.cause !== 'port_taken'
+  if (silence.process !== 'new' && !hasOpenedPort) return logged
+  const seenSince = outage.attempt?.shownBy === 'process' ? outage.attempt.since : now.mono
+  return { since: logged?.since ?? silence.listensSince ?? seenSince, shownBy: 'process' }
+}
+
+/** Newer brokers open no port while they load their logs. */
+function loggedAttempt({ closedAgainAt = -Infinity }: Outage, silence: Silence, now: Instant): Attempt | undefined {
+  const { phase, start, exit } = silence.log
+  if (start === undefined || (phase !== 'starting' && phase !== 'started')) return undefined
+  const hasContainerExited = (silence.podReport?.at ?? -Infinity) >= wallOf(start.from, now)
+  const hasLoggedExit = phase === 'started' && exit !== undefined
+  if (hasContainerExited || hasLoggedExit || closedAgainAt >= start.from) return undefined
+  const isRecent = now.mono - start.lastLineAt <= loggedForMs[phase]
+  return { since: start.from, shownBy: isRecent && silence.isLogReadable ? 'log' : 'nothing' }
+}

@@ -1,0 +1,95 @@
+/** Measures how a lost broker left the cluster: until when Kafka treated it as alive, and when its session ended. */
+import type { Topology } from '../../../model/facts/topology.ts'
+import { wallOf } from '../../../model/time/instant.ts'
+import type { LostMember } from '../../records/failovers.ts'
+import type { Situation } from '../../situation.ts'
+import { sharingAnIsr } from '../../subjects/brokers/handovers.ts'
+
+/** In a clean shutdown, a broker leaves the cluster before its port closes, or at most this long after. */
+export const leavesWithinMs = 3_000
+
+export function isQuorumLost({ judgement, history }: Situation): boolean {
+  return judgement.quorums.get(history.coordinator ?? 'zookeeper')?.available === false
+}
+
+/** Metadata that was read after a broker went down. Older metadata says nothing about that failure. */
+export interface MetadataAfterLoss {
+  /** Unix ms. */
+  readonly readAt: number
+  readonly topology: Topology
+  /** Whether the metadata lists the lost broker. */
+  readonly isListed: boolean
+}
+
+type SessionEnd = Situation['history']['sessions']['ends']['newest'][number]
+
+export function withDeparture(member: LostMember, situation: Situation): LostMember {
+  const metadata = metadataAfterLoss(member, situation)
+  const givenUpAt = member.givenUpAt ?? leftClusterAt(sessionEndOf(member, situation), metadata)
+  const isNeeded = metadata !== undefined && givenUpAt === undefined && isTreatedAsAlive(member, metadata, situation)
+  return {
+    ...member,
+    ...(mayHaveStoppedWithoutQuorum(member, situation) && { hadNoQuorum: true }),
+    neededAt: isNeeded ? metadata.readAt : member.neededAt,
+    givenUpAt,
+  }
+}
+
+/** Sessions that ended after the broker had left belong to its later starts. */
+export function sessionEndOf(
+  { id, lostAt, givenUpAt = Infinity }: LostMember,
+  { history }: Situation,
+): SessionEnd | undefined {
+  const ends = history.sessions.ends.newest.filter(
+    (end) => end.broker === Number(id) && end.at.wall >= lostAt - leavesWithinMs,
+  )
+  return ends.findLast((end) => end.at.wall <= givenUpAt) ?? ends[0]
+}
+
+/** ZooKeeper's loss can show after the exit of a broker that had nothing left to hand over, and yet have come first. */
+function mayHaveStoppedWithoutQuorum({ id, lostAt }: LostMember, situation: Situation): boolean {
+  const { coordinator, topology } = situation.history
+  if (coordinator !== 'zookeeper' || situation.at.wall - lostAt > leavesWithinMs) return false
+  return isQuorumLost(situation) && topology !== undefined && !sharingAnIsr(topology.partitions).has(Number(id))
+}
+
+export function metadataAfterLoss({ id, lostAt }: LostMember, { view, at }: Situation): MetadataAfterLoss | undefined {
+  if (view.topology === undefined) return undefined
+  const readAt = wallOf(view.topology.at.mono, at)
+  if (readAt < lostAt) return undefined
+  const topology = view.topology.value
+  return { readAt, topology, isListed: topology.brokers.some((broker) => broker.id === Number(id)) }
+}
+
+function leftClusterAt(session: SessionEnd | undefined, metadata: MetadataAfterLoss | undefined): number | undefined {
+  if (session !== undefined) return session.at.wall
+  return metadata?.isListed === false ? metadata.readAt : undefined
+}
+
+/** Whether Kafka still treats a lost broker as alive, which it would not do after a clean shutdown. */
+function isTreatedAsAlive(
+  member: LostMember,
+  { isListed, topology }: MetadataAfterLoss,
+  situation: Situation,
+): boolean {
+  if (!isListed || member.cause !== 'unknown' || member.backAt !== undefined) return false
+  // With ZooKeeper, a broker that stops cleanly leaves its ISRs, and stays registered while it closes its logs.
+  const isInUse = situation.history.mode === 'kraft' || sharingAnIsr(topology.partitions).has(Number(member.id))
+  return isInUse && isWitnessed(member.lostAt, situation)
+}
+
+/**
+ * Whether at least one broker has responded continuously since before `lostAt`. If none has, the whole cluster may have
+ * restarted. Finding the lost broker in the metadata then proves no crash, because it may have registered again.
+ */
+function isWitnessed(lostAt: number, { judgement, history, at }: Situation): boolean {
+  return [...judgement.brokers].some(([id, { state }]) => {
+    const { silence } = history.sessions.responseTimes.get(id) ?? {}
+    return state === 'up' && (silence === undefined || wallOf(silence.to, at) < lostAt)
+  })
+}
+
+/** Whether Kafka kept treating the lost broker as alive for longer than it does in a clean shutdown. */
+export function wasStillNeeded({ neededAt, lostAt }: LostMember): boolean {
+  return neededAt !== undefined && neededAt - lostAt > leavesWithinMs
+}

@@ -1,0 +1,154 @@
+/**
+ * Decides whether a server stopped cleanly. Only a completed shutdown, or its timing, proves that. A signal does not,
+ * because a supervisor kills a process whose shutdown hangs.
+ */
+import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
+import { probeResponsesOf } from '../../../model/facts/liveness.ts'
+import { wallOf } from '../../../model/time/instant.ts'
+import type { Judgement } from '../../judgement.ts'
+import { lifeOf } from '../../questions/servers/exits.ts'
+import { lossesOf, type Process } from '../../questions/servers/processes.ts'
+import type { LostMember } from '../../records/failovers.ts'
+import type { Situation } from '../../situation.ts'
+import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
+import type { ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
+import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
+import { lastResponseAt } from '../../subjects/brokers/responses.ts'
+import { kraftTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
+import type { Outage } from '../../subjects/lives/life.ts'
+import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
+import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeparture } from '../failovers/departure.ts'
+import { sessionTimeoutMs } from './signs.ts'
+
+type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+
+interface SilentBroker {
+  readonly id: number
+  readonly outage: Outage
+  readonly log: ExitEvidence
+  readonly situation: Situation
+  readonly previous: Judgement
+}
+
+/** `loss` has the times of the broker's departure, which outlast a restart of the exporter. */
+type Proof = (loss: LostMember, broker: SilentBroker) => boolean
+
+/** undefined: there is no evidence yet. */
+export function brokerStop(broker: SilentBroker): Outage['stop'] {
+  const { id, outage, situation } = broker
+  const recorded = lossesOf(situation).findLast(
+    (loss) => loss.kind === 'broker' && loss.id === String(id) && (loss.backAt ?? loss.overAt) === undefined,
+  )
+  const loss = recorded && withDeparture(recorded, situation)
+  const isShownBy = (...proofs: readonly Proof[]): boolean =>
+    loss !== undefined && proofs.some((holds) => holds(loss, broker))
+  // A start that fails deregisters just as a clean stop does.
+  const clean = loss?.hasNeverServed === true ? 'presumed_clean' : 'clean'
+  if (outage.stop === 'clean' && clean === 'clean') return 'clean'
+  if (isShownBy(closedSession, loggedShutdown, lateHandover)) return clean
+  // Without a quorum a broker cannot deregister, so a clean stop looks like a crash.
+  if (loss?.hadNoQuorum !== true) {
+    if (isShownBy(expiredSession)) return 'unclean'
+    if (isShownBy(promptDeparture)) return clean
+    if (isShownBy(exitWhileNeeded)) return 'unclean'
+  }
+  return outage.stop === 'presumed_clean' || isPresumedClean(broker) ? 'presumed_clean' : undefined
+}
+
+const hasExited = ({ id, outage, situation }: SilentBroker): boolean =>
+  outage.hasExited === true || isPortClosed(downReasonOf(situation.judgement, id))
+
+const closedSession: Proof = (loss, { situation }) => sessionEndOf(loss, situation)?.kind === 'closed'
+
+/** The broker must have been lost during the logged shutdown, or else that shutdown may be another process's. */
+const loggedShutdown: Proof = ({ lostAt }, { log: { shutdown } }) =>
+  shutdown?.until !== undefined && shutdown.from - leavesWithinMs <= lostAt && lostAt <= shutdown.until + leavesWithinMs
+
+/**
+ * A broker that seemed to have crashed hands over its partitions while it is still registered in ZooKeeper. So a proxy or
+ * a firewall had refused the probes. KRaft gives no such proof: it also moves a dead broker's partitions before fencing.
+ */
+const lateHandover: Proof = (loss, { id, outage, situation: { history, judgement }, previous }) => {
+  const isOldProcess = loss.givenUpAt === undefined && outage.attempt === undefined
+  if (history.mode !== 'zookeeper' || !isOldProcess || !wasStillNeeded(loss)) return false
+  const [before, now] = [previous, judgement].map(({ replication }) => replication?.perBroker.get(id))
+  if (before?.inSync === undefined || now?.inSync === undefined) return false
+  const haveLeadersMoved =
+    now.leaders < before.leaders && now.inSync < before.inSync && now.replicas === before.replicas
+  // A failed disk moves partitions too, but leaves the replicas on the other disks in sync.
+  return haveLeadersMoved && history.topology !== undefined && !sharingAnIsr(history.topology.partitions).has(id)
+}
+
+/** A clean stop that takes long to close the logs can look like an expiry, unless `dump` showed the expiry's time. */
+const expiredSession: Proof = (loss, broker) => {
+  const end = sessionEndOf(loss, broker.situation)
+  return end?.kind === 'expired' && (end.announced !== undefined || !hasExited(broker))
+}
+
+/** The last heartbeat before a crash is at most a third of the timeout old, so more than this share remains. */
+const minSessionShare = 0.6
+
+/** The broker left before its session could expire. Its port need not refuse: a stopped pod's address just disappears. */
+const promptDeparture: Proof = ({ isFoundLost, isUnregistered, lostAt, givenUpAt, sessionMs }, { id, situation }) => {
+  if (isFoundLost || isUnregistered === true || givenUpAt === undefined) return false
+  if (givenUpAt - lostAt <= leavesWithinMs) return true
+  const { at, view, history } = situation
+  const configs = view.configs?.value
+  // ZooKeeper's default differs between versions of Kafka.
+  const timeoutMs =
+    history.mode === 'kraft' ? kraftTimeoutMs(configs) : (sessionMs ?? configuredSessionTimeoutMs(configs, id) ?? 0)
+  const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
+  return givenUpAt - wallOf(answeredAt, at) <= minSessionShare * timeoutMs
+}
+
+const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(broker) && wasStillNeeded(loss)
+
+/** With ZooKeeper, a broker that has handed over its partitions stays registered until it has closed its logs. */
+function isPresumedClean(broker: SilentBroker): boolean {
+  const { id, log, situation } = broker
+  const { at, history, judgement } = situation
+  // The log's clock may differ too much from the exporter's for a proof.
+  if (log.shutdown?.until !== undefined) return true
+  // A single broker hands over no leadership, and no other broker can report that it has left.
+  if (judgement.brokers.size === 1) return hasExited(broker) || log.shutdown !== undefined
+  const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
+  const mayHaveExpired = at.mono - answeredAt > minSessionShare * sessionTimeoutMs(id, situation)
+  return !mayHaveExpired && (isDeregistered(id, situation) || hasLeftIsrsToStop(broker, answeredAt))
+}
+
+/** A broker that fell behind is in no ISR either. It must have left them just now, or after its stop was announced. */
+function hasLeftIsrsToStop({ id, log, situation }: SilentBroker, answeredAt: number): boolean {
+  const { history, turns, podRestarts = [] } = situation
+  const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
+  if (log.shutdown !== undefined && leftAt > -Infinity) return true
+  // A broker that is still catching up left its ISRs in the stop before this one.
+  if (leftAt <= (lifeOf(situation, 'broker', id)?.returnedAt ?? -Infinity)) return false
+  const announced = [...turns, ...podRestarts].flatMap(({ servers }) => servers)
+  const wasInSync = announced.some((server) => server.id === String(id) && server.seen?.wasInSync === true)
+  return wasInSync || hasJustHandedOver(history.handovers, id, answeredAt)
+}
+
+/** Checks the probes' responses as well as the topology, because on a large cluster the probes are far more frequent. */
+export function isDeregistered(id: number, { view }: Moment): boolean {
+  const answers = [...probeResponsesOf(view.liveness?.value).values()]
+  const isInNoAnswer = answers.length > 0 && answers.every(({ brokerIds }) => !brokerIds.includes(id))
+  return isInNoAnswer || view.topology?.value.brokers.every((broker) => broker.id !== id) === true
+}
+
+/** A shorter absence proves nothing: a new leader briefly reports every voter as missing, and a probe may be lost. */
+const minAbsenceMs = 5_000
+
+/** Whether a working quorum has missed a voter that went down at this time (`mono` ms). */
+export function hasLeftQuorum(kind: Process['kind'], since: number, { at, judgement }: Moment): boolean {
+  const quorum = judgement.quorums.get(kind === 'zookeeper' ? 'zookeeper' : 'kraft')
+  return seemsAvailable(quorum) === true && at.mono - since >= minAbsenceMs
+}
+
+/**
+ * A voter has no controlled shutdown, so a clean stop and a kill look the same from outside. One that hangs or is cut off
+ * has not stopped. Without a probe, or without an address, as when its pod is deleted, only the quorum shows its stop.
+ */
+export function voterStop({ kind, reason }: Process, { since }: Outage, moment: Moment): Outage['stop'] {
+  const hasVanished = (reason === undefined || reason === 'no_route') && hasLeftQuorum(kind, since, moment)
+  return isPortClosed(reason) || hasVanished ? 'presumed_clean' : undefined
+}
