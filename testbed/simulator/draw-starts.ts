@@ -49,8 +49,20 @@ const missedExit: Episode = (random, broker) => [
   ...failedStarts(random, broker),
 ]
 
+const hungShutdown: Episode = (_, broker) => [
+  { after: 0, do: 'take-turn', broker },
+  { after: 2, do: 'stop-and-hang', broker },
+  { after: 35, do: 'wait' },
+]
+
+const slowStart: Episode = (random, broker) => [
+  ...exit(random, broker),
+  { after: random.integer(3, 25), do: 'start-slowly', broker },
+  { after: random.pick([10, 50]), do: 'wait' },
+]
+
 const pasts = [repairedStart, repairedStart, missedStart, secondProcesses]
-const endings = [exit, killInTurn, killInTurn, failedStarts, missedExit]
+const endings = [exit, killInTurn, killInTurn, failedStarts, missedExit, hungShutdown, slowStart]
 
 export function drawStarts(seed: number): Story {
   const random = new Prng(seed)

@@ -27,11 +27,21 @@ const missedStart: readonly TimedAct[] = [
 
 const secondProcesses = [4, 6, 6].map((after): TimedAct => ({ after, do: 'start-twice', broker }))
 
+const hungShutdown: readonly TimedAct[] = [
+  { after: 4, do: 'take-turn', broker },
+  { after: 2, do: 'stop-and-hang', broker },
+  { after: 55, do: 'start-slowly', broker },
+  { after: 60, do: 'wait' },
+]
+
 export const startStories: Readonly<Record<string, Story>> = {
   /** The controller comes up in each attempt, so the advice was "Wait for broker 3: it is starting". */
   'failed-starts-of-a-combined-node': { setup: combined, acts: loopInTurn('stray-directory') },
   /** After the repair, may-stop refused for ten minutes because of a crash loop. */
   'failed-starts-with-zookeeper': { setup: zookeeper, acts: loopInTurn('stray-directory') },
+  /** The signal made the kill maintenance, and the step during the log recovery was "Start broker 3". */
+  'hung-shutdown-and-slow-start': { setup: zookeeper, acts: hungShutdown },
+  'hung-shutdown-and-slow-start-with-kraft': { setup: { ...combined, combined: false }, acts: hungShutdown },
   'starts-that-log-nothing': { setup: combined, acts: loopInTurn('unlogged') },
   /** The log still ended with a completed shutdown, so the kill was maintenance. */
   'kill-after-a-missed-start': {

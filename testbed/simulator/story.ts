@@ -50,6 +50,10 @@ export type BrokerAction =
   | 'start'
   /** The start script of a running broker is run again. The second process logs its failure to the same file. */
   | 'start-twice'
+  /** The start recovers the logs for 45 s. */
+  | 'start-slowly'
+  /** The shutdown hands nothing over, and a supervisor kills the process after 30 s. */
+  | 'stop-and-hang'
   /** Takes the second of the broker's two log directories offline. It holds the partitions with odd numbers. */
   | 'fail-disk'
   | 'hang-disk'

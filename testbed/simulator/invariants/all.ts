@@ -23,7 +23,13 @@ import {
 import { reloadEqualsFreshStart } from './reload.ts'
 import { missedTimeMakesLowerBounds } from './restart.ts'
 import { yesIsSafe } from './safe-yes.ts'
-import { failedStartHolds, killIsNoMaintenance, responseEndsCause, startEndsCrashLoop } from './server-state.ts'
+import {
+  failedStartHolds,
+  killIsNoMaintenance,
+  noSecondProcess,
+  responseEndsCause,
+  startEndsCrashLoop,
+} from './server-state.ts'
 import {
   stepsBlameOnlyWhatFailed,
   stepsCanBeCarriedOut,
@@ -68,5 +74,6 @@ export const invariants: readonly Invariant[] = [
   { number: 12, check: failedStartHolds, isCheap: true },
   { number: 12, check: responseEndsCause, isCheap: true },
   { number: 12, check: killIsNoMaintenance, isCheap: true, graceMs: bounds.exitMs },
+  { number: 12, check: noSecondProcess, isCheap: true },
   { number: 12, check: startEndsCrashLoop, graceMs: bounds.recoveryMs },
 ]

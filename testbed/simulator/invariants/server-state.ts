@@ -90,6 +90,22 @@ export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }:
   }
 }
 
+/** After a failed start the steps stay the same through a supervisor's attempts, and warn against a second process. */
+export function* noSecondProcess({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
+  if (cluster.setup.followsLogs !== true) return
+  for (const { id, process, since } of cluster.brokers) {
+    const line = cluster.lifeEvents.findLast(({ broker }) => broker === id)
+    const isLogged = line?.what === 'starting' && line.at === since && !line.isMissed && since > cluster.watchedSince
+    if (process !== 'starting' || !isLogged || cluster.now < since + bounds.logLineMs) continue
+    const hasFailed = rowOf(outputs, id)?.includes('cannot start') === true
+    for (const { action, kind, targets, text } of outputs.status.nextSteps) {
+      const startsIt = action === 'start' && kind === 'broker' && targets.map(voterNumberOf).includes(id)
+      const warns = hasFailed && text.includes('do not start a second process')
+      if (startsIt && !warns) yield ['a step starts a broker that is starting', text]
+    }
+  }
+}
+
 export function* startEndsCrashLoop({ truth: { cluster, chronicle }, outputs }: Moment): Iterable<Objection> {
   for (const { id } of cluster.brokers) {
     const failed = cluster.lifeEvents.filter((event) => event.broker === id && isFailedStart(event))

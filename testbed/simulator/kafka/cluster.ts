@@ -51,6 +51,8 @@ export interface Broker {
   /** The controller has granted a controlled shutdown. */
   hasHandedOver: boolean
   wasKilled: boolean
+  /** The current start recovers the logs, or the current shutdown hangs. */
+  isSlow?: boolean
   /** The error with which the latest start has failed, or is going to. */
   startError: StartError | undefined
   /** A supervisor repeats the failed start. */

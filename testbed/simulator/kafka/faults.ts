@@ -25,6 +25,11 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
       if (process === 'paused') setProcess(cluster, broker, 'running')
       else start(cluster, broker)
       return
+    case 'start-slowly':
+    case 'stop-and-hang':
+      actOnBroker(cluster, action === 'start-slowly' ? 'start' : 'stop', id)
+      broker.isSlow = true
+      return
     case 'start-twice':
       if (process === 'running') log(cluster, broker, 'second-process')
       break

@@ -21,6 +21,7 @@ import { changeIsr, neededInSync, reconcile } from './partition.ts'
 export const startMs = 3_000
 /** A controlled shutdown that no controller answers ends as an unclean one. */
 const maxShutdownMs = 30_000
+const recoveryMs = 45_000
 const recordsPerStep = 10
 const catchUpPerStep = 150
 const throttledPerStep = 13
@@ -45,6 +46,7 @@ export function setProcess(cluster: Cluster, broker: Broker, process: Broker['pr
   if (process === 'starting' && broker.startError !== 'unlogged') log(cluster, broker, process)
   if (process === 'stopping') log(cluster, broker, 'signal')
   broker.process = process
+  broker.isSlow = false
   broker.since = cluster.now
   noteChange(cluster)
 }
@@ -60,7 +62,7 @@ function runProcess(cluster: Cluster, broker: Broker): void {
     if (!broker.wasKilled) log(cluster, broker, 'stopped')
     setProcess(cluster, broker, 'down')
   } else if (broker.process === 'starting') {
-    if (now - broker.since < startMs) cluster.isSettled = false
+    if (now - broker.since < (broker.isSlow === true ? recoveryMs : startMs)) cluster.isSettled = false
     else if (broker.startError !== undefined) exitWith(cluster, broker, broker.startError)
     // A new process can register only after the old session has ended. Until then it waits, or exits and is started again.
     else if (broker.session === undefined && quorumLeader !== undefined) finishStart(cluster, broker)
@@ -152,7 +154,8 @@ function runController(cluster: Cluster): void {
   const { mode } = cluster.setup
   for (const broker of cluster.brokers) {
     if (broker.disk === 'failed' && isAlive(broker)) broker.disk = 'offline'
-    else if (broker.process === 'stopping' && !broker.hasHandedOver) broker.hasHandedOver = true
+    else if (broker.process === 'stopping' && !broker.hasHandedOver && broker.isSlow !== true)
+      broker.hasHandedOver = true
     else continue
     noteChange(cluster)
   }
