@@ -44,6 +44,8 @@ import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
 import type { ConditionState } from './records/faults.ts'
 import { applyNewFact } from './update/apply-fact.ts'
 import { nextLives } from './tracking/lives/lives.ts'
+import { nextComplaints } from './tracking/complaints.ts'
+import type { Situation } from './situation.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant
@@ -61,6 +63,7 @@ export interface State extends WithClockSteps {
   readonly clientFiles?: ClientFiles | undefined
   /** Source name -> status, in the order in which the sources were added. */
   readonly sources: ReadonlyMap<string, SourceStatus>
+  readonly complaints?: Situation['complaints']
 }
 
 export interface StoreOptions {
@@ -443,7 +446,9 @@ export class Store {
     const situation = { at, view: fresh, history, judgement, conditions, turns, podRestarts }
     const ledger = nextLedger(before.ledger, before, situation)
     const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
-    this.#state = { ...before, ...situation, failovers, ledger, sources }
+    const judged = { ...before, ...situation, failovers, ledger, sources }
+    const complaints = nextComplaints(judged)
+    this.#state = complaints === before.complaints ? judged : { ...judged, complaints }
     for (const listener of this.#listeners) listener(this.#state, before)
     // Set last, so that after an exception the next tick judges again.
     if (this.mode === 'calm' && !isStarting) this.#steadyUntil = postponableUntil(this.#state)
@@ -462,10 +467,10 @@ export class Store {
 
 /** The servers' records need the verdicts, and an exit cause in turn proves that a broker is down. */
 function judgeWithLives(before: State, view: View, known: History, at: Instant) {
-  const { conditions, turns, podRestarts, failovers } = before
+  const { conditions, turns, podRestarts, failovers, complaints } = before
   const judgement = judge(view, known, at)
   const lives = nextLives(
-    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers },
+    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers, complaints },
     before.judgement,
   )
   if (lives === known.lives) return { history: known, judgement }

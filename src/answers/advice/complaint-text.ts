@@ -49,6 +49,7 @@ const symptoms: ReadonlySet<Reason> = new Set([
   'no_majority',
   'starting',
   'start_failed',
+  'start_interrupted',
   'quorum_timeout',
 ])
 /** For a symptom, these actions can only guess where to look. */
@@ -57,7 +58,7 @@ const guesses: ReadonlySet<Action> = new Set(['check_broker', 'check_network', '
 export function complaintOfStep({ kind, targets, reason, action, error }: Step, situation: Situation) {
   const isSymptom = symptoms.has(reason) || action === 'resume' || (kind === 'controller' && reason === 'catching_up')
   // These follow a check of the same server, which has the quote.
-  const isFollowUp = action === 'restart' || action === 'check_settings'
+  const isFollowUp = action === 'restart' || (action === 'check_settings' && reason !== 'start_interrupted')
   if (kind === 'topic' || !isSymptom || isFollowUp || error !== undefined) return undefined
   return firstComplaint(
     situation,

@@ -42,6 +42,7 @@ import {
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { sparedBrokers } from './shared-cautions.ts'
+import { withComplaint } from './complaint-text.ts'
 
 interface Row {
   /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
@@ -458,7 +459,10 @@ export const reasons: Readonly<Record<Reason, Row>> = {
 
 export const wordsOf: Words = (step, situation) => {
   const verb = isStartedByKubernetes(step, situation) ? { verb: 'make sure that Kubernetes starts' } : {}
-  const words = reasons[step.reason].words({ ...step, ...verb }, situation)
-  const evidence = [loggedErrorText(step) ?? [], podSentences(step, situation)].flat()
+  const usual = reasons[step.reason].words({ ...step, ...verb }, situation)
+  const quoting = withComplaint(usual, step, situation)
+  const words = quoting ?? usual
+  const error = quoting === undefined ? loggedErrorText(step) : undefined
+  const evidence = [error ?? [], podSentences(step, situation)].flat()
   return evidence.length === 0 ? words : { ...words, ...verb, details: [...evidence, ...(words.details ?? [])] }
 }

@@ -49,6 +49,8 @@ import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { allBrokersText } from '../advice/step-words.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from '../advice/life-text.ts'
+import { complaintAdvice } from '../advice/complaint-text.ts'
+import { absentVotersOf } from '../../engine/questions/servers/complaints.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
@@ -263,14 +265,16 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const text = `${underReplicatedClause(situation)}.`
     return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
   },
-  voters_missing: ({ judgement }, { quorum = 'zookeeper', steps }) => {
+  voters_missing: (situation, { quorum = 'zookeeper', steps }) => {
+    const { judgement } = situation
     const text = missingVotersText(quorum, judgement.quorums.get(quorum))
     if (steps.length > 0) return { text }
     return {
       text,
       advice: judgement.service.isManaged
         ? providerAdvice
-        : 'Check the log of the missing server, and its network to the others.',
+        : (complaintAdvice(situation, absentVotersOf(situation, quorum)) ??
+          'Check the log of the missing server, and its network to the others.'),
     }
   },
   controller_disputed: (_, { brokers: [byBrokers = -1, inZookeeper = -1] }) => {

@@ -4,6 +4,7 @@ import { brokers, capitalize, durationText } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { Wording } from './finding.ts'
+import { complaintAdvice } from '../advice/complaint-text.ts'
 
 const subjects: Readonly<Record<RequestSubject, string>> = {
   offsets: 'its offsets',
@@ -17,7 +18,9 @@ const subjects: Readonly<Record<RequestSubject, string>> = {
 
 export const noMoreRequests = 'The exporter sends no more such requests until the broker answers.'
 
-export function unansweredText(fault: ShownFault<'request_unanswered'>, { at, judgement }: Situation): Wording {
+export function unansweredText(fault: ShownFault<'request_unanswered'>, situation: Situation): Wording {
+  const { at, judgement } = situation
+  const complaint = complaintAdvice(situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])
   const { subject, since, isLost } = fault.detail
   const broker = brokers(fault.brokers)
   const duration = durationText(Math.round((at.mono - since) / 1_000))
@@ -34,7 +37,9 @@ export function unansweredText(fault: ShownFault<'request_unanswered'>, { at, ju
   return {
     text: `${capitalize(broker)} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}`,
     advice: [
-      `Check the disks of ${broker}, and take a thread dump (jstack).`,
+      complaint === undefined
+        ? `Check the disks of ${broker}, and take a thread dump (jstack).`
+        : `${complaint} Take a thread dump (jstack).`,
       `If no thread is blocked on ${causes.join(' or ')}, ${otherwise}.`,
       ...(isLost === true ? [] : [noMoreRequests]),
     ].join(' '),

@@ -20,6 +20,7 @@ import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
 import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf, serverLossesOf } from './servers.ts'
 import { allStretchesOf, peakMsOf, worstRunOf } from './worst-run.ts'
+import { complaintText } from './complaints.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
@@ -166,7 +167,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
       'Logs name only the partitions whose leader or ISR changed, or that rejected a write. They show neither stalled consumer groups nor alerts.',
     ],
   }
-  return { incident, rejections: rejections?.text, limits }
+  const cause = [incident.summary.cause, complaintText(parts, context) ?? []].flat().join(' ')
+  return { incident: { ...incident, summary: { ...incident.summary, cause } }, rejections: rejections?.text, limits }
 }
 
 /** These show that there are other servers, but name none. */

@@ -8,6 +8,7 @@ import type { Situation } from '../../situation.ts'
 import { diskExitCause, loggedExit, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import type { Outage, OwnCause } from '../../subjects/lives/life.ts'
 import { evidenceSince, withoutNewLaunchErrors, type ServerLog } from '../../subjects/lives/server-logs.ts'
+import { complaintOf } from '../../questions/servers/complaints.ts'
 
 export interface Followed extends Process {
   /** Set while the server is down. */
@@ -19,13 +20,17 @@ export interface Followed extends Process {
   readonly launchedUntil: number
 }
 
-export function ownCauseOf(server: Process, log: ExitEvidence, { judgement }: Situation): OwnCause | undefined {
+export function ownCauseOf(server: Process, log: ExitEvidence, situation: Situation): OwnCause | undefined {
   const logged = loggedExit(log, server.reason)
   const hasSignal = log.phase === 'stopping' || log.phase === 'interrupted'
   const mayBeDisk = server.kind === 'broker' && !hasSignal
-  const byDisks = mayBeDisk ? diskExitCause(judgement.disks, Number(server.id)) : undefined
+  const byDisks = mayBeDisk ? diskExitCause(situation.judgement.disks, Number(server.id)) : undefined
   const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
-  return exit && { exit }
+  // The exception of a timeout says only that the server gave up waiting.
+  const quote = exit?.cause === 'quorum_timeout' ? complaintOf(situation, server) : undefined
+  return (
+    exit && { exit: quote === undefined ? exit : { ...exit, detail: `it kept logging ${quote}`, error: undefined } }
+  )
 }
 
 /**

@@ -1,0 +1,140 @@
+import { describe, expect, it } from 'vitest'
+import { steadyAdviceOf } from '../../../src/answers/advice/full-advice.ts'
+import { statusOf } from '../../../src/answers/status/status.ts'
+import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
+import type { ParserSink } from '../../../src/collect/logs/parse/parser.ts'
+import { RecentErrors } from '../../../src/collect/logs/parse/recent-errors.ts'
+import { parsePage } from '../../../src/collect/logs/remote/page-schema.ts'
+import { Feed } from '../../../src/commands/sidecar/feed.ts'
+import { linesOf } from '../../../src/engine/questions/servers/log-writers.ts'
+import { complaintIn, complaintQuote } from '../../../src/engine/subjects/complaints.ts'
+import type { LogEvent } from '../../../src/model/facts/log-event.ts'
+import type { Logs } from '../../../src/model/facts/logs.ts'
+import { logsOf } from '../../../testbed/scenes/logs.ts'
+import { healthy, leaderless, quorumLost } from '../../../testbed/scenes/scenes.ts'
+import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
+import { ensemble, notServing } from '../../../testbed/scenes/coordinators.ts'
+import { run } from '../../../testbed/exporter/analyze.ts'
+
+/** A line each second, counted from the scenes' beginning. `#` stands for that second. */
+function repeated(text: string, from: number, to = from): string {
+  return Array.from({ length: to - from + 1 }, (_, i) => {
+    const time = new Date(startedAt.wall + (from + i) * 1_000).toISOString().replace('T', ' ').replace('.', ',')
+    return `[${time.slice(0, -1)}] ${text.replace('#', String(Math.abs(from + i)))}\n`
+  }).join('')
+}
+
+function parsed(log: string): Logs {
+  const [file, errors] = ['/logs/server.log', new RecentErrors()]
+  const newest: LogEvent[] = []
+  const sink: ParserSink = {
+    line: () => undefined,
+    event: (event) => newest.push(event),
+    error: (error) => errors.add(file, error, error.at ?? 0),
+  }
+  const parser = createParser({ file, component: 'kafka', timeZone: 'UTC' })
+  parser.take(log, sink)
+  parser.flush(sink)
+  return logsOf({ newest, errors: errors.all })
+}
+
+const fetcher = (leader: number): string => `[ReplicaFetcher replicaId=3, leaderId=${leader}, fetcherId=0]`
+const fetchWarning = (exception: string, leader = 1): string =>
+  `WARN ${fetcher(leader)} Error in response for fetch request (type=FetchRequest) (kafka.server.ReplicaFetcherThread)\n${exception}`
+const warning = (exception: string): string => `WARN [Thing id=3] Attempt # failed (kafka.Any)\n${exception}`
+const wrongPassword = `ERROR ${fetcher(1)} Connection to node 1 (kafka1:#) failed authentication due to: Invalid username or password (kafka.Any)`
+const slowSync =
+  'WARN fsync-ing the write ahead log in SyncThread:3 took 40#ms (org.apache.zookeeper.server.persistence.FileTxnLog)'
+const unknown = warning('a.b.OddException: no such key')
+const statusWith = (store: TestStore, log: string) =>
+  statusOf(store.receives('logs', parsed(log)).tick(100).state, { version: '', changes: [] })
+
+describe('the complaint of a server whose fault began at 0 s, while broker 2 and zk2 are down', () => {
+  function quoteIn(log: string): string | undefined {
+    const period = { from: startedAt.wall, until: startedAt.wall + 30_000, downPeers: [2, 'zk2'] }
+    const line = complaintIn(linesOf(parsed(log)), period)
+    return line && complaintQuote(line)
+  }
+
+  it.each([
+    ['an error', repeated(wrongPassword, 1, 30), 'Invalid username or password'],
+    ['a warning with an exception', repeated(unknown, 1, 30), '"Attempt 30 failed: no such key"'],
+    ['why a fetch fails', repeated(fetchWarning('a.b.SslException: bad chain'), 1, 30), 'bad chain'],
+    ['slow syncs that led up to it', repeated(slowSync, -60, 30) + repeated(unknown, 1, 30), 'fsync-ing'],
+    ['slow syncs, despite one of yesterday', repeated(slowSync, -86_400) + repeated(slowSync, 1, 30), 'fsync-ing'],
+    ['the new line beside an old one', repeated(wrongPassword, -10, 30) + repeated(unknown, 1, 30), 'no such key'],
+    ['free of secrets', repeated(warning('a.b.OddException: got password=hunter2'), 1, 30), '[hidden]'],
+  ])('is %s', (_, log, words) => {
+    expect(quoteIn(log)).toContain(words)
+  })
+
+  it.each([
+    ['a burst', repeated(wrongPassword, 1, 3)],
+    ['what it logged while healthy', repeated(wrongPassword, -10, 30)],
+    ['syncs that have long been slow', repeated(slowSync, -600, 30)],
+    ['a warning without an exception', repeated(warning(''), 1, 30)],
+    ['a lost connection', repeated(fetchWarning('java.io.IOException: Connection to 1 was disconnected'), 1, 30)],
+    ['about the id of a down peer', repeated(fetchWarning('a.b.SslException: bad chain', 2), 1, 30)],
+    ['about the host of a down peer', repeated(warning('java.net.UnknownHostException: zk2: unknown'), 1, 30)],
+  ])('is not %s', (_, log) => {
+    expect(quoteIn(log)).toBeUndefined()
+  })
+})
+
+it('shows no warning of a healthy server', () => {
+  expect(statusWith(healthy(), repeated(unknown, -100, 0)).findings).toEqual(statusWith(healthy(), '').findings)
+})
+
+it('quotes the repeated error of a start that timed out, and not its cancellation', () => {
+  const fatal =
+    'ERROR [BrokerServer id=3] Fatal error during broker startup. Prepare to shutdown (kafka.server.BrokerServer)\njava.util.concurrent.CancellationException'
+  const store = leaderless()
+  statusWith(store, repeated(wrongPassword, 5, 18) + repeated(fatal, 19))
+  expect(steadyAdviceOf(store.state)).toMatch(/^Look into what broker 3 keeps logging.*Invalid username or password/)
+  expect(steadyAdviceOf(store.state)).not.toContain('Cancellation')
+})
+
+it.each([
+  [5, true],
+  [-30, false],
+])('analyze quotes a line that began %i s after a stop: %s', async (from, isQuoted) => {
+  const own = (text: string, at: number): string => repeated(`INFO ${text} (kafka.server.BrokerServer)`, at)
+  const { out } = await run(
+    ['-'],
+    [
+      own('[KafkaRaftServer nodeId=3] Kafka Server started', -60),
+      repeated(unknown, from, -1),
+      own('Terminating process due to signal SIGTERM', 0),
+      own('[BrokerServer id=3] shut down completed', 1),
+      own('[BrokerServer id=3] Starting broker', 4),
+      repeated(unknown, 5, 60),
+    ].join(''),
+  )
+  expect(out.includes('3 kept logging: "Attempt')).toBe(isQuoted)
+})
+
+it('replaces the guess about a lost quorum, in steady words, while the line repeats', () => {
+  const store = quorumLost()
+  const adviceAfter = (seconds: number, lastLineAt: number): string => {
+    const logs = parsed(repeated(slowSync, -20, lastLineAt))
+    const newest = logs.newest.map((event) => ({ ...event, host: 'zk3' }))
+    for (let i = 0; i < seconds; i++) {
+      store.pass(1_000).receives('zookeeper', ensemble(notServing, notServing, notServing))
+      store.receives('liveness', store.state.view.liveness?.value).receives('logs', { ...logs, newest })
+    }
+    return steadyAdviceOf(store.state)
+  }
+  const advice = adviceAfter(20, 2)
+  expect(advice).toContain('Look into what ZooKeeper server zk3:2181 keeps logging: "fsync-ing')
+  expect(advice).not.toContain('network')
+  expect(adviceAfter(2, 20)).toBe(advice)
+  expect(adviceAfter(70, 20)).toContain('Check the network')
+})
+
+it("serves a sidecar's warnings where an older exporter ignores them", () => {
+  const feed = new Feed(() => startedAt, false)
+  feed.take(parsed(repeated(unknown, 0) + repeated(wrongPassword, 0)))
+  expect(parsePage(JSON.stringify(feed.page('', 0)))).toMatchObject({
+    value: { errors: [{ level: 'error' }], warnings: [{ level: 'warn' }] },
+  })
+})
