@@ -556,7 +556,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationstuck
 
-      # The exporter fires this when there were more than 10 elections in 5 minutes.
+      # The exporter fires this when more leaders were elected in 5 minutes than restarts explain.
       # Default wait: 75 s.
       - alert: KafkaControllerUnstable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerUnstable"})

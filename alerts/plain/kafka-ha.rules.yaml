@@ -351,7 +351,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
-  # The exporter fires this when there were more than 10 elections in 5 minutes.
+  # The exporter fires this when more leaders were elected in 5 minutes than restarts explain.
   # Default wait: 75 s.
   - alert: KafkaControllerUnstable
     expr: |-

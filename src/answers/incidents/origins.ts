@@ -291,7 +291,6 @@ const asCause = {
   metadata_disputed: noCause,
   metadata_not_fetched: noCause,
   quorum_unstable: effect,
-  controller_unstable: effect,
   records_truncated: effect,
   canary_records_lost: effect,
   unclean_election: effect,

@@ -6,11 +6,11 @@ import type { Failure, FailureReason } from '../../model/helpers/result.ts'
 import type { State } from '../../engine/store.ts'
 import {
   electionWindowMs,
-  isUnstable,
   seemsAvailable,
   type QuorumKind,
   type QuorumVerdict,
 } from '../../engine/subjects/quorum/quorum.ts'
+import { isUnstable } from '../../engine/questions/quorum/instability.ts'
 import { entry, type Entry } from './kinds.ts'
 import { faultOrEnd, type LoggedState } from './logged-state.ts'
 import { haveElectionsResumed, doQuorumServersAgree, wouldShowLostVoter } from '../../engine/tracking/fault-ends.ts'
@@ -66,7 +66,7 @@ export function quorumEntries(state: State, logged: LoggedState): readonly Entry
   const entries = [...judgement.quorums]
     .flatMap(([kind, verdict]) => [
       ...availabilityEntries(state, logged, kind, verdict),
-      ...leadershipEntries(logged, kind, verdict),
+      ...leadershipEntries(state, logged, kind, verdict),
     ])
     .map((found) => withBrokerNames(state, found))
   const disputed = judgement.disagreements.get('quorum')
@@ -121,6 +121,7 @@ function availabilityEntries(
 }
 
 function leadershipEntries(
+  state: State,
   logged: LoggedState,
   kind: QuorumKind,
   { leader, epoch, recentElections }: QuorumVerdict,
@@ -129,7 +130,7 @@ function leadershipEntries(
   // Hysteresis: an unstable quorum is logged as stable again only after `electionWindowMs` without an election. A
   // quorum without a known leader shows no elections either, and is not stable.
   const wasUnstable = logged.last(`${kind} unstable`) === true
-  const keepsElecting = isUnstable(recentElections) || (wasUnstable && recentElections > 0)
+  const keepsElecting = isUnstable(state, kind) || (wasUnstable && recentElections > 0)
   if (logged.hasChanged(`${kind} unstable`, faultOrEnd(keepsElecting, leader !== undefined))) {
     const elections = { kind, elections: recentElections, minutes: electionWindowMs / 60_000 }
     entries.push(keepsElecting ? entry('quorum_restless', elections) : entry('quorum_settled', { kind }))

@@ -98,12 +98,14 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   controller_silent: each(unknowns.controllerSilentText),
   metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),
   quorum_unstable: (faults, state) =>
-    detailsOf(faults).map((kind) => ({
-      text: `${quorumHas[kind]} had ${state.judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
-      advice:
-        complaintAdvice(state, votersOf(state, kind)) ??
-        "Check the disks, the load and the network of the quorum's servers.",
-    })),
+    detailsOf(faults)
+      .filter((kind) => kind !== undefined)
+      .map((kind) => ({
+        text: `${quorumHas[kind]} had ${state.judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
+        advice:
+          complaintAdvice(state, votersOf(state, kind)) ??
+          "Check the disks, the load and the network of the quorum's servers.",
+      })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperSilentText),
   quorum_suspect: each(unknowns.unprovenQuorumText),

@@ -27,7 +27,7 @@ const conditions: Readonly<Record<AlertName, string>> = {
   KafkaQuorumNoFailureMargin: 'voters are missing, and the quorum is not known to tolerate another failure',
   KafkaMigrationUnsafe: 'a migration to KRaft has a dangerous fault, which the label "problem" names',
   KafkaMigrationStuck: 'a migration to KRaft is held up by a fault, which the label "problem" names',
-  KafkaControllerUnstable: 'there were more than 10 elections in 5 minutes',
+  KafkaControllerUnstable: 'more leaders were elected in 5 minutes than restarts explain',
   KafkaRecordsTruncated: 'a partition has lost committed records within the last hour',
   KafkaCanaryRecordsLost: 'a new leader has lacked acknowledged canary records within the last hour',
   KafkaUncleanLeaderElection: 'a replica outside the ISR has become the leader within the last hour',

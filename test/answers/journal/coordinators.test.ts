@@ -177,7 +177,7 @@ describe('the journal of a quorum', () => {
         )
       })
     expect(epochs(3)).toContain('voters take no part in the quorum kraft 103')
-    expect(epochs(4, 5, 8)).toContain('the quorum elects again and again kraft 5 5')
+    expect(epochs(4, 5, 6, 8)).toContain('the quorum elects again and again kraft 4 5')
     expect(epochs(9)).toEqual(['quorum leader kraft 101 9'])
     store.tick(300_000)
     expect(epochs(9)).toEqual(['the quorum keeps its leader kraft'])

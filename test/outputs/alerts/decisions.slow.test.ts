@@ -145,7 +145,7 @@ describe('a decision', () => {
   ])('on KafkaControllerUnstable, for %s', (_, everySeconds, state) => {
     const exporter = new Exporter()
     let second = 0
-    const voters = [101, 102, 103].map((id) => replica(id, 5_000, 0))
+    const voters = [101, 102, 103, 104, 105].map((id) => replica(id, 5_000, 0))
     exporter.pass(310, () =>
       exporter.store
         .receives('liveness', liveness({ 1: up({ kraft: true }), 2: up({ kraft: true }), 3: up({ kraft: true }) }))

@@ -98,7 +98,6 @@ export function nextKraft(
   const best = bestOf(described, before.voters?.length === 1 ? undefined : before.newest, now)
   const leadership = best && { leader: String(best.leaderId), epoch: best.leaderEpoch, at: now }
   const answered = nextAnswered(before.answered, quorum)
-  const hadNoMajority = before.undescribedSince !== undefined || before.tooFewSince !== undefined
   const logEnds: LogEnds = before.logEnds ?? new Map()
   const memory: KraftMemory = {
     voters: best?.voters.map(({ id }) => id) ?? before.voters,
@@ -107,7 +106,7 @@ export function nextKraft(
     answered,
     unreached: before.unreached ?? 0,
     newest: leadership ?? before.newest,
-    elections: countElections(before.elections, before.newest, leadership, now, hadNoMajority),
+    elections: countElections(before.elections, before.newest, leadership, now),
     leaderlessSince: undefined,
     undescribedSince: since(best === undefined, before.undescribedSince, now),
     tooFewSince: undefined,

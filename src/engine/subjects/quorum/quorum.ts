@@ -27,7 +27,7 @@ export interface QuorumVerdict {
   /** The leader's id, or its `host:port` if it is a ZooKeeper server whose id is unknown. */
   readonly leader?: string | undefined
   readonly epoch?: number | undefined
-  /** The number of elections within the last five minutes. */
+  /** The new leaderships that were observed within the last five minutes. */
   readonly recentElections: number
   /**
    * Member -> log entries or transactions behind the leader. The key is the member's id, or `host:port` if a ZooKeeper
@@ -135,42 +135,34 @@ export function isOlderEpoch(epoch: number | undefined, newest: Leadership | und
 
 /** The elections since the exporter started. */
 export interface ElectionCount {
+  /** By epochs, so it includes the elections that had no winner. */
   readonly total: number
-  /** The elections of the last five minutes, with the time (`mono` ms) at which they were seen. */
-  readonly recent: readonly { readonly at: number; readonly count: number }[]
+  /**
+   * When (`mono` ms) each new leadership of the last five minutes was seen. Epochs say nothing about stability: a voter
+   * that is cut off keeps raising its own, and its return then causes one election that skips dozens.
+   */
+  readonly recent: readonly { readonly at: number }[]
 }
 
 /** How long an election counts as recent. */
 export const electionWindowMs = 300_000
 
-/**
- * Adds the elections since the last poll. `leadership` is undefined while there is no leader.
- *
- * `hadNoMajority` means that a majority of the voters was missing for a while. During that time, candidates keep
- * starting elections that they cannot win. That is no sign of an unstable quorum, so those elections are counted as one
- * recent election.
- */
+/** Adds the elections since the last poll. `leadership` is undefined while there is no leader. */
 export function countElections(
   { total, recent }: ElectionCount = { total: 0, recent: [] },
   before: Leadership | undefined,
   leadership: Leadership | undefined,
   now: number,
-  hadNoMajority = false,
 ): ElectionCount {
   const count = leadership === undefined || before === undefined ? 0 : electionsBetween(before, leadership)
   const kept = recent.some(({ at }) => now - at >= electionWindowMs)
     ? recent.filter(({ at }) => now - at < electionWindowMs)
     : recent
-  return { total: total + count, recent: count === 0 ? kept : [...kept, { at: now, count: hadNoMajority ? 1 : count }] }
+  return { total: total + count, recent: count === 0 ? kept : [...kept, { at: now }] }
 }
 
 export function recentElections({ recent }: ElectionCount, now: number): number {
-  return recent.reduce((sum, { at, count }) => sum + (now - at < electionWindowMs ? count : 0), 0)
-}
-
-/** Whether there were more elections than a rolling restart causes, which is at most one per voter. */
-export function isUnstable(recentElections: number): boolean {
-  return recentElections >= 5
+  return recent.filter(({ at }) => now - at < electionWindowMs).length
 }
 
 /**

@@ -8,6 +8,7 @@
 import type { FactName } from '../../../model/sources.ts'
 import { stableAfterMs } from '../failovers/failure-runs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
+import { isUnstable } from '../../questions/quorum/instability.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { unreachableLeaders } from '../../questions/what-if/pending-failover.ts'
 import * as certificates from './certificates.ts'
@@ -141,7 +142,10 @@ export const faultKinds = {
       ...ofQuorum,
       isUrgent: true,
       // The controller recovers some seconds after the quorum, and its alert must stay inhibited until then.
-      lingers: ({ judgement }, overMs): boolean => judgement.controller?.up === false && overMs < 60_000,
+      // An unstable quorum will be lost again, which should page only once.
+      lingers: (situation, overMs): boolean =>
+        (situation.judgement.controller?.up === false && overMs < 60_000) ||
+        isUnstable(situation, situation.history.coordinator ?? 'zookeeper'),
     }),
   },
 
@@ -553,14 +557,6 @@ export const faultKinds = {
     severity: 'warning',
     shows: 'text',
     forStop: { blocks: 'any', clause: 'the quorum keeps losing its leader' },
-    withoutBrokers: true,
-    runbook: 'KafkaControllerUnstable',
-  },
-  controller_unstable: {
-    detect: redundancy.controllerUnstable,
-    severity: 'warning',
-    shows: 'nothing',
-    forStop: { harmless: '`quorum_unstable` blocks stops sooner, and a premise checks the current controller' },
     withoutBrokers: true,
     alert: warning('KafkaControllerUnstable', 'The controller keeps changing.', {
       agreement: 'any',

@@ -2,13 +2,8 @@
 import type { Stop } from '../../../model/records/turns.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import {
-  electionWindowMs,
-  isSmallQuorum,
-  isUnstable,
-  seemsAvailable,
-  type QuorumKind,
-} from '../../subjects/quorum/quorum.ts'
+import { electionWindowMs, isSmallQuorum, seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import { isUnstable } from '../../questions/quorum/instability.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { present, type Context, type Detection } from './fault.ts'
 import { minLoopFailures } from '../failovers/failure-runs.ts'
@@ -91,27 +86,25 @@ export function unneededQuorumLost(situation: Situation): readonly OfQuorum[] {
   )
 }
 
-/** Only while the quorum is available. Servers without a majority also retry elections, but that is a lost quorum. */
-export function quorumUnstable(situation: Situation): readonly OfQuorum[] {
-  const { judgement, history } = situation
-  return [...judgement.quorums].flatMap(([kind, { available, recentElections, configuredVoters = 0 }]) => {
-    if (available !== true || !isUnstable(recentElections)) return []
-    // A rolling restart can change the leader once for each voter, and a split vote takes several elections.
-    const leaderChanges = history.quorums[kind]?.elections.recent.length ?? 0
-    return [{ ...ofQuorum(kind), allowsStops: leaderChanges <= configuredVoters || !decidesFailover(situation, kind) }]
-  })
-}
-
-/** A rolling restart moves the controller once or twice for each voter. */
+/** With ZooKeeper the controller is a broker, so a rolling restart of many brokers moves it many times. */
 const maxControllerChanges = 10
 
-/** A process that has run for less than the window may have missed elections, so it cannot end the fault. */
-export function controllerUnstable({ at, judgement, history }: Situation): readonly Detection[] {
+/** The fault also holds between two leaders. Otherwise each election would restart the wait of its alert. */
+export function quorumUnstable(situation: Situation): readonly Detection<QuorumKind | undefined>[] {
+  const { at, judgement, history } = situation
+  const ofQuorums = [...judgement.quorums].flatMap(([kind, { available }]) => {
+    // A lost quorum has its own premise, which allows the restart that may repair it.
+    const allowsStops = available === false || !decidesFailover(situation, kind)
+    return isUnstable(situation, kind) ? [{ holds: true, detail: kind, allowsStops }] : []
+  })
+  if (ofQuorums.length > 0) return ofQuorums
+  // For a stop, a premise checks the current controller.
+  const ofController = { ...present, isShown: false, allowsStops: true }
   const changes = history.controllerChanges.recent.filter((changedAt) => at.mono - changedAt < electionWindowMs)
-  const elections = [...judgement.quorums.values()].map(({ recentElections }) => recentElections)
-  if (Math.max(changes.length, ...elections) > maxControllerChanges) return [present]
+  if (history.coordinator !== 'kraft' && changes.length > maxControllerChanges) return [ofController]
+  // A process that has run for less than the window may have missed elections, so it cannot end the fault.
   const isWatched = judgement.reachable === true && at.mono - judgement.startedAt >= electionWindowMs
-  return [{ ...present, holds: isWatched ? false : undefined }]
+  return [{ ...ofController, holds: isWatched ? false : undefined }]
 }
 
 /** The quorums of one or two voters that maintenance has stopped. Such a quorum needs every voter for its majority. */

@@ -407,7 +407,7 @@ describe('combined nodes that exit at 10 s', () => {
 it.each<[why: string, between: readonly KraftQuorum[], recent: number]>([
   ['twenty epochs without a winner', [direct(silent(0), silent(0), notLeader)], 1],
   ['the leader was alone first', [direct(leaderAlone, silent(0), silent(0))], 1],
-  ['twenty leaders between two polls', [], 20],
+  ['a voter returns with a much higher epoch', [], 1],
 ])('recent elections: %s', (_, between, recent) => {
   const watch = polled(healthyDirect, ...between, direct(notLeader, described(voters, 27), notLeader))
   expect(watch.verdict().recentElections).toBe(recent)

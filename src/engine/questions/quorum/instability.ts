@@ -1,0 +1,27 @@
+/** Decides whether a quorum keeps losing its leader. The status, the alert, may-stop and the journal all ask here. */
+import type { Situation } from '../../situation.ts'
+import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
+import { electionWindowMs, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import { combinedVoters } from '../servers/controllers.ts'
+
+/**
+ * One new leadership is tolerated for each voter, and at least three. A voter that restarts explains one more, because
+ * both its stop and its return can cause an election. So three voters may have 3, and 6 in a rolling restart.
+ */
+export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
+  const { recentElections = 0, configuredVoters: voters = 3 } = situation.judgement.quorums.get(kind) ?? {}
+  const excess = recentElections - Math.max(3, voters)
+  return excess > 0 && excess > possibleRestarts(situation, kind, voters)
+}
+
+/** Counts the voters whose process has exited recently, and those that the exporter does not probe. */
+function possibleRestarts(situation: Situation, kind: QuorumKind, voters: number): number {
+  const { view, failovers, at } = situation
+  const asBrokers = kind === 'kraft' ? combinedVoters(situation) : undefined
+  const probed = asBrokers?.map(String) ?? serversOf(view, kind).map(({ id }) => id)
+  const exits = (failovers?.records ?? [])
+    .flatMap(({ members }) => members)
+    .filter(({ hasEnded, lostAt, backAt }) => hasEnded && at.wall - (backAt ?? lostAt) < electionWindowMs)
+  const exited = probed.filter((id) => exits.some((exit) => exit.id === id))
+  return exited.length + Math.max(0, voters - probed.length)
+}
