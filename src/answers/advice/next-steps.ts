@@ -5,6 +5,7 @@
  * Each kind of fault has an entry in `planners`. If several remedies are possible, a list of rules chooses the
  * remedy: the first rule that applies decides.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
@@ -45,6 +46,7 @@ import {
   recoverBrokers,
   recoverQuorum,
   repairBeforeStart,
+  startsBrokers,
   type Reason,
   type Step,
   type Target,
@@ -62,7 +64,7 @@ import {
 } from './replication-faults.ts'
 import { accessStep, bySameFailure } from './connection-steps.ts'
 import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
-import { inAgreementWith, inSafeOrder, withoutMaintenanceStarts } from './step-guards.ts'
+import { inAgreementWith, inSafeOrder, withoutEarlyResumes, withoutMaintenanceStarts } from './step-guards.ts'
 import { migrationStep } from './migration-steps.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { isStarting } from '../../engine/questions/servers/exits.ts'
@@ -240,7 +242,8 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
   const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan): Problem => {
-      const ordered = inSafeOrder(situation, withoutLockedOut(situation, plan.steps))
+      const possible = withoutLockedOut(situation, withQuorumFirst(situation, plan.steps))
+      const ordered = withoutEarlyResumes(situation, inSafeOrder(situation, possible))
       const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation)) : ordered
       return {
         kind,
@@ -399,7 +402,7 @@ function unreachableLeader(situation: Situation): readonly Step[] {
   )
   const alive = brokersOf(leaders).filter((id) => sessionAlive(situation, id))
   const others = leaders.filter(({ id }) => !alive.includes(id))
-  const rules = [unblockByZookeeper, restoreQuorum, replaceStalledController, explainOverdueFailover, failOverOrStart]
+  const rules = [restoreQuorum, replaceStalledController, explainOverdueFailover, failOverOrStart]
   const steps = others.length === 0 ? [] : decide(rules, situation, others)
   const cures = stepsIfDegraded(situation, brokersOf(all))
   const addresses = misrouted.length === 0 ? [] : [brokerStep('check_settings', misrouted, 'wrong_address')]
@@ -414,15 +417,6 @@ function stepsIfRefusing(situation: Situation, ids: Brokers): readonly Step[] {
   const checks = unexplained.length === 0 ? [] : [brokerStep('check_broker', unexplained, 'not_serving')]
   return [...quorumFirst(situation), ...dirs.flatMap(({ steps }) => steps), ...checks]
 }
-
-/**
- * Brokers hang because their request threads are blocked on ZooKeeper. They recover by themselves when ZooKeeper is
- * back.
- */
-const unblockByZookeeper: Rule<Leaders> = (situation, leaders) =>
-  lostQuorum(situation) === 'zookeeper' && leaders.every(({ id }) => downReasonOf(situation.judgement, id) === 'hung')
-    ? [...quorumFirst(situation), brokerStep('wait', brokersOf(leaders), 'quorum')]
-    : undefined
 
 const restoreQuorum: Rule<Leaders> = (situation, leaders) =>
   lostQuorum(situation) === undefined ? undefined : withoutQuorum(situation, brokersOf(leaders))
@@ -647,6 +641,18 @@ function withoutQuorum(situation: Situation, ids: readonly number[]): readonly S
 function quorumFirst(situation: Situation): readonly Step[] {
   const kind = quorumToStart(situation)
   return kind === undefined ? [] : recoverQuorum(situation, kind)
+}
+
+/** A broker that hangs or is degraded may only be waiting for the lost quorum. */
+function withQuorumFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  const lost = lostQuorum(situation)
+  const mayWait = (id: number): boolean => isDegraded(situation, id) || downReasonOf(situation.judgement, id) === 'hung'
+  if (lost === undefined || !steps.some((step) => step.kind === 'broker' && idsOf(step).some(mayWait))) return steps
+  // The starts of combined nodes restore the quorum themselves.
+  const quorum = steps.some(startsBrokers) ? quorumFirst(situation) : recoverQuorum(situation, lost)
+  const others = steps.filter((step) => !quorum.some((first) => isDeepStrictEqual(first, step)))
+  const isCure = (step: Step): boolean => degradedAdvice(situation).some((advice) => advice.steps.includes(step))
+  return [...quorum, ...others.filter((step) => !isCure(step)), ...others.filter(isCure)]
 }
 
 /**

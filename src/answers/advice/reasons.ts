@@ -41,7 +41,7 @@ import {
 } from './step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
-import { sparedBrokers } from './shared-cautions.ts'
+import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withComplaint } from './complaint-text.ts'
 
 interface Row {
@@ -99,7 +99,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
             ? rollbackLines(situation)
             : [],
       isFirst: 'if_followed',
-      cautions: [],
+      cautions: step.action === 'wait' ? [noRestartWithoutQuorum(targetsText(step))] : [],
     }),
   },
   voter: {

@@ -5,9 +5,11 @@
 import type { Stop } from '../../model/records/turns.ts'
 import { list, truncate } from '../../model/text/text.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { brokerStep, idsOf, isRecovery, recoverBrokers, startsBrokers, type Step } from './recovery.ts'
+import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import { startOrderOf, type StartOrder } from '../../engine/questions/what-if/start-order.ts'
 
 const awaitsStart = ({ action, reason }: Step): boolean => action === 'wait' && reason === 'starting'
@@ -73,6 +75,19 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
     }
     const planned = idsOf(step).filter((id) => maintenance.brokers.has(id))
     return planned.length === 0 ? [step] : [...without(step, planned), brokerStep('wait', planned, 'maintenance')]
+  })
+}
+
+/**
+ * A broker whose request threads wait for a lost quorum recovers with it, and could not start again before. Only a
+ * combined node is still resumed, because the quorum may be waiting for its vote.
+ */
+export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  if (lostQuorum(situation) === undefined) return steps
+  return steps.flatMap((step) => {
+    if (step.kind !== 'broker' || step.action !== 'resume') return [step]
+    const waiting = idsOf(step).filter((id) => !mayVote(situation, id))
+    return waiting.length === 0 ? [step] : [...without(step, waiting), brokerStep('wait', waiting, 'quorum')]
   })
 }
 

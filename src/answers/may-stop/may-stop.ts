@@ -42,6 +42,7 @@ import {
   canFailOver,
   keepsConnections,
   keepsMajority,
+  objectToRestart,
 } from '../../engine/questions/what-if/quorums.ts'
 import {
   acceptableReasons,
@@ -127,7 +128,7 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
   ['majority', keepsMajority],
   ['election', canElectZookeeperLeader],
   ['connections', (question) => withNewConnections(question, keepsConnections(question))],
-  ['failover', forRunningBrokers(hasQuorum)],
+  ['failover', (question) => objectToRestart(question) ?? hasQuorum(question)],
   ['coordinators', forServingBrokers(areCoordinatorsLoaded)],
   ['reassignments', forRunningBrokers(hasNoReassignments)],
   ['started', forRunningBrokers(haveAllStarted)],
@@ -183,8 +184,10 @@ function answerOf(against: readonly Objection[]): StopVerdict['answer'] {
   return rules.some(({ answer }) => answer === 'unknown') ? 'unknown' : 'no'
 }
 
+/** A lost quorum comes first, because nothing else can be repaired without it. */
 function objectionsOf(judged: readonly Premise[]): readonly Objection[] {
-  return judged.flatMap(({ objections }) => objections)
+  const rank = ({ cause }: Objection): number => (cause === 'quorum_lost' ? 0 : 1)
+  return judged.flatMap(({ objections }) => objections).sort((a, b) => rank(a) - rank(b))
 }
 
 /**
@@ -381,7 +384,7 @@ function isServing({ situation, running }: Question): boolean {
  */
 function hasQuorum(question: Case): Evidence | undefined {
   const { situation, running } = question
-  if (!arePartitionsJudged(situation)) return undefined
+  if (running.size === 0 || !arePartitionsJudged(situation)) return undefined
   const evidence = canFailOver(question)
   // Where the service hides its quorum, any broker may be a voter.
   if (isServing(question) || !situation.judgement.service.hasQuorum) return evidence

@@ -36,6 +36,7 @@ import type { State } from '../../engine/store.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
 import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { mayBeHybrid } from '../../engine/questions/quorum/controller-response.ts'
 import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
 import { obstacleText, restartCautions } from './migration-text.ts'
@@ -144,7 +145,7 @@ interface Phrases {
   readonly groups: string
 }
 
-const keepDisk = 'A restart with the same disk is safe; an empty or a new disk loses these records.'
+const keepDisk = 'Keep the disk: an empty or a new one loses these records.'
 
 const onlyCopy = (phrases: Phrases): Sentence => ({
   text: `${phrases.brokers} ${phrases.ofBrokers('holds', 'hold')} a complete copy of ${phrases.partitions}, and no other running broker does`,
@@ -242,6 +243,10 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
   hidden_topics: () => ({
     text: 'Kafka hides topics from this exporter',
     todo: grantAdvice('Describe on all topics'),
+  }),
+  quorum_lost: ({ quorum, state }) => ({
+    text: `${quorum} ${lostQuorum(state) === undefined ? 'had no majority when last seen' : 'has no majority'}, so no broker can start or fail over`,
+    todo: 'Restore the quorum first.',
   }),
   no_failover: () => ({ text: 'failover is impossible until the controller and its quorum work again' }),
   quorum_unanswered: (phrases) => ({
@@ -407,7 +412,7 @@ function instantText(wallMs: number): string {
 const quorumNames = { zookeeper: 'ZooKeeper', kraft: 'the controller quorum' } as const
 
 /** Their remedies need access to the quorum's servers. */
-const quorumReasons: readonly StopReason[] = ['quorum', 'unproven-quorum', 'cut-off']
+const quorumReasons: readonly StopReason[] = ['quorum', 'no-failover', 'unproven-quorum', 'cut-off']
 
 /** Leaves out a remedy that the service does not offer, and an ACL that Kafka has not asked for. */
 export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): Sentence {
@@ -547,10 +552,7 @@ function diskWarning(objections: readonly Objection[]): readonly string[] {
   return objections.some((objection) => ruleOf(objection).reason === 'only-copy') ? [keepDisk] : []
 }
 
-/**
- * Says how to override a refusal. Names the applicable `--accept` values, even if other objections would still block
- * the stop.
- */
+/** Says how to override a refusal. Names `--accept` values only if they make the answer a yes. */
 function overrideText({ against }: StopVerdict): readonly string[] {
   // Every stop gets this objection, so advising --force would make it a habit that also overrides a lost majority.
   if (against.some(({ cause }) => cause === 'no_isr'))
@@ -560,13 +562,7 @@ function overrideText({ against }: StopVerdict): readonly string[] {
     return ['Waiting does not change this, and only --force overrides it.']
   }
   const reasons = acceptableReasons.filter((reason) => rules.some((rule) => rule.reason === reason))
-  if (reasons.length === 0) return []
-  const isAll = reasonsToAccept(against) !== undefined
-  return [
-    isAll
-      ? `To proceed anyway: ${acceptFlags(reasons)}.`
-      : `With ${acceptFlags(reasons)}, other reasons would still block the stop.`,
-  ]
+  return reasonsToAccept(against) === undefined ? [] : [`To proceed anyway: ${acceptFlags(reasons)}.`]
 }
 
 const maxFailedServers = 3
@@ -587,7 +583,7 @@ const absences: Readonly<Record<Absence, readonly [singular: string, plural: str
   unregistered: ['is not registered with the cluster', 'are not registered with the cluster'],
   restarted: ['has only just come back', 'have only just come back'],
   impaired: ['is degraded', 'are degraded'],
-  offline: ['has an offline log directory', 'have offline log directories'],
+  offline: ['has offline replicas', 'have offline replicas'],
   behind: ['is not in sync yet', 'are not in sync yet'],
 }
 

@@ -1,5 +1,9 @@
 /** The wording for an exporter that can use no broker, and for quorum addresses that lead to the wrong place. */
 import { lostLogCaution, possibleLossCaution } from '../advice/metadata-steps.ts'
+import { recoverQuorum } from '../advice/recovery.ts'
+import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
+import { adviceOf } from '../advice/step-text.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { ClientFiles } from '../../model/settings/client-files.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import type { Failure } from '../../model/helpers/result.ts'
@@ -58,17 +62,20 @@ function storeHint(cause: AccessCause, files: ClientFiles | undefined): string {
   return ` In ${files.ofExporter}, see ${keys}.`
 }
 
-export function noAccessText(
-  { worst, isTotalOutage }: NoAccess,
-  option: OptionName,
-  { judgement, clientFiles }: Situation,
-): Wording {
+export function noAccessText({ worst, isTotalOutage }: NoAccess, option: OptionName, situation: Situation): Wording {
+  const { judgement, clientFiles } = situation
   const registered = isTotalOutage ? ' No broker is registered in ZooKeeper.' : ''
   if (worst === undefined) return { text: `No broker has answered yet.${registered}` }
   const { address, failure, cause, isProof } = worst
   const text = isProof
     ? `The exporter cannot talk to ${address}: ${failureText(failure)}.`
     : `No broker answers: ${noAnswerText(address, failure)}.`
+  // Without a quorum, brokers hang or cannot start. That explains their silence better than a wrong setting does.
+  const lost = isProof ? undefined : lostQuorum(situation)
+  if (lost !== undefined) {
+    const steps = adviceOf(recoverQuorum(situation, lost), situation, option)
+    return { text, advice: `${steps} ${noRestartWithoutQuorum('running brokers').text}` }
+  }
   return {
     text: `${text}${registered}`,
     advice: remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles),

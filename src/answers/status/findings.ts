@@ -45,8 +45,12 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   const leading = noticesOf(state, leadingKinds, option)
   const trailing = withoutRepeatedAddress(noticesOf(state, trailingKinds, option))
   const problems = problemsOf(state)
-  if (leading.some(({ kind }) => kind === 'no_access')) {
-    return [...leading.map((finding) => withStartSteps(state, finding, option)), ...trailing]
+  const noAccess = leading.find(({ kind }) => kind === 'no_access')
+  if (noAccess !== undefined) {
+    // A lost quorum explains silent brokers. It must not displace a wrong setting, which is not critical.
+    const lost = problems.filter(({ kind }) => kind === 'quorum_lost' && noAccess.severity === 'critical')
+    const quorums = lost.map((problem) => findingOf(state, problem, false, option))
+    return [...leading.map((finding) => withStartSteps(state, finding, option)), ...quorums, ...trailing]
   }
   const plain = problems.map((problem) => findingOf(state, problem, false, option))
   const isDoubt = ({ kind, severity }: TypedFinding): boolean =>

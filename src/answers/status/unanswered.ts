@@ -3,6 +3,8 @@ import type { RequestSubject } from '../../model/facts/unanswered.ts'
 import { brokers, capitalize, durationText } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
 import type { Wording } from './finding.ts'
 import { complaintAdvice } from '../advice/complaint-text.ts'
 
@@ -34,14 +36,16 @@ export function unansweredText(fault: ShownFault<'request_unanswered'>, situatio
     isLost === true
       ? 'restart the exporter: the connection has closed, so no answer can come'
       : "check the broker's load and the exporter's connection to it"
+  const look =
+    complaint === undefined
+      ? `Check the disks of ${broker}, and take a thread dump (jstack).`
+      : `${complaint} Take a thread dump (jstack).`
+  const todo =
+    lostQuorum(situation) === undefined
+      ? `${look} If no thread is blocked on ${causes.join(' or ')}, ${otherwise}.`
+      : `Restore the quorum first. ${noRestartWithoutQuorum(broker).text}`
   return {
     text: `${capitalize(broker)} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}`,
-    advice: [
-      complaint === undefined
-        ? `Check the disks of ${broker}, and take a thread dump (jstack).`
-        : `${complaint} Take a thread dump (jstack).`,
-      `If no thread is blocked on ${causes.join(' or ')}, ${otherwise}.`,
-      ...(isLost === true ? [] : [noMoreRequests]),
-    ].join(' '),
+    advice: isLost === true ? todo : `${todo} ${noMoreRequests}`,
   }
 }

@@ -184,12 +184,12 @@ describe('the only complete copy', () => {
     return cluster({ orders: [everywhere(-1, [])] }, { brokers: [1], states }).receives('elr', { partitions })
   }
 
-  it('is a no for a broker that is down, and says that a restart with its disk is fine', () => {
+  it('is a no for a broker that is down, and says to keep its disk', () => {
     const store = cluster({ orders: [lastInSync] }, withoutThird)
     expect(ask(store, 'broker=3')).toMatchInlineSnapshot(
-      `"no: Not yet: broker 3 holds a complete copy of orders-0, and no other running broker does. A restart with the same disk is safe; an empty or a new disk loses these records. To proceed anyway: --accept=only-copy."`,
+      `"no: Not yet: broker 3 holds a complete copy of orders-0, and no other running broker does. Keep the disk: an empty or a new one loses these records. To proceed anyway: --accept=only-copy."`,
     )
-    expect(ask(store, 'broker=3&accept=only-copy')).toMatch(/^yes: Yes\. You accept: .* an empty or a new disk loses/)
+    expect(ask(store, 'broker=3&accept=only-copy')).toMatch(/^yes: Yes\. You accept: .* an empty or a new one loses/)
   })
 
   it.each<[why: string, () => TestStore, query: string, outcome: string]>([
@@ -374,7 +374,7 @@ describe('may-stop does not block a restart that would end an outage', () => {
     expect([outcome(store, 'broker=2'), outcome(store, 'broker=3')]).toEqual(['yes', 'yes'])
     expect(ask(store, 'broker=2')).toMatchInlineSnapshot(`"yes: Yes. This stop makes nothing worse."`)
     expect(ask(store, 'broker=1')).toMatchInlineSnapshot(
-      `"no: Not yet: orders-0 would have no leader. Brokers 2 and 3 have offline log directories."`,
+      `"no: Not yet: orders-0 would have no leader. Brokers 2 and 3 have offline replicas."`,
     )
   })
 

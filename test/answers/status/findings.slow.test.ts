@@ -950,7 +950,9 @@ it('does not advise resuming brokers that hang because ZooKeeper is down', () =>
   const store = cluster([rf3(1), rf3(2), rf3(3)], { 1: down('hung'), 2: down('hung') })
   expect(
     statusIn(store.receives('zookeeper', ensemble(dead(), dead(), notServing)).tick(100)).advice,
-  ).toMatchInlineSnapshot(`"Start zk1 or zk2 first, then check whether brokers 1 and 2 answer again."`)
+  ).toMatchInlineSnapshot(
+    `"Start zk1 or zk2 first, then check whether brokers 1 and 2 answer again. Do not restart brokers 1 and 2: no broker can start without the quorum."`,
+  )
 })
 
 describe('what is known beyond the state of brokers', () => {

@@ -73,6 +73,6 @@ it('an incident that ends with another cluster does not claim that the records w
 it('may-stop does not ask for other controllers', () => {
   const { state } = stopped()
   expect(answerText(state, judgeStop(state, { ...noServers, brokers: new Set([1]) }))).toMatchInlineSnapshot(
-    `"Not known: the exporter cannot reach broker 1, and Kafka has not confirmed that it is down; broker 1 holds the only replica of orders-0. It may still serve clients: check the process and the network path. A restart with the same disk is safe; an empty or a new disk loses these records. To proceed anyway: --accept=only-copy --accept=unreachable --accept=unproven-quorum."`,
+    `"Not known: the exporter cannot reach broker 1, and Kafka has not confirmed that it is down; broker 1 holds the only replica of orders-0. It may still serve clients: check the process and the network path. Keep the disk: an empty or a new one loses these records. To proceed anyway: --accept=only-copy --accept=unreachable --accept=unproven-quorum."`,
   )
 })

@@ -133,6 +133,7 @@ const rules = {
   last_running_copy: { reason: 'only-copy', answer: 'no' },
   copies_unknown: { reason: 'only-copy', answer: 'unknown' },
   hidden_topics: { reason: 'hidden-topics', answer: 'no', isLasting: true },
+  quorum_lost: { reason: 'no-failover', answer: 'no' },
   no_failover: { reason: 'no-failover', answer: 'no' },
   quorum_unanswered: { reason: 'unproven-quorum', answer: 'unknown' },
   controller_silent: { reason: 'unproven-quorum', answer: 'unknown', mayBeOutdated: true },

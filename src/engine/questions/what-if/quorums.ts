@@ -6,8 +6,9 @@ import { addressText } from '../../../model/helpers/address.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { mergeStops, type Stop } from '../../../model/records/turns.ts'
 import { leadingServer, type ServerState } from '../../../model/facts/zookeeper.ts'
+import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { hidesQuorum, quorumProofs, type QuorumProof } from '../quorum/proof.ts'
+import { hidesQuorum, lostQuorum, quorumProofs, type QuorumProof } from '../quorum/proof.ts'
 import {
   majorityOf,
   seemsAvailable,
@@ -24,6 +25,38 @@ import { controllerResponse, identifiedController } from '../quorum/controller-r
 import { isQuorumNeeded } from '../migration/phase.ts'
 import { presenceOf } from '../brokers/presence.ts'
 import { currentAttempt } from '../servers/exits.ts'
+
+/**
+ * Objects to ending a broker's process that could not start again. This needs no metadata, because a broker that waits
+ * for its quorum may hang and report none. undefined if nothing objects.
+ */
+export function objectToRestart(question: Question): Evidence | undefined {
+  const { situation, stop, running } = question
+  const mayRun = (id: number): boolean =>
+    running.has(id) ||
+    hangs(situation, id) ||
+    (presenceOf(situation, id) !== 'down' && !isPortClosed(downReasonOf(situation.judgement, id)))
+  if (![...stop.brokers].some(mayRun)) return undefined
+  const lastSeenLost = [...situation.history.quorums.lost].find((kind) => decidesFailover(situation, kind))
+  const quorum = lostQuorum(situation) ?? lastSeenLost
+  if (quorum === 'kraft' && mayRestoreQuorum(question)) return undefined
+  if (quorum !== undefined) return fails({ cause: 'quorum_lost', quorum })
+  // `canFailOver` judges a doubt about the quorum for a broker that responds, and `keepsMajority` for a voter.
+  if (running.size > 0 || stop.controllers.size > 0) return undefined
+  const suspect = quorumProofs(situation).find((proof) => proof.state === 'unknown' && proof.isSuspect)
+  return suspect && evidenceOf(suspect, question)
+}
+
+const hangs = ({ judgement }: Situation, id: number): boolean => downReasonOf(judgement, id) === 'hung'
+
+/** The restart of a combined node can be the repair, unless too few other voters have a process. */
+function mayRestoreQuorum({ situation, stop }: Question): boolean {
+  const voters = situation.history.quorums.kraft?.voters ?? []
+  const usable = voters.filter(
+    (id) => stop.brokers.has(id) || hangs(situation, id) || controllerAnswers(situation, String(id)) === true,
+  )
+  return [...stop.brokers].every((id) => voters.includes(id)) && usable.length >= majorityOf(voters.length)
+}
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
 export function canFailOver(question: Question): Evidence {
