@@ -265,7 +265,7 @@ function attemptMs(situation: Situation, kind: Server['kind'], id: string | numb
 /** A supervisor's attempts fail every few seconds, and the steps must not change with each of them. */
 const minAttemptMs = 60_000
 
-/** During a shorter attempt after a failed start, the step's text warns against a second process. */
+/** During a shorter attempt after a failed start, the step has a condition (`startCondition`). */
 export function needsNoStart(situation: Situation, kind: Server['kind'], id: string | number): boolean {
   return lifeOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
 }

@@ -9,7 +9,7 @@ import { idsOf, needsNoStart, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { withoutStartMs, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
+import { withoutStartMs, lifeOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
 import { silentStartAdvice } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 
@@ -83,7 +83,13 @@ function timeoutText(step: Step): string {
 const serversOf = ({ kind, targets }: Step): readonly ServerName[] =>
   kind === 'topic' ? [] : targets.map(({ id }) => ({ kind, id }))
 
-/** The operator, or a supervisor, may have started the server already. A second process can corrupt its metadata log. */
+/** Ends the clause of a start, because a second process can corrupt the metadata log of the first. */
+export function startCondition({ action, kind, targets }: Step, situation: Situation): string {
+  if (action !== 'start' || kind === 'topic' || !targets.some(({ id }) => mayBeStarting(situation, kind, id))) return ''
+  return targets.length === 1 ? ' unless its process is running' : ' unless their processes are running'
+}
+
+/** The operator may have started the server already. */
 export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
   const repaired = steps
     .filter(({ hasStartFailed, reason }) => hasStartFailed === true || reason === 'start_failed')
@@ -91,11 +97,6 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   if (repaired.some(({ kind, id }) => needsNoStart(situation, kind, id)))
     return ['If you have fixed the cause, let the current start finish.']
   const servers = steps.filter(({ action }) => action === 'start').flatMap(serversOf)
-  const mayRun = ({ kind, id }: ServerName): boolean => {
-    const { isRetried, attempt } = outageOf(situation, kind, id) ?? {}
-    return isRetried === true || attempt !== undefined
-  }
-  if (servers.some(mayRun)) return ['If a start is in progress, do not start a second process.']
   const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
   const isPromised = ({ kind, id }: ServerName): boolean =>
     promised.some((each) => lifeOf(situation, each.kind, each.id) === lifeOf(situation, kind, id))

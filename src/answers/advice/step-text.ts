@@ -16,6 +16,7 @@ import {
   keepDiskText,
   newIdText,
   outdatedIsrText,
+  startCondition,
   stillRunsText,
   unconfirmedText,
 } from './start-text.ts'
@@ -64,7 +65,7 @@ function sequencePassages(sequence: Sequence, state: Situation): readonly Passag
   if (sequence.length === 0) return []
   return [
     [
-      sequenceText(sequence),
+      sequenceText(sequence, state),
       ...unsaid(sequence.flatMap(({ words }) => [...(words.details ?? []), ...words.cautions]).map(sentence)),
     ],
     // What to do if resuming fails follows its step, before any sentence about another server.
@@ -106,7 +107,8 @@ export function sentencesOf(
   const firstStart = steps.find(startsBrokers)
   return steps.map((step) => {
     const words = wordsOf(step, state)
-    const [instruction, ...explanations] = 'clause' in words ? clauseItem(step, words) : sentenceItem(step, words)
+    const [instruction, ...explanations] =
+      'clause' in words ? clauseItem(step, words, state) : sentenceItem(step, words)
     const starts = startsBrokers(step) ? [step] : []
     const precautions = [
       ...('saidBy' in words && words.saidBy === 'cautions' ? [] : words.cautions),
@@ -129,7 +131,8 @@ function sentenceItem({ reason }: Step, { instruction, why, saidBy }: SentenceWo
   return [instruction, why ?? (saidBy === undefined ? reasons[reason].why : '')]
 }
 
-function clauseItem(step: Step, { clause, because, why }: ClauseWords): Item {
+function clauseItem(step: Step, { clause: action, because, why }: ClauseWords, state: Situation): Item {
+  const clause = `${action}${startCondition(step, state)}`
   const reason = why ?? (because === undefined ? reasons[step.reason].why : `${capitalize(because)}.`)
   const seconds = sessionWaitSeconds(step)
   if (seconds === 0) return [`${capitalize(clause)}.`, reason]
@@ -143,7 +146,7 @@ function sessionWaitSeconds(step: Step): number {
 }
 
 /** One sentence for consecutive actions: "Make room on broker 2, then start it." */
-function sequenceText(sequence: Sequence): string {
+function sequenceText(sequence: Sequence, state: Situation): string {
   const clauses: string[] = []
   let waitedSeconds = 0
   for (const [i, { step, words }] of sequence.entries()) {
@@ -155,7 +158,7 @@ function sequenceText(sequence: Sequence): string {
     }
     const clause = shortClause(mustWait ? undefined : sequence[i - 1]?.step, step, words) ?? words.clause
     const isFirst = words.isFirst === 'always' || (words.isFirst === 'if_followed' && sequence.length > 1)
-    clauses.push(i === 0 && isFirst ? `${clause} first` : clause)
+    clauses.push(`${clause}${i === 0 && isFirst ? ' first' : ''}${startCondition(step, state)}`)
   }
   const because = sequence.at(-1)?.words.because
   return `${capitalize(clauses.join(', then '))}${because === undefined ? '' : `: ${because}`}.`

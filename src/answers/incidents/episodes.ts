@@ -31,7 +31,9 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     if (loss.overAt !== undefined) return loss
     const member = members.get(serverKey(loss))
     if (member !== undefined && isSameLoss(loss, member)) {
-      const { lostAt, isInTurn, isSpare, nodeId } = loss
+      const { lostAt, isSpare, nodeId } = loss
+      // The stop may only have been presumed clean.
+      const isInTurn = member.cause === 'crash' ? undefined : loss.isInTurn
       return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId })
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.

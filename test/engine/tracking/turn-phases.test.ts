@@ -19,7 +19,7 @@ import { killed, Restarts, running, stopped } from '../../support/restarts.ts'
 
 const held = (cluster: Restarts): readonly number[] => [...heldServers(cluster.state.turns).brokers]
 
-function logs(cluster: Restarts, event: Partial<LogEvent>): Restarts {
+function logs(cluster: Restarts, ...events: Partial<LogEvent>[]): Restarts {
   const line: LogEvent = {
     at: cluster.now.wall,
     component: 'kafka',
@@ -31,9 +31,8 @@ function logs(cluster: Restarts, event: Partial<LogEvent>): Restarts {
     file: 'server.log',
     line: 1,
     text: '',
-    ...event,
   }
-  return cluster.receives('logs', logsOf({ newest: [line] }))
+  return cluster.receives('logs', logsOf({ newest: events.map((event) => ({ ...line, ...event })) }))
 }
 
 describe.each(['zookeeper', 'kraft'] as const)('a broker with a turn, in %s mode', (mode) => {

@@ -100,7 +100,7 @@ export function* noSecondProcess({ truth: { cluster }, outputs }: Moment): Itera
     const hasFailed = rowOf(outputs, id)?.includes('cannot start') === true
     for (const { action, kind, targets, text } of outputs.status.nextSteps) {
       const startsIt = action === 'start' && kind === 'broker' && targets.map(voterNumberOf).includes(id)
-      const warns = hasFailed && text.includes('do not start a second process')
+      const warns = hasFailed && /unless \w+ process/.test(text)
       if (startsIt && !warns) yield ['a step starts a broker that is starting', text]
     }
   }

@@ -35,6 +35,12 @@ export function currentAttempt(known: Known, kind: Life['kind'], id: string | nu
   return isInProgress(attempt) ? attempt : undefined
 }
 
+/** A start was not seen to end, or a supervisor may begin the next one at any time. */
+export function mayBeStarting(known: Known, kind: Life['kind'], id: string | number): boolean {
+  const { isRetried, attempt } = outageOf(known, kind, id) ?? {}
+  return isRetried === true || attempt !== undefined
+}
+
 /** How long a server that was seen to stop cleanly has shown no start. undefined for any other server. */
 export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'kind' | 'id'>): number | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}

@@ -250,7 +250,7 @@ describe.each(['zookeeper', 'kraft'] as const)('with %s', (mode) => {
     const cluster = recovering()
     expect(statusIn(cluster.poll(300_000, stopped)).advice).toContain('If its log shows no progress')
     expect(stateOf(cluster.poll(500_000, stopped))).toBe('down')
-    expect(statusIn(cluster).advice).toContain('do not start a second process')
+    expect(statusIn(cluster).advice).toContain('Start broker 1 unless its process is running.')
   })
 
   it('a log that cannot be read shows no start', () => {
