@@ -271,7 +271,8 @@ function controllerServers(state: State): readonly ServerStatus[] {
   return quorumServers(state, 'kraft').map(({ id: address, state: reach, role, failure }): ServerStatus => {
     const id = controllerIdAt(state, address)
     const base = { kind: 'controller', name: `controller ${address}`, id, address, state: reach } as const
-    if (failure === undefined) return { ...base, text: role === 'leader' ? 'leads' : 'answers, does not lead' }
+    if (role !== undefined) return { ...base, text: role === 'leader' ? 'leads' : 'answers, does not lead' }
+    if (failure === undefined) return { ...base, text: 'answers' }
     if (reach === 'unknown') return { ...base, text: failure.detail }
     return { ...base, reason: failure.reason, text: quorumFailureText(state, 'controller', address, failure) }
   })

@@ -144,11 +144,9 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const hasNobodyToAsk = this.#mode === 'zookeeper' && this.#configured.size === 0
     if (controllers.size === 0 && broker === undefined && !hasNobodyToAsk) return undefined
     const formerControllers = this.#formerControllers(answers)
-    const pendingLeaders = [...this.#unconfirmed.keys()].filter((text) => counted.has(text) && !answers.has(text))
     return {
       controllers,
       formerControllers,
-      ...(pendingLeaders.length > 0 && { pendingLeaders }),
       broker,
       fenced,
       metadataVersion: this.#metadataVersion,
@@ -330,7 +328,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       if (answer.kind !== 'described' || reportsClusterId || this.#confirmed.has(text)) continue
       const trust = this.#compareWithBrokers(text, answer.quorum, byBrokers)
       if (trust === 'foreign') kept.set(text, { kind: 'refused', detail: foreignQuorum })
-      else if (trust === 'undecided') kept.delete(text)
+      else if (trust === 'undecided') kept.set(text, { kind: 'unknown_role' })
     }
     return kept
   }

@@ -43,6 +43,8 @@ export type QuorumAnswer =
   | { readonly kind: 'described'; readonly quorum: QuorumDescription }
   /** The node is a controller that is not the leader (NOT_LEADER_OR_FOLLOWER), or a broker that knows of no leader. */
   | { readonly kind: 'not_leader' }
+  /** The controller claims to lead, but may be another cluster's. Its role is unknown until a broker confirms that. */
+  | { readonly kind: 'unknown_role' }
   /** The node responded without a description, because the ACLs deny the request or the node is too old. */
   | { readonly kind: 'refused'; readonly detail: string; readonly isOtherCluster?: true }
   /** The node has not responded since `since`, in `mono` ms. */
@@ -64,7 +66,7 @@ export interface KraftQuorum {
    * all voters respond at the addresses that the quorum reports.
    */
   readonly formerControllers?: readonly string[]
-  /** Controllers that claim to lead, and are left out of `controllers` for a few seconds, until a broker confirms that. */
+  /** No source sets this any more. */
   readonly pendingLeaders?: readonly string[]
   readonly broker?: QuorumAnswer | undefined
   /** Brokers that are registered but fenced (DescribeCluster v2). Undefined if unknown. */

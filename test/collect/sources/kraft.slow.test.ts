@@ -267,27 +267,25 @@ describe('controllers that report no cluster id', () => {
   it('are rejected if the brokers describe a different quorum, and are not trusted in the meantime', async () => {
     const { controller, setup } = await start()
     controller.quorum = { leaderEpoch: 9 }
-    for (setup.now = 0; setup.now < 5_000; setup.now += 1_000)
-      expect((await setup.poll())?.controllers.size ?? 0).toBe(0)
+    for (setup.now = 0; setup.now < 5_000; setup.now += 1_000) await setup.until({ [controller.text]: 'unknown_role' })
     setup.now += 1_000
     const fact = await setup.poll()
     expect(fact?.controllers.get(controller.text)).toMatchObject({ kind: 'refused' })
     expect(fact?.broker).toMatchObject({ kind: 'described', quorum: { leaderEpoch: 7 } })
   })
 
-  it('are listed as pending until the brokers confirm them', async () => {
+  it('have an unknown role until the brokers confirm them', async () => {
     const { controller, broker, setup } = await start()
     controller.quorum = { leaderEpoch: 9 }
-    await expect.poll(async () => (await setup.poll())?.pendingLeaders, { timeout: 30_000 }).toEqual([controller.text])
+    await setup.until({ [controller.text]: 'unknown_role' })
     broker.quorum = { leaderEpoch: 9 }
     await setup.until({ [controller.text]: 'described' })
-    expect(await setup.poll()).not.toHaveProperty('pendingLeaders')
   })
 
   it('are trusted after a delay if no broker can describe a quorum', async () => {
     const { controller, broker, setup } = await start()
     broker.quorum = follower
-    expect((await setup.poll())?.controllers.size ?? 0).toBe(0)
+    await setup.until({ [controller.text]: 'unknown_role' })
     setup.now = 5_000
     expect((await setup.poll())?.controllers.get(controller.text)).toMatchObject({ kind: 'described' })
   })

@@ -15,7 +15,7 @@ export type QuorumRole = Exclude<ServerState, 'unreachable' | 'hung'>
 
 /** `id` is the `host:port` at which the exporter queries the server. */
 export interface QuorumServer extends Server {
-  /** The role that the server reports. Absent if there is a `failure`, or if the server has not been probed yet. */
+  /** The role that the server reports. Absent if there is a `failure`, or if the role is not known yet. */
   readonly role?: QuorumRole | undefined
   /** Why the server is `down`. If its state is `unknown`: why it refuses to report its role. */
   readonly failure?: Failure | undefined
@@ -40,7 +40,7 @@ function zookeeperReport({ zookeeper }: View, address: string): Report {
 
 function controllerReport({ quorum }: View, address: string): Report {
   const answer = quorum?.value.controllers.get(address)
-  if (answer === undefined) return {}
+  if (answer === undefined || answer.kind === 'unknown_role') return {}
   if (answer.kind === 'silent') return { failure: { reason: answer.reason, detail: '' } }
   if (answer.kind === 'refused') return { failure: { reason: 'protocol', detail: answer.detail } }
   return { role: answer.kind === 'described' ? 'leader' : 'follower' }

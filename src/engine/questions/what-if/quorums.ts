@@ -322,7 +322,6 @@ function isBrokerDown(situation: Situation, name: string): boolean {
 function controllerAnswers({ history, view, judgement }: Situation, name: string): boolean | undefined {
   const listener = history.quorums.kraft?.last?.addresses?.get(Number(name))
   const address = listener === undefined ? name : addressText(listener)
-  if (view.quorum?.value.pendingLeaders?.includes(address) === true) return true
   const answer = view.quorum?.value.controllers.get(address)
   if (answer !== undefined) return answer.kind !== 'silent'
   const state = judgement.brokers.get(Number(name))?.state

@@ -338,8 +338,6 @@ function isLostWithoutLeader(
   { isReachable, exited }: BrokersUp,
   now: number,
 ): boolean {
-  // A pending leader is missing from the counts below, and brokers take a moment to find it.
-  if (quorum.pendingLeaders !== undefined) return false
   const { leaderlessSince, controllers, voters, answered, last } = memory
   // Infer dead voters from the broker probes only if no controller has ever responded directly. The probes can mislead,
   // because a combined node starts its controller before its broker.
@@ -350,7 +348,9 @@ function isLostWithoutLeader(
     if (tooFewLive(memory, quorum, majority, now)) return true
     if (hasLasted(leaderlessSince, maxElectionMs, now)) return true
   }
-  return isReachable && isBrokerWaitingTooLong(memory, quorum, now)
+  // Brokers take a moment to find a new leader.
+  const mayBeLed = [...quorum.controllers.values()].some(({ kind }) => kind === 'unknown_role')
+  return isReachable && !mayBeLed && isBrokerWaitingTooLong(memory, quorum, now)
 }
 
 /** Whether DescribeQuorum has been failing for too long through a running broker. A broker that is down is ignored. */

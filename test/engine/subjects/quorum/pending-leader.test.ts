@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { quorumServers } from '../../../../src/engine/questions/servers/quorum-servers.ts'
 import { described, kraftQuorum, notLeader, replica, silent } from '../../../../testbed/scenes/coordinators.ts'
 import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
@@ -17,8 +18,9 @@ it('a controller that returns as the leader is not removed, and the quorum is un
   expect(poll(healthy, 3)).toBe(true)
   expect(poll(kraftQuorum([notLeader, silent(store.now.mono), silent(store.now.mono)], notLeader), 40)).toBe(false)
 
-  const pendingLeaders = [...healthy.controllers.keys()].slice(2)
-  expect(poll({ ...kraftQuorum([notLeader, notLeader], notLeader), pendingLeaders }, 1)).toBeUndefined()
+  expect(poll(kraftQuorum([notLeader, notLeader, { kind: 'unknown_role' }], notLeader), 1)).toBeUndefined()
+  const [, , returned] = quorumServers(store.state, 'kraft')
+  expect([returned?.state, returned?.role]).toEqual(['up', undefined])
   expect(store.state.judgement.lostQuorums.has('kraft')).toBe(true)
   expect(poll(healthy, 1)).toBe(true)
   const members = store.state.failovers.records.flatMap((record) => record.members)
