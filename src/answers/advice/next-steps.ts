@@ -67,7 +67,7 @@ import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
 import { inAgreementWith, inSafeOrder, withoutEarlyResumes, withoutMaintenanceStarts } from './step-guards.ts'
 import { migrationStep } from './migration-steps.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
-import { isStarting } from '../../engine/questions/servers/exits.ts'
+import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 
@@ -437,7 +437,9 @@ const replaceStalledController: Rule<Leaders> = (situation, leaders) => {
 const explainOverdueFailover: Rule<Leaders> = (situation, leaders) => {
   const ids = brokersOf(leaders)
   const isUnexplained = (id: number): boolean => sessionStateOf(situation, id).expiresInSeconds === undefined
-  const isInDoubt = canFailOver(leaders) || ids.every((id) => presenceOf(situation, id) === 'unknown')
+  const mayStillLead = (id: number): boolean =>
+    presenceOf(situation, id) === 'unknown' && currentAttempt(situation, 'broker', id) === undefined
+  const isInDoubt = canFailOver(leaders) || ids.every(mayStillLead)
   if (!isInDoubt || !ids.every(isUnexplained) || !isFailoverOverdue(situation, 'unreachable_leader')) return undefined
   if (ids.every((id) => presenceOf(situation, id) === 'down')) return recoverBrokers(situation, ids, 'down')
   return [brokerStep('check_network', ids, 'overdue'), ...recoverBrokers(situation, ids, 'overdue')]

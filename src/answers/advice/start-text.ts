@@ -9,7 +9,7 @@ import { idsOf, needsNoStart, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { withoutStartMs, lifeOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
+import { currentAttempt, withoutStartMs, lifeOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
 import { silentStartAdvice } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 
@@ -96,6 +96,9 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
     .flatMap(serversOf)
   if (repaired.some(({ kind, id }) => needsNoStart(situation, kind, id)))
     return ['If you have fixed the cause, let the current start finish.']
+  const awaited = steps.filter(({ reason }) => reason === 'starting').flatMap(serversOf)
+  if (awaited.some(({ kind, id }) => currentAttempt(situation, kind, id)?.shownBy === 'log'))
+    return ['If the log has gone quiet, check that the process still runs.']
   const servers = steps.filter(({ action }) => action === 'start').flatMap(serversOf)
   const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
   const isPromised = ({ kind, id }: ServerName): boolean =>

@@ -43,7 +43,7 @@ import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
-import { cannotStart, currentAttempt } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, mayBeStarting } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/life-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
 
@@ -521,8 +521,8 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
     return quorums.get(kind)?.available === false ? nothingWorse : 'Yes. The other servers keep their majority.'
   }
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
-  const hasProcess = (id: number): boolean => isDegraded(id) || currentAttempt(state, 'broker', id) !== undefined
-  if (ids.every((id) => presenceOf(state, id) === 'down' && !hasProcess(id))) {
+  const mayHaveProcess = (id: number): boolean => isDegraded(id) || mayBeStarting(state, 'broker', id)
+  if (ids.every((id) => presenceOf(state, id) === 'down' && !mayHaveProcess(id))) {
     return `Yes. ${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} already down.`
   }
   const isStalled = (state.judgement.stalls?.rows.length ?? 0) > 0 || degradedAdvice(state).length > 0

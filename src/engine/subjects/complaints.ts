@@ -35,6 +35,8 @@ const minSpanMs = 5_000
 export const maxSilenceMs = 60_000
 /** A disk or a JVM slows down for a while before anything fails. */
 const hostLeadMs = 300_000
+/** Covers a daily job. */
+const habitMs = 25 * 3_600_000
 /** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
 export const isrDetectionMs = 45_000
 
@@ -43,7 +45,9 @@ export function complaintIn(lines: readonly Line[], { from, until, downPeers }: 
   const fitting = lines.filter(mayExplainFault).filter((line) => {
     const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
     const isRepeated = line.count >= minCount && Math.min(line.lastAt, until) - line.firstAt >= minSpanMs
-    return isNew && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
+    // Such as a scanner's bursts. Routine lines return with every failover, for different reasons.
+    const isHabitual = !line.isRoutine && from - (line.earlierAt ?? -Infinity) < habitMs
+    return isNew && !isHabitual && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
   })
   return fitting.sort((a, b) => rankOf(a) - rankOf(b) || a.firstAt - b.firstAt || a.line - b.line)[0]
 }
@@ -72,7 +76,8 @@ function peersIn(line: Line): readonly number[] {
 function isAbout(line: Line, peer: number | string): boolean {
   if (typeof peer === 'number') return peersIn(line).includes(peer)
   const words = quoteText(line).split(/[^\w.:-]+/)
-  return words.some((word) => word === peer || word.startsWith(`${peer}:`))
+  // A log may have the qualified name of a host.
+  return words.some((word) => word === peer || word.startsWith(`${peer}:`) || word.startsWith(`${peer}.`))
 }
 
 function isHostWarning({ level, class: kind, fields }: LogEvent): boolean {

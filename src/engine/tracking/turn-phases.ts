@@ -28,7 +28,7 @@ import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
 import { mayBeCleanStop, outageOf } from '../questions/servers/exits.ts'
-import { hasLeftQuorum, isDeregistered } from './lives/stop.ts'
+import { hasLeftQuorum, isDeregistered, isStopSettled } from './lives/stop.ts'
 import { controllerReach } from '../questions/servers/controllers.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -139,9 +139,7 @@ function exitOf({ kind, id, exit, seen }: TurnServer, moment: Moment): TurnServe
   if (outage.hasFailed === true) return 'unclean'
   if (mayBeCleanStop(outage)) return exit ?? 'clean'
   if (exit !== undefined) return outage.stop === 'unclean' ? 'unclean' : exit
-  // A broker that is still registered may yet hand over its partitions, if it was only a proxy that refused the probes.
-  const isTooLate = seen?.wasInSync === true && isDeregistered(Number(id), moment)
-  return isTooLate ? 'unclean' : undefined
+  return seen?.wasInSync === true && isStopSettled(Number(id), outage, moment) ? 'unclean' : undefined
 }
 
 // Brokers

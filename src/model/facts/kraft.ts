@@ -66,8 +66,6 @@ export interface KraftQuorum {
    * all voters respond at the addresses that the quorum reports.
    */
   readonly formerControllers?: readonly string[]
-  /** No source sets this any more. */
-  readonly pendingLeaders?: readonly string[]
   readonly broker?: QuorumAnswer | undefined
   /** Brokers that are registered but fenced (DescribeCluster v2). Undefined if unknown. */
   readonly fenced?: ReadonlySet<number> | undefined

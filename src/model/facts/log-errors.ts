@@ -38,6 +38,8 @@ export interface LoggedError extends ErrorQuote {
   readonly isRoutine: boolean
   /** It was logged more often, and for longer, than a restart explains. */
   readonly isRepeating: boolean
+  /** The last line of an earlier series of this kind. */
+  readonly earlierAt?: number | undefined
   readonly count: number
   /** Unix ms. */
   readonly firstAt: number

@@ -17,7 +17,7 @@ export class ErrorSeries {
   #occasions = 1
   #occasionAt: number
 
-  constructor(file: string, first: ErrorLine, at: number) {
+  constructor(file: string, first: ErrorLine, at: number, earlierAt?: number) {
     const { line, component, self, level, rule } = first
     const quote = quoteOf(first)
     this.#occasionAt = at
@@ -36,6 +36,7 @@ export class ErrorSeries {
       count: 1,
       firstAt: at,
       lastAt: at,
+      ...(earlierAt !== undefined && { earlierAt }),
     }
   }
 

@@ -30,7 +30,7 @@ export class RecentErrors {
       known.add(line, at)
       this.#unquoted.set(known, line)
     }
-    shelf.set(owned(kind), continues ? known : new ErrorSeries(file, line, at))
+    shelf.set(owned(kind), continues ? known : new ErrorSeries(file, line, at, known?.error.lastAt))
   }
 
   /** An immutable snapshot, the earliest first. It is the same object until a line is added. */

@@ -99,6 +99,7 @@ const error = z.object({
   rule: rule.optional(),
   isRoutine: z.boolean(),
   isRepeating: z.boolean(),
+  earlierAt: z.number().optional(),
   count,
   firstAt: time.catch(0),
   lastAt: time.catch(0),

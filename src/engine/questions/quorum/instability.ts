@@ -3,6 +3,7 @@ import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { electionWindowMs, type QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { combinedVoters } from '../servers/controllers.ts'
+import type { LostMember } from '../../records/failovers.ts'
 
 /**
  * One new leadership is tolerated for each voter, and at least three. A voter that restarts explains one more, because
@@ -14,14 +15,18 @@ export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   return excess > 0 && excess > possibleRestarts(situation, kind, voters)
 }
 
-/** Counts the voters whose process has exited recently, and those that the exporter does not probe. */
+/** The address of a deleted pod vanishes, and refuses nothing. */
+const mayHaveExited = ({ hasEnded, lastReason }: LostMember): boolean =>
+  hasEnded || lastReason === 'no_route' || lastReason === 'timeout'
+
+/** Counts the voters whose process may have exited recently, and those that the exporter does not probe. */
 function possibleRestarts(situation: Situation, kind: QuorumKind, voters: number): number {
   const { view, failovers, at } = situation
   const asBrokers = kind === 'kraft' ? combinedVoters(situation) : undefined
   const probed = asBrokers?.map(String) ?? serversOf(view, kind).map(({ id }) => id)
   const exits = (failovers?.records ?? [])
     .flatMap(({ members }) => members)
-    .filter(({ hasEnded, lostAt, backAt }) => hasEnded && at.wall - (backAt ?? lostAt) < electionWindowMs)
+    .filter((loss) => mayHaveExited(loss) && at.wall - (loss.backAt ?? loss.lostAt) < electionWindowMs)
   const exited = probed.filter((id) => exits.some((exit) => exit.id === id))
   return exited.length + Math.max(0, voters - probed.length)
 }

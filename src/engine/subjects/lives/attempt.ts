@@ -10,8 +10,8 @@ export interface Attempt {
   readonly shownBy: 'process' | 'log' | 'nothing'
 }
 
-/** A killed process logs nothing, so the last line of a start shows it only for this long. */
-const loggedForMs = { starting: 900_000, started: 20_000 } as const
+/** A killed process logs nothing, so the last line of a start shows it only for this long. Only brokers recover logs. */
+const loggedForMs = { broker: 900_000, controller: 120_000, zookeeper: 120_000, started: 20_000 } as const
 
 /** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
 export const slowStartMs = 300_000
@@ -36,6 +36,6 @@ function loggedAttempt({ closedAgainAt = -Infinity }: Outage, silence: Silence, 
   const hasContainerExited = (silence.podReport?.at ?? -Infinity) >= wallOf(start.from, now)
   const hasLoggedExit = phase === 'started' && exit !== undefined
   if (hasContainerExited || hasLoggedExit || closedAgainAt >= start.from) return undefined
-  const isRecent = now.mono - start.lastLineAt <= loggedForMs[phase]
+  const isRecent = now.mono - start.lastLineAt <= loggedForMs[phase === 'started' ? phase : silence.kind]
   return { since: start.from, shownBy: isRecent && silence.isLogReadable ? 'log' : 'nothing' }
 }

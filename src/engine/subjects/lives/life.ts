@@ -88,7 +88,7 @@ export type LifeEvidence = Pick<Life, 'kind' | 'id' | 'nodeId' | 'dirErrors'> &
   ({ readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence } | ({ readonly probe: 'silent' } & Silence))
 
 /** What is seen now of a server that does not respond. */
-export interface Silence {
+export interface Silence extends Pick<Life, 'kind'> {
   /** The outage so far, or a new one. */
   readonly outage: Outage
   /** From the lines that no response has disproved. */

@@ -26,7 +26,7 @@ export interface ServerLog {
 }
 
 export interface LogEvidence extends ExitEvidence {
-  /** When the last start was logged, and when its last line was, in `mono` ms. */
+  /** When the last start was logged, and when its success or its interruption was, if any, in `mono` ms. */
   readonly start?: { readonly from: number; readonly lastLineAt: number }
 }
 
@@ -130,7 +130,10 @@ export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respon
   const evidence = exitEvidenceIn(lines.map(({ event }) => event))
   const begun = lines.findLast(({ event }) => startEvents.has(event.event))
   if (begun === undefined) return evidence
-  const last = lines.slice(lines.indexOf(begun)).find(({ event }) => startedEvents.has(event.event)) ?? begun
+  const last =
+    lines
+      .slice(lines.indexOf(begun))
+      .find(({ event }) => startedEvents.has(event.event) || event.event === 'kafka_signal') ?? begun
   return { ...evidence, start: { from: begun.writtenAt, lastLineAt: last.writtenAt } }
 })
 

@@ -72,7 +72,6 @@ export function followMember(member: LostMember, server: Server | undefined, sit
   if (member.overAt !== undefined) return member
   const now = situation.at.wall
   if (server === undefined) {
-    if (situation.view.quorum?.value.pendingLeaders?.includes(member.id) === true) return member
     // No source lists the server any more. If the list of servers is current, the server was decommissioned. If the
     // list is stale, draw no conclusion.
     return situation.view[sourceOfKind[member.kind]] === undefined

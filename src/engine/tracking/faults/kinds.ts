@@ -145,7 +145,7 @@ export const faultKinds = {
       // An unstable quorum will be lost again, which should page only once.
       lingers: (situation, overMs): boolean =>
         (situation.judgement.controller?.up === false && overMs < 60_000) ||
-        isUnstable(situation, situation.history.coordinator ?? 'zookeeper'),
+        (isUnstable(situation, situation.history.coordinator ?? 'zookeeper') && overMs < 120_000),
     }),
   },
 

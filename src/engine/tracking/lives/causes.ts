@@ -5,9 +5,14 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
-import { diskExitCause, loggedExit, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
+import { diskExitCause, loggedExit } from '../../subjects/brokers/exit-causes.ts'
 import type { Outage, OwnCause } from '../../subjects/lives/life.ts'
-import { evidenceSince, withoutNewLaunchErrors, type ServerLog } from '../../subjects/lives/server-logs.ts'
+import {
+  evidenceSince,
+  withoutNewLaunchErrors,
+  type LogEvidence,
+  type ServerLog,
+} from '../../subjects/lives/server-logs.ts'
 import { complaintOf } from '../../questions/servers/complaints.ts'
 
 export interface Followed extends Process {
@@ -20,8 +25,13 @@ export interface Followed extends Process {
   readonly launchedUntil: number
 }
 
-export function ownCauseOf(server: Process, log: ExitEvidence, situation: Situation): OwnCause | undefined {
-  const logged = loggedExit(log, server.reason)
+/** If an operator's restart has interrupted a start, the next one begins within this time. */
+const nextStartMs = 60_000
+
+export function ownCauseOf(server: Process, log: LogEvidence, situation: Situation): OwnCause | undefined {
+  const isLeftInterrupted =
+    log.phase === 'interrupted' && situation.at.mono - (log.start?.lastLineAt ?? Infinity) > nextStartMs
+  const logged = isLeftInterrupted ? log.clue : loggedExit(log, server.reason)
   const hasSignal = log.phase === 'stopping' || log.phase === 'interrupted'
   const mayBeDisk = server.kind === 'broker' && !hasSignal
   const byDisks = mayBeDisk ? diskExitCause(situation.judgement.disks, Number(server.id)) : undefined

@@ -126,6 +126,7 @@ function evidenceOf(
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined)
     return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
+  const isLogReadable = situation.history.logs?.origins?.find(({ host }) => host === own?.host)?.up !== false
   return {
     kind,
     id,
@@ -136,13 +137,13 @@ function evidenceOf(
     outage,
     ownCause: ownCauseOf(server, log, situation) ?? inferred,
     podReport: podReportOf(server, outage, situation),
-    isLogReadable: situation.history.logs?.origins?.find(({ host }) => host === own?.host)?.up !== false,
+    isLogReadable,
     isPortClosed: isPortClosed(server.reason),
     isQuorumLost: lostQuorum(situation) !== undefined,
     ...(kind === 'broker'
       ? {
           ...brokerSigns(Number(id), outage, situation),
-          stop: brokerStop({ id: Number(id), outage, log, situation, previous }),
+          stop: brokerStop({ id: Number(id), outage, log, isLogReadable, situation, previous }),
         }
       : { stop: outage.stop ?? voterStop(server, outage, situation) }),
   }

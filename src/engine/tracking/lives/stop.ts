@@ -2,7 +2,6 @@
  * Decides whether a server stopped cleanly. Only a completed shutdown, or its timing, proves that. A signal does not,
  * because a supervisor kills a process whose shutdown hangs.
  */
-import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import { probeResponsesOf } from '../../../model/facts/liveness.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import type { Judgement } from '../../judgement.ts'
@@ -14,7 +13,7 @@ import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import type { ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
-import { kraftTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
+import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
 import type { Outage } from '../../subjects/lives/life.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeparture } from '../failovers/departure.ts'
@@ -26,6 +25,7 @@ interface SilentBroker {
   readonly id: number
   readonly outage: Outage
   readonly log: ExitEvidence
+  readonly isLogReadable: boolean
   readonly situation: Situation
   readonly previous: Judgement
 }
@@ -43,14 +43,15 @@ export function brokerStop(broker: SilentBroker): Outage['stop'] {
   const isShownBy = (...proofs: readonly Proof[]): boolean =>
     loss !== undefined && proofs.some((holds) => holds(loss, broker))
   // A start that fails deregisters just as a clean stop does.
-  const clean = loss?.hasNeverServed === true ? 'presumed_clean' : 'clean'
-  if (outage.stop === 'clean' && clean === 'clean') return 'clean'
+  const isLaterProcess = loss?.hasNeverServed === true
+  const clean = isLaterProcess ? 'presumed_clean' : 'clean'
+  if (outage.stop === 'clean' && !isLaterProcess) return 'clean'
   if (isShownBy(closedSession, loggedShutdown, lateHandover)) return clean
   // Without a quorum a broker cannot deregister, so a clean stop looks like a crash.
   if (loss?.hadNoQuorum !== true) {
     if (isShownBy(expiredSession)) return 'unclean'
     if (isShownBy(promptDeparture)) return clean
-    if (isShownBy(exitWhileNeeded)) return 'unclean'
+    if (isShownBy(exitWhileNeeded, unfinishedShutdown)) return 'unclean'
   }
   return outage.stop === 'presumed_clean' || isPresumedClean(broker) ? 'presumed_clean' : undefined
 }
@@ -92,16 +93,33 @@ const minSessionShare = 0.6
 const promptDeparture: Proof = ({ isFoundLost, isUnregistered, lostAt, givenUpAt, sessionMs }, { id, situation }) => {
   if (isFoundLost || isUnregistered === true || givenUpAt === undefined) return false
   if (givenUpAt - lostAt <= leavesWithinMs) return true
-  const { at, view, history } = situation
-  const configs = view.configs?.value
-  // ZooKeeper's default differs between versions of Kafka.
-  const timeoutMs =
-    history.mode === 'kraft' ? kraftTimeoutMs(configs) : (sessionMs ?? configuredSessionTimeoutMs(configs, id) ?? 0)
+  const { at, history } = situation
+  // With KRaft the controller's timeout counts, and brokers do not report that. ZooKeeper may shorten a long one.
+  if (history.mode === 'kraft' || sessionMs === undefined) return false
+  const timeoutMs = Math.min(sessionMs, defaultSessionTimeoutMs.zookeeper)
   const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
   return givenUpAt - wallOf(answeredAt, at) <= minSessionShare * timeoutMs
 }
 
 const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(broker) && wasStillNeeded(loss)
+
+/** Several polls of a sidecar. */
+const lastLineMs = 15_000
+
+/** With ZooKeeper, a broker deregisters at the very end of its shutdown. If no last line follows, its session has expired. */
+const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { log: { shutdown }, isLogReadable, situation }) => {
+  const isUnfinished = isLogReadable && shutdown !== undefined && shutdown.until === undefined
+  return situation.history.mode === 'zookeeper' && isUnfinished && situation.at.wall - givenUpAt > lastLineMs
+}
+
+/** A KRaft broker closes its logs after it has left the cluster. */
+const closesLogsWithinMs = 60_000
+
+/** Whether no proof of a clean stop can follow. If only a proxy refused the probes, it comes long after the last response. */
+export function isStopSettled(id: number, { phase }: Outage, moment: Moment): boolean {
+  const leftAt = moment.history.departures.unlistedAt.get(id) ?? Infinity
+  return phase === 'stopping' ? moment.at.mono - leftAt > closesLogsWithinMs : isDeregistered(id, moment)
+}
 
 /** With ZooKeeper, a broker that has handed over its partitions stays registered until it has closed its logs. */
 function isPresumedClean(broker: SilentBroker): boolean {

@@ -301,3 +301,31 @@ describe("a tool's exception in the start script", () => {
     expect(stateOf(logs(cluster, [starting]))).toBe('starting')
   })
 })
+
+describe('in a turn', () => {
+  const signalled = (mode?: 'zookeeper' | 'kraft') =>
+    logs(running(mode).poll(9_000).turn([1]).poll(), [started, signal])
+
+  it.each(['zookeeper', 'kraft'] as const)(
+    'a stop behind a load balancer that refuses first is maintenance (%s)',
+    (mode) => {
+      const cluster = signalled(mode).poll(500, killed).poll(14_000, killed).poll(500, stopped).poll(3_000, stopped)
+      expect(logs(cluster, [completed]).poll(60_000, stopped).maintenance).toEqual([1])
+      expect(lossOf(cluster)?.cause).toBe('clean_stop')
+    },
+  )
+
+  it('a kill after the handover is a crash, once the broker has left without its last line', () => {
+    const closing = { ...killed, outOfSync: [1] }
+    const cluster = signalled().poll(500, closing).poll(45_000, closing)
+    expect(cluster.maintenance).toEqual([1])
+    expect(cluster.poll(500, stopped).poll(16_000, stopped).maintenance).toEqual([])
+    expect(lossOf(cluster)?.cause).toBe('crash')
+  })
+
+  it('an interrupted start has failed if no other follows it', () => {
+    const cluster = logs(logs(signalled().poll(500, stopped), [completed, starting]).poll(9_000, stopped), [signal])
+    expect(cluster.poll(61_000, stopped).maintenance).toEqual([])
+    expect(rowOf(cluster)).toBe('cannot start: a signal ended its start')
+  })
+})
