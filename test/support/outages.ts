@@ -7,6 +7,7 @@ import type { LogDir } from '../../src/model/facts/disks.ts'
 import type { Znodes } from '../../src/model/facts/znodes.ts'
 import { statusOf } from '../../src/answers/status/status.ts'
 import { type Status } from '../../src/answers/status/status-json.ts'
+import type { Ensemble, EnsembleServer } from '../../src/model/facts/zookeeper.ts'
 import { znodes } from '../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
@@ -66,6 +67,12 @@ export function storedInZookeeper(
 ): Znodes {
   const topics = new Map([['t', { partitions, uncleanElection }]])
   return znodes({ brokers: new Map(), isrs: { topics, readAt: 0, isComplete: true, isFinal: true } })
+}
+
+/** An ensemble whose servers share the hosts of brokers 1, 2 and 3. */
+export function onBrokerHosts(...members: readonly EnsembleServer[]): Ensemble {
+  const servers = new Map(members.map((member, i) => [`kafka${i + 1}:2181`, member]))
+  return { addresses: [...servers.keys()], servers, memberships: new Map() }
 }
 
 export const offlineDir: LogDir = {

@@ -131,7 +131,7 @@ export class AllLogsSource implements Source<Logs> {
     this.#readers.set(name, reader)
     const sink: OriginSink = {
       take: (update) => this.#take(reader, update),
-      fail: (reason) => this.#merged.fail(reader.logs, reason, this.#options.clock().mono),
+      fail: (reason, isSilent) => this.#merged.fail(reader.logs, reason, this.#options.clock().mono, isSilent),
     }
     read(sink, reader.stop.signal).catch((error: unknown) => sink.fail(`an internal error occurred (${String(error)})`))
   }

@@ -45,8 +45,11 @@ export interface LogOrigin {
   readonly pod?: PodState
   /** How often lines of a pod's log may have been skipped. */
   readonly gaps?: number
-  /** Why the origin, or one of its files, cannot be read. `since` is in `mono` ms. */
-  readonly failure?: { readonly text: string; readonly since: number } | undefined
+  /**
+   * Why the origin, or one of its files, cannot be read. `since` is in `mono` ms. `isSilent`: nothing came back from a
+   * sidecar's host, not even a refusal.
+   */
+  readonly failure?: { readonly text: string; readonly since: number; readonly isSilent?: true } | undefined
 }
 
 export interface EventTally {

@@ -81,9 +81,9 @@ export class MergedLogs {
     if (!isDeepStrictEqual(before, from.origin)) this.#logs = undefined
   }
 
-  fail(from: OriginLogs, reason: string, now: number): void {
+  fail(from: OriginLogs, reason: string, now: number, isSilent = false): void {
     if (from.origin?.failure?.text !== reason) this.#logs = undefined
-    from.setState(false, reason, now)
+    from.setState(false, reason, now, isSilent)
   }
 
   /** The same object until something changes. The files of an origin that is down are unknown, and so left out. */

@@ -59,9 +59,10 @@ export class OriginLogs {
     }
   }
 
-  setState(up: boolean, text: string | undefined, now: number): void {
+  setState(up: boolean, text: string | undefined, now: number, isSilent = false): void {
     const since = this.origin?.failure?.since ?? now
-    this.origin &&= { ...this.origin, up, failure: text === undefined ? undefined : { text, since } }
+    const failure = text === undefined ? undefined : { text, since, ...(isSilent && { isSilent }) }
+    this.origin &&= { ...this.origin, up, failure }
   }
 
   #takeErrors(errors: readonly LoggedError[]): void {

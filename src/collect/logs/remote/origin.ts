@@ -14,8 +14,8 @@ export interface LogsUpdate extends Pick<Logs, 'files' | 'lines' | 'events' | 'n
 
 export interface OriginSink {
   take(update: LogsUpdate): void
-  /** `reason` is shown to the user. */
-  fail(reason: string): void
+  /** `reason` is shown to the user. For `isSilent`, see `LogOrigin`. */
+  fail(reason: string, isSilent?: boolean): void
 }
 
 /**

@@ -2,7 +2,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import { maxHoldMs, pageLimits, sidecarPath } from '../../../model/facts/sidecar-page.ts'
-import { failed, success, type Result } from '../../../model/helpers/result.ts'
+import { failed, success, type FailureReason, type Result } from '../../../model/helpers/result.ts'
 import type { Clock } from '../../../model/time/instant.ts'
 import { deadline, pause } from '../../net/deadline.ts'
 import { httpText } from '../../net/http-text.ts'
@@ -31,6 +31,9 @@ const timeoutMs = maxHoldMs + 3_000
 const pauseMs = 400
 /** After a failure. A choice: less sends more requests to a dead host, and more notices its return later. */
 const retryMs = 2_000
+
+/** One deadline covers the whole request, so a connection that times out is `hung` too. */
+const silences: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
 
 const statusTexts: Readonly<Record<number, string>> = {
   401: 'it needs another user or password in --logs.sidecar',
@@ -65,7 +68,11 @@ export async function pollSidecar(
     const body = await request()
     const page = body.ok ? parsePage(body.value) : body
     if (page.ok) sink.take(pages.updateOf(page.value, clock()))
-    else sink.fail(`its sidecar cannot be read (${printable(page.failure.detail)})`)
+    else
+      sink.fail(
+        `its sidecar cannot be read (${printable(page.failure.detail)})`,
+        silences.includes(page.failure.reason),
+      )
     await pause(page.ok ? pauseMs : retryMs, signal)
   }
   for (const agent of Object.values(agents)) agent.destroy()

@@ -1,0 +1,77 @@
+/** Decides which hosts are unreachable as a whole, so that outputs can name a host instead of each of its servers. */
+import type { LogOrigin } from '../../../model/facts/logs.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Failure } from '../../../model/helpers/result.ts'
+import { brokerFailure, type Situation } from '../../situation.ts'
+import type { Server } from '../../subjects/quorum/metadata-mode.ts'
+import { controllerIdAt, isCombinedController } from './controllers.ts'
+import { quorumServers } from './quorum-servers.ts'
+
+/** `id` is a broker's id, or the `host:port` of another server. */
+type Named = Pick<Server, 'kind' | 'id'>
+
+export interface UnreachableHost {
+  /** In lower case. */
+  readonly host: string
+  /** A combined node is listed in each role that the exporter probes. */
+  readonly servers: readonly Named[]
+  /** The `host:port` of each sidecar. */
+  readonly sidecars: readonly string[]
+}
+
+interface Listener extends Named {
+  readonly host: string
+  readonly isUnreachable: boolean
+}
+
+/** The hosts on which several processes are unreachable, and nothing responds. A single process may only be paused. */
+export const unreachableHosts = memoize((situation: Situation): readonly UnreachableHost[] => {
+  const all = listenersOf(situation)
+  return [...groupBy(all, ({ host }) => host.toLowerCase())].flatMap(([host, listeners]) => {
+    if (!listeners.every(({ isUnreachable }) => isUnreachable) || isSharedAddress(listeners, all)) return []
+    const sidecars = sidecarsOn(situation, host)
+    if (!sidecars.every(({ failure }) => failure?.isSilent === true)) return []
+    const processes = listeners.filter(({ kind, id }) => kind !== 'controller' || !isCombinedController(situation, id))
+    if (processes.length + sidecars.length < 2) return []
+    const servers = listeners.map(({ kind, id }) => ({ kind, id }))
+    return [{ host, servers, sidecars: sidecars.map(({ name }) => name) }]
+  })
+})
+
+/** The host of this server, if it is unreachable. A controller may be given by its address or by its node id. */
+export function unreachableHostOf(situation: Situation, { kind, id }: Named): string | undefined {
+  const isSame = (server: Named): boolean =>
+    server.kind === kind &&
+    (server.id === id || (kind === 'controller' && controllerIdAt(situation, server.id) === Number(id)))
+  return unreachableHosts(situation).find(({ servers }) => servers.some(isSame))?.host
+}
+
+function listenersOf(situation: Situation): readonly Listener[] {
+  const brokers = [...situation.judgement.brokers].flatMap(([id, { address, presence }]): Listener[] => {
+    // A broker that keeps its session shows that its host is up, and that only the exporter is cut off from it.
+    const isUnreachable = presence !== 'running' && isSilence(brokerFailure(situation, id))
+    return address === undefined ? [] : [{ kind: 'broker', id: String(id), host: address.host, isUnreachable }]
+  })
+  const others = [...quorumServers(situation, 'zookeeper'), ...quorumServers(situation, 'kraft')]
+  return [...brokers, ...others.map((server) => ({ ...server, isUnreachable: isSilence(server.failure) }))]
+}
+
+/** A host that refuses or accepts a connection is up. A name that does not resolve says nothing about its host. */
+function isSilence(failure: Failure | undefined): boolean {
+  return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && failure.sign !== 'unresolved'
+}
+
+/** An address that all servers of a kind share is probably that of a proxy or a load balancer. */
+function isSharedAddress(onHost: readonly Listener[], all: readonly Listener[]): boolean {
+  return [...groupBy(onHost, ({ kind }) => kind)].some(
+    ([kind, { length }]) => length > 1 && length === all.filter((listener) => listener.kind === kind).length,
+  )
+}
+
+/** Those whose first request has ended. A pod's log comes from the API server, and not from its host. */
+function sidecarsOn({ view }: Situation, host: string): readonly LogOrigin[] {
+  return (view.logs?.value.origins ?? [])
+    .filter(({ pod, up }) => pod === undefined && up !== undefined)
+    .filter((origin) => origin.host === host || origin.otherHosts?.includes(host) === true)
+}
