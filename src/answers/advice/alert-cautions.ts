@@ -1,6 +1,5 @@
 /** Which cautions go with each alert. The facts narrow a caution or rule it out. Where they are unknown, it stays. */
 import { memoize } from '../../model/helpers/memoize.ts'
-import { brokers } from '../../model/text/text.ts'
 import { alertingKinds, type AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
@@ -11,7 +10,7 @@ import { minIsrCautions } from './election-steps.ts'
 import { nextSteps } from './next-steps.ts'
 import { downBrokerIds, idsOf, startsBrokers } from './recovery.ts'
 import { caution, cautionWithReason, textOf, type Caution } from './sentences.ts'
-import { keepDisks, possiblyRunning, runningBrokersText, withEachCautionOnce } from './shared-cautions.ts'
+import { keepDisks, possiblyRunning, withEachCautionOnce } from './shared-cautions.ts'
 import { restartsBroker } from './step-guards.ts'
 
 interface Row {
@@ -29,12 +28,12 @@ function hasBrokerToSpare(situation: Situation): boolean {
   return possiblyRunning(situation).some((id) => !recovered.includes(id))
 }
 
-const unlessStep = (which: string): Caution =>
-  caution('stop', `Do not restart ${which} unless a step says so.`, 'brokers_without_step')
+/** Names no broker: when the alert is read, that broker may be down, and another alert may say to start it. */
+const unlessStep = caution('stop', 'Do not restart running brokers unless a step says so.', 'brokers_without_step')
 
 const noRestarts: Row = {
-  fixed: [unlessStep('running brokers')],
-  given: (situation) => (hasBrokerToSpare(situation) ? [unlessStep(runningBrokersText(situation))] : []),
+  fixed: [unlessStep],
+  given: (situation) => (hasBrokerToSpare(situation) ? undefined : []),
 }
 
 const askFirst: Row = {
@@ -62,13 +61,13 @@ const spareLastLeaders: Row = {
   fixed: [],
   given: (situation) => {
     const { margins, controller } = situation.judgement
-    const running = possiblyRunning(situation)
-    const ids = running.filter((id) => (margins?.losses.get(id)?.leaderless ?? 0) > 0)
-    if (ids.length === 0 || nextSteps(situation).some(restartsBroker) || controller?.up === false) return []
-    const scope = ids.length === running.length ? 'brokers_without_step' : 'last_leaders'
-    return [
-      cautionWithReason('stop', `Do not restart ${brokers(ids, 'or')}`, 'that would take partitions offline', scope),
-    ]
+    const steps = nextSteps(situation)
+    const hasLastLeader = possiblyRunning(situation).some((id) => (margins?.losses.get(id)?.leaderless ?? 0) > 0)
+    if (!hasLastLeader || steps.some(restartsBroker) || controller?.up === false) return []
+    // A hung broker runs too, and its step says when to restart it.
+    if (steps.some(({ action }) => action === 'resume')) return [unlessStep]
+    const reason = 'that can take partitions offline'
+    return [cautionWithReason('stop', 'Do not restart running brokers', reason, 'brokers_without_step')]
   },
 }
 

@@ -17,7 +17,6 @@ export type Scope =
   | 'brokers_until_fixed'
   | 'brokers_until_in_sync'
   | 'brokers_without_step'
-  | 'last_leaders'
   /** "Unasked" means without may-stop. */
   | 'any_stop_unasked'
   | 'other_stop_unasked'

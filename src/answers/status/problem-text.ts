@@ -363,7 +363,7 @@ function doOrDoes(ids: readonly number[]): string {
 }
 
 /** Says "Kafka is serving" only if every partition is known to accept both reads and writes. */
-function noFailoverText(situation: Situation): string {
+export function noFailoverText(situation: Situation): string {
   const { judgement } = situation
   const { health, stalls, canary } = judgement
   const areLeadersUp = health !== undefined && health.leaderless + health.unreachableLeader + health.unjudged === 0

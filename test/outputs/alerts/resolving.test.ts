@@ -59,8 +59,8 @@ describe('a webhook', () => {
     await pass(45, { dead: [1, 3] })
     const { alerts } = received[0]?.body as { alerts: { annotations: { description: string } }[] }
     expect(alerts.map(({ annotations }) => annotations.description.replace(/Affected.*To do: /, ''))).toEqual([
-      'pay: Broker 1 does not answer (connection refused). Start brokers 1 and 3. Do not restart broker 2. (As of 2026-11-22 12:00:43 UTC.)',
-      'pay: Broker 3 does not answer (connection refused). Start brokers 1 and 3. Do not restart broker 2. (As of 2026-11-22 12:00:43 UTC.)',
+      'pay: Broker 1 does not answer (connection refused). Start brokers 1 and 3. Do not restart running brokers. (As of 2026-11-22 12:00:43 UTC.)',
+      'pay: Broker 3 does not answer (connection refused). Start brokers 1 and 3. Do not restart running brokers. (As of 2026-11-22 12:00:43 UTC.)',
     ])
   })
 })
