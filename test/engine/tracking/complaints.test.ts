@@ -71,6 +71,8 @@ describe('the complaint of a server whose fault began at 0 s, while broker 2 and
   it.each([
     ['a burst', repeated(wrongPassword, 1, 3)],
     ['what it logged while healthy', repeated(wrongPassword, -10, 30)],
+    ['a burst that also came while healthy', repeated(unknown, -930, -900) + repeated(unknown, 1, 30)],
+    ['about the qualified name of a down peer', repeated(warning('a.b.OddException: zk2.ns.svc'), 1, 30)],
     ['syncs that have long been slow', repeated(slowSync, -600, 30)],
     ['a warning without an exception', repeated(warning(''), 1, 30)],
     ['a lost connection', repeated(fetchWarning('java.io.IOException: Connection to 1 was disconnected'), 1, 30)],

@@ -20,9 +20,10 @@ import { TestStore } from '../../../../testbed/scenes/state.ts'
 interface Moment {
   readonly epoch?: number
   readonly stopped?: number | undefined
+  readonly reason?: 'refused' | 'no_route'
 }
 
-function poll(store: TestStore, kraft: boolean, { epoch, stopped }: Moment): void {
+function poll(store: TestStore, kraft: boolean, { epoch, stopped, reason = 'refused' }: Moment): void {
   const leader = stopped === 0 ? 1 : 0
   const answers = <T>(ofLeader: T, ofOthers: T, ofStopped: T) =>
     [0, 1, 2].map((i) => (i === stopped ? ofStopped : i === leader && epoch !== undefined ? ofLeader : ofOthers))
@@ -30,13 +31,10 @@ function poll(store: TestStore, kraft: boolean, { epoch, stopped }: Moment): voi
   store.receives('topology', topology())
   if (kraft) {
     const voters = [leader, 1 - leader, 2].map((i) => replica(101 + i, 500, 0))
-    store.receives(
-      'quorum',
-      kraftQuorum(answers(described(voters, epoch), notLeader, silent(store.now.mono, 'refused'))),
-    )
+    store.receives('quorum', kraftQuorum(answers(described(voters, epoch), notLeader, silent(store.now.mono, reason))))
   } else {
     const others = epoch === undefined ? notServing : follows(epoch)
-    store.receives('zookeeper', ensemble(...answers(leads(stopped === undefined ? 2 : 1, epoch), others, dead())))
+    store.receives('zookeeper', ensemble(...answers(leads(stopped === undefined ? 2 : 1, epoch), others, dead(reason))))
   }
 }
 
@@ -67,6 +65,13 @@ describe.each([
       (s) => {
         const step = Math.min(6, Math.floor(s / 15))
         return { epoch: 1 + step, stopped: step % 2 === 1 ? (step - 1) / 2 : undefined }
+      },
+    ],
+    [
+      'the same with pods, whose addresses vanish',
+      (s) => {
+        const step = Math.min(6, Math.floor(s / 15))
+        return { epoch: 1 + step, stopped: step % 2 === 1 ? (step - 1) / 2 : undefined, reason: 'no_route' }
       },
     ],
   ])('is quiet after %s', (_why, momentAt) => {
