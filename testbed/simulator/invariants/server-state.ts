@@ -92,7 +92,10 @@ export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }:
 
 /** After a failed start the steps stay the same through a supervisor's attempts, and warn against a second process. */
 export function* noSecondProcess({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
-  if (cluster.setup.followsLogs !== true) return
+  // With ZooKeeper the line has no id, so a local file may be that of any silent broker.
+  const isAmbiguous =
+    cluster.setup.mode === 'zookeeper' && outputs.brokers.filter(({ state }) => state === 'down').length > 1
+  if (cluster.setup.followsLogs !== true || isAmbiguous) return
   for (const { id, process, since } of cluster.brokers) {
     const line = cluster.lifeEvents.findLast(({ broker }) => broker === id)
     const isLogged = line?.what === 'starting' && line.at === since && !line.isMissed && since > cluster.watchedSince

@@ -50,9 +50,7 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)
   if (down.length === 0) return new Map()
-  const byId = groupBy(servers, ({ nodeId }) => nodeId)
-  const found = situation.history.serverLogs.flatMap((log) => {
-    if (byId.get(log.id)?.some((server) => isNamedBy(log, server, situation)) === true) return []
+  const found = unnamedLogs(servers, situation).flatMap((log) => {
     const exitOf = ({ returnedAt, respondedAt, launchedUntil, reason }: Followed) =>
       loggedExit(evidenceSince(withoutNewLaunchErrors(log, launchedUntil), returnedAt, respondedAt), reason)
     const writers = down.filter((server) => mayHaveWritten(server, log, situation) && exitOf(server) !== undefined)
@@ -69,6 +67,29 @@ export function inferredCauses(servers: readonly Followed[], situation: Situatio
     }
   }
   return causes
+}
+
+/**
+ * The logs that show a start and name no known server, each with the only silent server that can have written it. With
+ * ZooKeeper, the line "starting" has no id.
+ */
+export function inferredStarts(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, ServerLog> {
+  const down = servers.filter(({ outage }) => outage !== undefined)
+  const starts = new Map<Followed, ServerLog>()
+  for (const log of down.length === 0 ? [] : unnamedLogs(servers, situation)) {
+    const [writer, ...others] = down.filter((server) => mayHaveWritten(server, log, situation))
+    if (writer === undefined || others.length > 0) continue
+    const { phase } = evidenceSince(log, writer.returnedAt, writer.respondedAt)
+    if (phase === 'starting' || phase === 'interrupted') starts.set(writer, log)
+  }
+  return starts
+}
+
+function unnamedLogs(servers: readonly Followed[], situation: Situation): readonly ServerLog[] {
+  const byId = groupBy(servers, ({ nodeId }) => nodeId)
+  return situation.history.serverLogs.filter(
+    (log) => byId.get(log.id)?.some((server) => isNamedBy(log, server, situation)) !== true,
+  )
 }
 
 function mayHaveWritten(server: Followed, log: ServerLog, situation: Situation): boolean {

@@ -19,8 +19,13 @@ import {
   type Outage,
   type Silence,
 } from '../../subjects/lives/life.ts'
-import { dirErrorsSince, evidenceSince, withoutNewLaunchErrors } from '../../subjects/lives/server-logs.ts'
-import { inferredCauses, ownCauseOf, type Followed } from './causes.ts'
+import {
+  dirErrorsSince,
+  evidenceSince,
+  withoutNewLaunchErrors,
+  type ServerLog,
+} from '../../subjects/lives/server-logs.ts'
+import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
 import { brokerSigns } from './signs.ts'
 import { brokerStop, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
@@ -30,14 +35,13 @@ export function nextLives(situation: Situation, previous: Judgement = situation.
   const before = situation.history.lives
   const probed = allProcesses(situation).map((each) => follow(each, situation))
   const unprobed = unprobedControllers(situation).map((each) => follow(each, situation))
-  const inferred = inferredCauses(probed, situation)
+  const causes = inferredCauses(probed, situation)
+  const starts = inferredStarts(probed, situation)
   const next = new Map<string, Life>()
   for (const server of [...probed, ...unprobed]) {
     const key = lifeKey(server)
-    next.set(
-      key,
-      nextLife(before.get(key), evidenceOf(server, inferred.get(server), situation, previous), situation.at),
-    )
+    const inferred = { cause: causes.get(server), log: starts.get(server) }
+    next.set(key, nextLife(before.get(key), evidenceOf(server, inferred, situation, previous), situation.at))
   }
   // A stale source lists no servers, which ends no outage.
   for (const [key, life] of before) {
@@ -113,12 +117,12 @@ function newOutage({ kind, id }: Process, before: Life | undefined, situation: S
 
 function evidenceOf(
   server: Followed,
-  inferred: Outage['ownCause'],
+  inferred: { readonly cause: Outage['ownCause']; readonly log: ServerLog | undefined },
   situation: Situation,
   previous: Judgement,
 ): LifeEvidence {
   const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
-  const own = ownLogOf(server, situation)
+  const own = ownLogOf(server, situation) ?? inferred.log
   // A proxy can close the port of a broker that is still shutting down, so a return does not end its signal.
   const from = outage === undefined ? -Infinity : returnedAt
   const log =
@@ -135,7 +139,7 @@ function evidenceOf(
     log,
     probe: 'silent',
     outage,
-    ownCause: ownCauseOf(server, log, situation) ?? inferred,
+    ownCause: ownCauseOf(server, log, situation) ?? inferred.cause,
     podReport: podReportOf(server, outage, situation),
     isLogReadable,
     isPortClosed: isPortClosed(server.reason),

@@ -329,3 +329,7 @@ describe('in a turn', () => {
     expect(rowOf(cluster)).toBe('cannot start: a signal ended its start')
   })
 })
+
+it.each([undefined, 'kafka1'])('a start without an id, from %s, is that of the only silent broker', (host) => {
+  expect(stateOf(logs(crashes(running()), ['INFO starting (kafka.server.KafkaServer)'], { host }))).toBe('starting')
+})
