@@ -23,10 +23,15 @@ export function brokers(): Dashboard {
       { title: 'What changed?', panels: changes() },
       {
         title: 'What makes the next failure worse?',
-        panels: [redundancy(), risks(), disks(), topicSizes(), certificates()],
+        panels: [redundancy(), risks(), disks(), topicSizes()],
       },
-      { title: 'Did Kafka lose records, and what is in maintenance?', panels: [dataLoss(), turns()] },
+      {
+        title: 'Did Kafka lose records, and what is in maintenance?',
+        isCollapsed: true,
+        panels: [dataLoss(), turns()],
+      },
       canaryRow(),
+      { title: 'When do TLS certificates expire?', isCollapsed: true, panels: [certificates()] },
     ],
   })
 }
@@ -287,8 +292,7 @@ function disks(): AnyPanel {
   const of = ['broker', 'log_dir'] as const
   const free = over('min', of, `${select('kafka_ha_log_dir_usable_bytes')} / ${select('kafka_ha_log_dir_total_bytes')}`)
   return list({
-    width: 24,
-    height: 6,
+    ...half,
     title: 'Disks',
     description:
       'An offline log directory takes its replicas offline while the broker keeps running. Free space needs Kafka 3.3.',
@@ -320,7 +324,8 @@ function topicSizes(): AnyPanel {
 function certificates(): AnyPanel {
   const expiry = minOf('kafka_ha_certificate_expiry_timestamp_seconds', 'kind', 'member')
   return list({
-    ...half,
+    width: 24,
+    height: 8,
     title: 'Certificate expiry',
     description:
       'Time until the first certificate in each chain expires, on the listeners that the exporter uses. A short time is normal for short-lived certificates that are renewed automatically.',

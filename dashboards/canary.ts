@@ -10,6 +10,7 @@ const third = { width: 8, height: 8, emptyText }
 export function canaryRow(): Row {
   return {
     title: 'Do writes succeed? (needs --canary.topic)',
+    isCollapsed: true,
     panels: [
       availability(),
       writes(),

@@ -13,7 +13,8 @@ export function exporter(): Dashboard {
     description: 'Events in the logs of brokers and ZooKeeper, and the health of the exporter itself.',
     rows: [
       { title: 'What do the logs say?', panels: logs() },
-      { title: 'Is the exporter healthy?', panels: [...fresh(), ...errorPanels()] },
+      { title: 'Is the exporter healthy?', panels: [...fresh(), requestErrors()] },
+      { title: 'Wrong addresses, missing ACLs and disagreements', isCollapsed: true, panels: rareProblems() },
     ],
   })
 }
@@ -102,28 +103,31 @@ function fresh(): readonly AnyPanel[] {
   ]
 }
 
-function errorPanels(): readonly AnyPanel[] {
-  return [
-    list({
-      width: 24,
-      height: 8,
-      title: 'Request errors in the selected time range',
-      description: 'The 50 most frequent errors, by server. Servers that are down appear here too.',
-      emptyText: 'No request error is known',
-      labels: {
-        target: { title: 'Server' },
-        reason: { title: 'Reason', width: 110 },
-        source: { title: 'Source', width: 130 },
-        instance: { title: 'Exporter', width: 170 },
-      },
-      values: [
-        [
-          `topk(50, ${over('max', ['target', 'reason', 'source', 'instance'], `increase(${select('kafka_ha_source_errors_total')}[$__range])`)} >= 1)`,
-          { title: 'Errors', width: 80, decimals: 0 },
-        ],
+function requestErrors(): AnyPanel {
+  return list({
+    width: 24,
+    height: 8,
+    title: 'Request errors in the selected time range',
+    description: 'The 50 most frequent errors, by server. Servers that are down appear here too.',
+    emptyText: 'No request error is known',
+    labels: {
+      target: { title: 'Server' },
+      reason: { title: 'Reason', width: 110 },
+      source: { title: 'Source', width: 130 },
+      instance: { title: 'Exporter', width: 170 },
+    },
+    values: [
+      [
+        `topk(50, ${over('max', ['target', 'reason', 'source', 'instance'], `increase(${select('kafka_ha_source_errors_total')}[$__range])`)} >= 1)`,
+        { title: 'Errors', width: 80, decimals: 0 },
       ],
-      sort: ['-Errors'],
-    }),
+    ],
+    sort: ['-Errors'],
+  })
+}
+
+function rareProblems(): readonly AnyPanel[] {
+  return [
     list({
       width: 8,
       height: 5,

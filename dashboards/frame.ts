@@ -19,6 +19,8 @@ export interface Page {
 /** Panels in reading order. A row without a title has no header. */
 export interface Row {
   readonly title?: string
+  /** For panels that are empty for most users. Needs a title. */
+  readonly isCollapsed?: true
   readonly panels: readonly AnyPanel[]
 }
 
@@ -107,25 +109,35 @@ function withAll(variable: dashboard.QueryVariableBuilder): dashboard.QueryVaria
   return variable.multi(true).includeAll(true).allValue('.*').current(all)
 }
 
-/**
- * Stacks the rows, and puts each panel at the highest, then leftmost, free position. Ids depend on the order, so a link to a panel
- * stays valid as long as no panel is inserted before it.
- */
+/** Stacks the rows. Ids depend on the order, so a link to a panel stays valid as long as no panel is inserted before it. */
 function place(built: dashboard.DashboardBuilder, rows: readonly Row[]): void {
   let top = 0
-  for (const [index, { title, panels }] of rows.entries()) {
-    const firstId = (index + 1) * 100
-    if (title !== undefined) {
-      built.withRow(new dashboard.RowBuilder(title).id(firstId).gridPos({ x: 0, y: top++, w: columns, h: 1 }))
+  for (const [index, { title, isCollapsed, panels }] of rows.entries()) {
+    const rowId = (index + 1) * 100
+    const header = new dashboard.RowBuilder(title ?? '').id(rowId).gridPos({ x: 0, y: top, w: columns, h: 1 })
+    if (title !== undefined) top++
+    const bottom = arrange(panels, top, rowId + 1)
+    if (isCollapsed) {
+      // A collapsed row contains its panels, and takes only the height of its header.
+      for (const panel of panels) header.withPanel(panel)
+      built.withRow(header.collapsed(true))
+    } else {
+      if (title !== undefined) built.withRow(header)
+      for (const panel of panels) built.withPanel(panel)
+      top = bottom
     }
-    const filled = Array.from({ length: columns }, () => top)
-    for (const [number, panel] of panels.entries()) {
-      const { w = columns, h = 8 } = panel.build().gridPos ?? {}
-      const free = Array.from({ length: columns - w + 1 }, (_, x) => ({ x, y: Math.max(...filled.slice(x, x + w)) }))
-      const { x, y } = free.reduce((best, spot) => (spot.y < best.y ? spot : best))
-      filled.fill(y + h, x, x + w)
-      built.withPanel(panel.id(firstId + number + 1).gridPos({ x, y, w, h }))
-    }
-    top = Math.max(...filled)
   }
+}
+
+/** Numbers the panels, and puts each at the highest, then leftmost, free position. Returns their lower edge. */
+function arrange(panels: readonly AnyPanel[], top: number, firstId: number): number {
+  const filled = Array.from({ length: columns }, () => top)
+  for (const [number, panel] of panels.entries()) {
+    const { w = columns, h = 8 } = panel.build().gridPos ?? {}
+    const free = Array.from({ length: columns - w + 1 }, (_, x) => ({ x, y: Math.max(...filled.slice(x, x + w)) }))
+    const { x, y } = free.reduce((best, spot) => (spot.y < best.y ? spot : best))
+    filled.fill(y + h, x, x + w)
+    panel.id(firstId + number).gridPos({ x, y, w, h })
+  }
+  return Math.max(...filled)
 }

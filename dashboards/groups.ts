@@ -33,8 +33,8 @@ export function groups(): Dashboard {
     rows: [
       { title: 'Which groups have a problem, and why?', panels: [...verdicts(), diagnoses(), all()] },
       { title: 'Since when?', panels: behind() },
-      { title: 'Do groups lose records to retention?', panels: [losses(), skips()] },
-      { title: 'Do transactions block consumers?', panels: [heldBack()] },
+      { title: 'Do groups lose records to retention?', isCollapsed: true, panels: [losses(), skips()] },
+      { title: 'Do transactions block consumers?', isCollapsed: true, panels: [heldBack()] },
     ],
   })
 }

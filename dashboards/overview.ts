@@ -21,6 +21,7 @@ import {
   type Tile,
 } from './panels.ts'
 import { maxOf, minOf, ofJob, on, over, scraped, select, untilThen, worstOf } from './queries.ts'
+import { quorumTile } from './quorum-tile.ts'
 import { nextSteps } from './steps.ts'
 
 export function overview(): Dashboard {
@@ -28,7 +29,20 @@ export function overview(): Dashboard {
     uid: 'kafka-ha-overview',
     title: 'Kafka: is it up, and can it take a hit?',
     description: 'The cluster at a glance: what is down, what to do first, and what changed.',
-    rows: [{ panels: [serving(), ...verdicts(), nextSteps(), brokers(), whichTopics(), whatChanged(), alerts()] }],
+    rows: [
+      {
+        panels: [
+          serving(),
+          ...partitionTiles(),
+          ...clusterTiles(),
+          nextSteps(),
+          brokers(),
+          whichTopics(),
+          whatChanged(),
+          alerts(),
+        ],
+      },
+    ],
   })
 }
 
@@ -65,11 +79,9 @@ export const brokersDown = maxOf('kafka_ha_down_brokers')
 const stalledWrites = maxOf('kafka_ha_stalled_write_partitions')
 const hasQuorum = minOf('kafka_ha_quorum_available', 'kind')
 /** The last metadata stays valid for some seconds after the last broker has died. */
-const underMinIsr = over(
-  'max',
-  [],
-  `${select('kafka_ha_under_min_isr_partitions')} and ${ofJob('kafka_ha_cluster_reachable')} == 1`,
-)
+const whileReachable = (family: string): string =>
+  over('max', [], `${select(family)} and ${ofJob('kafka_ha_cluster_reachable')} == 1`)
+const underMinIsr = whileReachable('kafka_ha_under_min_isr_partitions')
 const spare = select('kafka_ha_broker_failure_margin', 'scope="redundant"')
 /** While min ISR is unknown there is no margin for writes, and the one for leaders alone would promise too much. */
 export const failureMargin = over(
@@ -81,8 +93,8 @@ export const failureMargin = over(
 function serving(): AnyPanel {
   return verdict(
     {
-      width: 7,
-      height: 6,
+      width: 6,
+      height: 4,
       title: 'Is Kafka serving?',
       description:
         'The worst verdict of the selected exporters, as on their status pages. Partly down: some partitions are unavailable. Records lost: within the last hour. Writes not checked: the metadata is healthy, but a stall would go unnoticed. Not known: no exporter responds, or it lacks the facts.',
@@ -93,17 +105,30 @@ function serving(): AnyPanel {
   )
 }
 
-function verdicts(): readonly AnyPanel[] {
-  const small = { width: 4, height: 3 }
+function partitionTiles(): readonly AnyPanel[] {
+  const small = { width: 4, height: 4 }
   return [
     verdict(
       {
         ...small,
+        width: 3,
         title: 'Unavailable',
         description:
           'Partitions that are offline, or whose leader is unreachable. Clients can neither read nor write them.',
         more: 'kafka-ha-brokers',
         queries: [[unavailablePartitions, '']],
+      },
+      { colours: noneIsGood },
+    ),
+    verdict(
+      {
+        ...small,
+        width: 3,
+        title: 'Leaderless',
+        description:
+          'Offline partitions: Kafka reports no leader. A dead leader stays listed until the failover, and counts only as unavailable.',
+        more: 'kafka-ha-brokers',
+        queries: [[whileReachable('kafka_ha_leaderless_partitions'), '']],
       },
       { colours: noneIsGood },
     ),
@@ -131,7 +156,28 @@ function verdicts(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
-        width: 5,
+        title: 'Under-replicated',
+        description:
+          'Partitions with replicas outside the ISR. Without a quorum the ISR cannot shrink, so this number does not rise.',
+        more: 'kafka-ha-brokers',
+        queries: [[whileReachable('kafka_ha_under_replicated_partitions'), '']],
+      },
+      {
+        colours: [
+          ['green', 0],
+          ['orange', 1],
+        ],
+      },
+    ),
+  ]
+}
+
+function clusterTiles(): readonly AnyPanel[] {
+  const small = { width: 4, height: 3 }
+  return [
+    verdict(
+      {
+        ...small,
         title: 'Blocked groups',
         description:
           'Consumer groups that Kafka holds up: they cannot commit, or they read a partition that takes no writes.',
@@ -161,24 +207,11 @@ function verdicts(): readonly AnyPanel[] {
       },
       { texts: margin, colours: [['green', 0]] },
     ),
-    verdict(
-      {
-        ...small,
-        width: 3,
-        title: 'Quorum',
-        description:
-          'Whether a majority of the ZooKeeper servers or KRaft controllers is serving. If not, nothing fails over: do not restart brokers.',
-        more: 'kafka-ha-quorum',
-        queries: [[minOf('kafka_ha_quorum_available'), '']],
-      },
-      { texts: quorumStates },
-    ),
-    controller({ width: 3, height: 3, more: 'kafka-ha-quorum' }),
+    quorumTile({ ...small, more: 'kafka-ha-quorum' }),
+    controller({ ...small, more: 'kafka-ha-quorum' }),
     exporters(),
   ]
 }
-
-export const quorumStates: Texts = { '1': ['up', 'green'], '0': ['LOST', 'red'] }
 
 export function controller(place: Pick<Tile, 'width' | 'height' | 'more'>): AnyPanel {
   return verdict(
@@ -196,7 +229,7 @@ export function controller(place: Pick<Tile, 'width' | 'height' | 'more'>): AnyP
 function exporters(): AnyPanel {
   return total(
     {
-      width: 3,
+      width: 4,
       height: 3,
       title: 'Exporters',
       description: 'Whether Prometheus can scrape all selected exporters that are still among its targets.',
@@ -305,7 +338,7 @@ export function alerts(size = { width: 10, height: 9 }): AnyPanel {
   })
 }
 
-const severities: Texts = { critical: ['critical', 'red'], warning: ['warning', 'orange'], info: ['info', 'blue'] }
+const severities: Texts = { critical: ['critical', 'red'], warning: ['warning', 'orange'], info: ['info', 'text'] }
 
 export const unhealthyOverTime = (): AnyPanel =>
   graph({

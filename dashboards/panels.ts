@@ -34,7 +34,8 @@ export interface Tile {
   readonly more?: string
 }
 
-type Colour = 'green' | 'orange' | 'red' | 'blue' | 'text'
+/** Blue is only for maintenance. */
+type Colour = 'green' | 'dark-green' | 'light-green' | 'orange' | 'red' | 'blue' | 'text'
 /** The lower bound of each colour. An unknown value gets none of these colours. */
 export type Colours = readonly (readonly [colour: Colour, from: number])[]
 
@@ -114,6 +115,8 @@ export function graph(
 /** A timeline with one bar per series, coloured by the series' value at each time. */
 export function states(tile: Tile & { readonly queries: readonly Query[] }, texts: Texts) {
   const panel = new statetimeline.PanelBuilder()
+    // With colours from thresholds, a timeline shows the thresholds' ranges instead of the mapped values.
+    .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor(unknown))
     .mergeValues(true)
     .showValue(common.VisibilityMode.Never)
     .rowHeight(0.8)
@@ -127,6 +130,8 @@ export interface Column extends Look {
   readonly label?: string
   /** In pixels. Columns without a width share the remaining space. */
   readonly width?: number
+  /** Wraps a long text, in the versions of Grafana that can. */
+  readonly wraps?: true
 }
 
 /** Pairs of a query and its column. A query without a column only contributes labels. */
@@ -191,10 +196,11 @@ export function list(tile: Tile & Rows) {
       new common.TableSortByFieldStateBuilder().displayName(title.replace('-', '')).desc(title.startsWith('-')),
     ),
   )
-  for (const [, { title, width, unit, decimals, texts, colours }] of shown) {
+  for (const [, { title, width, wraps, unit, decimals, texts, colours }] of shown) {
     panel.overrideByName(title, [
       { id: 'noValue', value: '-' },
       ...(width === undefined ? [] : [{ id: 'custom.width', value: width }]),
+      ...(wraps ? [{ id: 'custom.wrapText', value: true }] : []),
       ...(unit === undefined ? [] : [{ id: 'unit', value: unit }]),
       ...(decimals === undefined ? [] : [{ id: 'decimals', value: decimals }]),
       ...(texts === undefined ? [] : [{ id: 'mappings', value: mappings(texts) }]),

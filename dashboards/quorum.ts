@@ -1,9 +1,10 @@
 /** The dashboard for the quorum, the controller and the brokers' ZooKeeper sessions. */
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
 import { page } from './frame.ts'
-import { controller, quorumStates, sessionExpiresIn } from './overview.ts'
+import { controller, sessionExpiresIn } from './overview.ts'
 import { duration, graph, list, margin, states, verdict, type AnyPanel, type Texts } from './panels.ts'
 import { increaseOf, maxOf, minOf, on, over, select } from './queries.ts'
+import { quorumTile } from './quorum-tile.ts'
 
 const half = { width: 12, height: 8 }
 
@@ -15,9 +16,8 @@ export function quorum(): Dashboard {
     rows: [
       { title: 'Do the quorum and the controller work?', panels: [...verdicts(), voters(), servers()] },
       { title: 'What changed?', panels: [changes(), lag()] },
-      // These rows are last, because they are empty with KRaft.
-      { title: 'When do ZooKeeper sessions expire?', panels: [countdown(), sessions()] },
-      { title: 'Where does the migration to KRaft stand?', panels: migration() },
+      { title: 'When do ZooKeeper sessions expire?', isCollapsed: true, panels: [countdown(), sessions()] },
+      { title: 'Where does the migration to KRaft stand?', isCollapsed: true, panels: migration() },
     ],
   })
 }
@@ -25,16 +25,7 @@ export function quorum(): Dashboard {
 function verdicts(): readonly AnyPanel[] {
   const small = { width: 6, height: 4 }
   return [
-    verdict(
-      {
-        ...small,
-        title: 'Quorum',
-        description:
-          'Whether a majority of voters is serving. If the quorum is lost, nothing fails over: do not restart brokers.',
-        queries: [[minOf('kafka_ha_quorum_available', 'kind'), '{{kind}}']],
-      },
-      { texts: quorumStates },
-    ),
+    quorumTile(small, 'kind'),
     verdict(
       {
         ...small,
@@ -59,8 +50,8 @@ function verdicts(): readonly AnyPanel[] {
 }
 
 const roles: Texts = {
-  '1': ['leader', 'green'],
-  '2': ['follower', 'blue'],
+  '1': ['leader', 'dark-green'],
+  '2': ['follower', 'light-green'],
   '3': ['has no quorum', 'orange'],
   '4': ['DOWN', 'red'],
 }
@@ -73,7 +64,7 @@ function servers(): AnyPanel {
     {
       ...half,
       title: 'ZooKeeper servers',
-      description: 'Green: leader. Blue: follower. Orange: running without a quorum. Red: down or hung.',
+      description: 'Dark green: leader. Light green: follower. Orange: running without a quorum. Red: down or hung.',
       emptyText: 'No ZooKeeper server is known, and with KRaft there is none',
       queries: [[over('max', ['server'], inState.join('\nor ')), '{{server}}']],
     },

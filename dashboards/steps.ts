@@ -11,7 +11,7 @@ import { maxOf } from './queries.ts'
 const byAction: Readonly<Record<Action, string>> = {
   start: 'Start $1.',
   resume: 'Resume $1. If it is not paused, read its log before any restart.',
-  bring_back: 'Resume $1 if it is paused, or else bring back its host or network.',
+  bring_back: 'Bring back the host or network of $1, or resume it if paused.',
   restart: 'Restart $1.',
   stop: 'Stop $1. If the shutdown hangs, use kill -9.',
   kill: 'Kill $1 (kill -9).',
@@ -26,7 +26,7 @@ const byAction: Readonly<Record<Action, string>> = {
   remove_throttle: 'Remove the replication throttle that slows down $1.',
   raise_throttle: 'Raise the replication throttle of $1.',
   elect_leader: 'Force an unclean election for $1, with the command on the status page.',
-  reorder_replicas: 'Put the most complete replica of $1 first, with the command on the status page.',
+  reorder_replicas: 'Put the most complete replica of $1 first (command on the status page).',
   renew_certificate: 'Renew the TLS certificate of $1, or that of its CA.',
   escalate: "Check $1 in the provider's console, or open a support case.",
   replace_voter: 'Run remove-controller, then add-controller, for $1.',
@@ -82,8 +82,8 @@ export function nextSteps(): AnyPanel {
     labels: {
       instance: { title: 'Exporter', width: 170 },
       order: { title: 'Step', width: 60 },
-      step: { title: 'What to do', width: 540, texts: instructions },
-      reason: { title: 'Why', texts: reasons },
+      step: { title: 'What to do', width: 640, wraps: true, texts: instructions },
+      reason: { title: 'Why', wraps: true, texts: reasons },
     },
     hidden: ['action', 'kind', 'target'],
     values: [[`label_join(${named}, "step", " ", "action", "reason", "kind", "target")`, undefined]],

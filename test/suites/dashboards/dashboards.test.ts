@@ -28,6 +28,8 @@ interface Panel {
   readonly title: string
   readonly description?: string
   readonly gridPos: Place
+  /** Those of a collapsed row. */
+  readonly panels?: readonly Panel[]
   readonly datasource?: Source
   readonly targets?: readonly Target[]
   readonly links?: readonly { readonly url: string }[]
@@ -35,6 +37,8 @@ interface Panel {
     readonly defaults: {
       readonly noValue?: string
       readonly unit?: string
+      readonly color?: { readonly mode: string }
+      readonly mappings?: readonly { readonly options: object }[]
       readonly thresholds: { readonly steps: readonly { readonly color: string; readonly value: number | null }[] }
     }
     readonly overrides: readonly {
@@ -69,6 +73,8 @@ interface File {
 const folder = new URL('../../../dashboards/', import.meta.url)
 const files = readdirSync(folder).filter((name) => name.endsWith('.json'))
 const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
+const expanded = (panels: readonly Panel[]): readonly Panel[] =>
+  panels.flatMap((panel) => [panel, ...(panel.panels ?? [])])
 
 it('every dashboard is generated, and every file is a dashboard', () => {
   expect([...dashboards().keys()]).toEqual(files)
@@ -80,7 +86,7 @@ describe('the queries of panels, annotations and variables', () => {
   const all = files
     .map((name) => JSON.parse(read(name)) as File)
     .flatMap(({ panels, annotations, templating }) => [
-      ...[...panels.flatMap(({ targets = [] }) => targets), ...annotations.list].map(({ expr }) => expr),
+      ...[...expanded(panels).flatMap(({ targets = [] }) => targets), ...annotations.list].map(({ expr }) => expr),
       ...templating.list.filter(({ type }) => type === 'query').map(variableQuery),
     ])
   const metricsOf = (query: string) => query.match(/\b(?:kafka_(?!cluster\b)[\w:]+|ALERTS|up)\b/g) ?? []
@@ -123,6 +129,16 @@ it.each([
   expect(renamed).toBe(shown)
 })
 
+it('the quorum is orange when no margin is left', () => {
+  const { panels } = JSON.parse(read('kafka-ha-overview.json')) as File
+  expect(panels.find(({ title }) => title === 'Quorum')?.fieldConfig?.defaults.mappings?.[0]?.options).toMatchObject({
+    0: { text: 'LOST', color: 'red' },
+    23: { text: '2 of 3', color: 'orange' },
+    133: { text: '3 of 3', color: 'green' },
+    145: { text: '4 of 5', color: 'green' },
+  })
+})
+
 it('the overview keeps its file name', () => {
   expect(files).toContain('kafka-ha-overview.json')
 })
@@ -163,7 +179,7 @@ it('a row of the fleet dashboard opens the overview with all labels of its clust
 // Grafana is in neither Debian nor npm, so these files were never opened in it. The tests check what its import relies on.
 describe.each(files)('%s', (name) => {
   const file = JSON.parse(read(name)) as File
-  const panels = file.panels.filter(({ type }) => type !== 'row')
+  const panels = expanded(file.panels).filter(({ type }) => type !== 'row')
   const queries = panels.flatMap(({ id, targets = [] }) => targets.map((target) => ({ id, ...target })))
   const expressions = [...queries, ...file.annotations.list].map(({ expr }) => expr)
   const showsAllClusters = name === 'kafka-ha-fleet.json'
@@ -246,7 +262,7 @@ describe.each(files)('%s', (name) => {
     expect(file.id).toBeNull()
     expect(file.uid).toBe(name.replace('.json', ''))
     expect(file.editable).toBe(false)
-    const ids = file.panels.map(({ id }) => id)
+    const ids = expanded(file.panels).map(({ id }) => id)
     expect(new Set(ids).size).toBe(ids.length)
     expect(Math.min(...ids)).toBeGreaterThan(0)
   })
@@ -327,6 +343,16 @@ describe.each(files)('%s', (name) => {
     }
   })
 
+  it('uses blue only for maintenance', () => {
+    const blue = [...JSON.stringify(file).matchAll(/"text":"([^"]*)","color":"blue"/g)].map(([, shown = '']) => shown)
+    expect(blue.filter((shown) => !/maintenance|planned|has the turn/.test(shown))).toEqual([])
+  })
+
+  it('colours its timelines by their mapped values', () => {
+    const timelines = panels.filter(({ type }) => type === 'state-timeline')
+    expect(timelines.filter(({ fieldConfig }) => fieldConfig?.defaults.color?.mode !== 'fixed')).toEqual([])
+  })
+
   it('links to the other dashboards', () => {
     expect(file.tags).toContain('kafka-ha')
     expect(file.links).toMatchObject([{ type: 'dashboards', tags: ['kafka-ha'], keepTime: true, includeVars: true }])
@@ -336,13 +362,16 @@ describe.each(files)('%s', (name) => {
   })
 
   it('fits the grid, without overlapping panels', () => {
-    const wrong = file.panels.flatMap(({ title, gridPos: a }, index) => {
-      const outside = a.x < 0 || a.y < 0 || a.w < 1 || a.h < 1 || a.x + a.w > 24 ? [`${title} is outside`] : []
-      const covered = file.panels
-        .slice(index + 1)
-        .filter(({ gridPos: b }) => a.x < b.x + b.w && b.x < a.x + a.w && a.y < b.y + b.h && b.y < a.y + a.h)
-      return [...outside, ...covered.map((other) => `${title} covers ${other.title}`)]
-    })
+    const grids = [file.panels, ...file.panels.map((row) => row.panels ?? [])]
+    const wrong = grids.flatMap((grid) =>
+      grid.flatMap(({ title, gridPos: a }, index) => {
+        const outside = a.x < 0 || a.y < 0 || a.w < 1 || a.h < 1 || a.x + a.w > 24 ? [`${title} is outside`] : []
+        const covered = grid
+          .slice(index + 1)
+          .filter(({ gridPos: b }) => a.x < b.x + b.w && b.x < a.x + a.w && a.y < b.y + b.h && b.y < a.y + a.h)
+        return [...outside, ...covered.map((other) => `${title} covers ${other.title}`)]
+      }),
+    )
     expect(wrong).toEqual([])
   })
 })

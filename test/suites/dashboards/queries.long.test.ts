@@ -7,6 +7,7 @@ import { promtoolTest } from '../../support/promtool.ts'
 
 interface Panel {
   readonly title?: string
+  readonly panels?: readonly Panel[]
   readonly targets?: readonly { readonly expr: string }[]
 }
 
@@ -18,8 +19,10 @@ const asked = (expr: string): string =>
     .replaceAll(/\$[a-z_]+/g, '.*')
 
 function queriesOf(file: string, title?: string, team = '.*'): readonly string[] {
-  const panels = (dashboards().get(file)?.panels ?? []) as readonly Panel[]
-  const found = panels.filter((panel) => title === undefined || panel.title === title)
+  const panels = (dashboards().get(file)?.panels ?? []) as unknown as readonly Panel[]
+  const found = panels
+    .flatMap((panel) => [panel, ...(panel.panels ?? [])])
+    .filter((panel) => title === undefined || panel.title === title)
   const queries = found.flatMap(({ targets = [] }) => targets.map(({ expr }) => asked(expr.replaceAll('$team', team))))
   if (queries.length === 0) throw new Error(`no panel ${title} in ${file}`)
   return queries
@@ -124,7 +127,9 @@ describe('the overview shows', () => {
     'Under min ISR': 0,
     'Without writes': 0,
     'Brokers down': 0,
-    Quorum: 1,
+    Leaderless: 0,
+    'Under-replicated': 0,
+    Quorum: 133,
     Controller: 1,
   }
 
@@ -134,7 +139,13 @@ describe('the overview shows', () => {
   })
 
   it('nothing green from the last metadata of a cluster that has just died', () => {
-    expect(failuresOf(healthyExcept('kafka_ha_cluster_reachable', 0), [tile('Under min ISR')])).toBe('')
+    expect(
+      failuresOf(healthyExcept('kafka_ha_cluster_reachable', 0), [
+        tile('Under min ISR'),
+        tile('Leaderless'),
+        tile('Under-replicated'),
+      ]),
+    ).toBe('')
   })
 
   it('green on every tile of a healthy cluster', () => {
@@ -184,6 +195,19 @@ describe('the overview shows', () => {
       ({ series }) => isKnown || !series.startsWith('kafka_ha_under_min_isr_partitions'),
     )
     expect(failuresOf(input, [tile('Broker margin', shown)])).toBe('')
+  })
+
+  it.each([
+    [{ available: 1, failure_margin: 0, serving_voters: 2, configured_voters: 3 }, 23],
+    [{ available: 0, failure_margin: -1, serving_voters: 0, configured_voters: 3 }, 0],
+    [{ available: 0 }, 0],
+    [{ available: 1 }, 133],
+  ])('for the quorum %j, beside a healthy view, the digits %i', (values, digits) => {
+    const input = Object.entries(values).map(([name, value]) => ({
+      series: `kafka_ha_quorum_${name}{kind="zookeeper",instance="b"}`,
+      values: `${value}x8`,
+    }))
+    expect(failuresOf([...input, ...seriesOf('healthy-ensemble')], [tile('Quorum', digits)])).toBe('')
   })
 
   const twoViews = [
@@ -384,7 +408,7 @@ describe('a fleet', () => {
   })
 
   it('has a text for every rank', () => {
-    const panel = (dashboards().get(file)?.panels as readonly Panel[]).find(({ title }) => title === table)
+    const panel = (dashboards().get(file)?.panels as unknown as readonly Panel[]).find(({ title }) => title === table)
     const ranks = [...JSON.stringify(panel).matchAll(/"([\d.]+)":\{"text":"[A-Z]/g)].map(([, value]) => Number(value))
     expect(new Set(ranks)).toEqual(new Set([...verdicts.keys(), 3.5, 3.75]))
   })
