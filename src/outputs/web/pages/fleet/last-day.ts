@@ -40,9 +40,10 @@ export function lastDay(lanes: readonly Lane[], now: number, incidents: readonly
 
 /** A routine failover, maintenance and a test have the colour that they have in the list of incidents. */
 function shownState({ state, from, until }: Stretch, incidents: readonly Incident[]): LaneState {
-  if (state !== 'critical' && state !== 'warning') return state
+  if (state === 'ok' || state === 'unknown') return state
   const middle = (from + until) / 2
   const incident = incidents.find((other) => other.from <= middle && middle <= (other.until ?? Infinity))
+  if (state === 'maintenance') return incident?.kind === 'outage' ? 'warning' : state
   return incident?.kind === 'maintenance' || incident?.category === 'failover'
     ? categories[incident.category].tone
     : state
