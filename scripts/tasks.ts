@@ -43,6 +43,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     stops: onBuild('testbed/stops/main.ts', 'clean stops and kills, sampled ten times a second'),
     restarts: onBuild('testbed/restarts/main.ts', "starts that fail, in the guide's restart loop"),
     sidecars: onBuild('testbed/sidecars/main.ts', 'exit causes from the logs of other hosts'),
+    scenarios: onBuild('testbed/scenarios/main.ts', 'what an operator reads in scenarios A to I'),
     nights: onBuild('testbed/nights/main.ts', 'random faults on a real cluster'),
     consumers: onBuild('testbed/consumers/main.ts', 'real consumers, broken and healthy'),
     migration: onBuild('testbed/migration/main.ts', 'a migration from ZooKeeper to KRaft'),

@@ -65,9 +65,9 @@ export async function writeInVain(cluster: Cluster, partition: number): Promise<
  * Writes to the three partitions of the reference test. The producer of partition 1, which `BROKER` leads throughout,
  * never abandons a request: its retries would fill the handlers, and hide what the exporter does.
  */
-export function startTraffic(cluster: Cluster): readonly Witness[] {
+export function startTraffic(cluster: Cluster, topic = AFFECTED): readonly Witness[] {
   return [TIMEOUT_MS, NO_TIMEOUT_MS, TIMEOUT_MS].map((timeoutMs, partition) => {
-    const witness = witnessOf(cluster, AFFECTED, partition, timeoutMs, EVERY_MS)
+    const witness = witnessOf(cluster, topic, partition, timeoutMs, EVERY_MS)
     witness.start()
     return witness
   })
