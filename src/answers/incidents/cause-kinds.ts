@@ -10,6 +10,8 @@ export type CauseKind = LossCause | 'down' | 'unconfirmed' | DegradedReason | Or
 export interface Cause extends AnyCause<CauseKind> {
   /** The same server failed more than once. */
   readonly isRepeated?: true
+  /** Set if each of the servers was lost with its whole host. */
+  readonly hosts?: readonly string[]
   /** For a fault that is polled rarely: it may have begun as early as this. */
   readonly earliest?: number
 }
@@ -24,7 +26,7 @@ export const causeKinds: Readonly<Record<CauseKind, Traits>> = {
   unreachable: {
     ...lost,
     isSilent: true,
-    typicalOf: 'a failed host or network, or a process that has long been paused',
+    typicalOf: 'a failed host or network, or a paused process',
   },
   /** It is not known how the server was lost. */
   down: lost,

@@ -88,17 +88,24 @@ function grouped(roots: readonly Suspect[]): readonly Group[] {
   return groups
 }
 
+/** The host must not hide more that is known of a loss, such as a failed start, or that only the exporter saw it. */
+function lostHostOf({ kind, loss }: Suspect): string | undefined {
+  return (kind === 'unreachable' || kind === 'down') && loss?.reason === undefined ? loss?.lostHost : undefined
+}
+
 function causeOf(group: Group, record: RecordFacts): Cause {
   const [{ kind, from, earliest, textFor, loss }] = group
   const servers = distinct(group.flatMap((root) => root.servers))
   const times = loss !== undefined && servers.length === 1 ? group.length : 1
   const isStartUnseen = loss?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
+  const hosts = group.flatMap((root) => lostHostOf(root) ?? [])
   return {
     kind: group.every((root) => root.kind === kind) ? kind : 'down',
     at: from,
     servers: servers.map((server) => ({ kind: server.kind, id: server.id })),
     text: textFor(servers, times),
     ...(loss === undefined && { earliest }),
+    ...(times === 1 && hosts.length === group.length && { hosts: [...new Set(hosts)] }),
     ...(times > 1 && { isRepeated: true }),
     ...(isStartUnseen && { isStartUnseen }),
   }

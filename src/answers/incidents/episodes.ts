@@ -9,9 +9,18 @@ import { wouldShowDegradation } from '../../engine/tracking/fault-ends.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import { causeKinds } from './cause-kinds.ts'
 import { originKinds, originsOf, type Origin } from './origins.ts'
-import { briefMs, keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
+import {
+  briefMs,
+  hostLostWithinMs,
+  keepEnds,
+  maxItems,
+  type DegradedPeriod,
+  type FaultPeriod,
+  type Loss,
+} from './record.ts'
 import { isControllerOfCombinedNode, type Observed } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import type { LostMember } from '../../engine/records/failovers.ts'
@@ -31,10 +40,10 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     if (loss.overAt !== undefined) return loss
     const member = members.get(serverKey(loss))
     if (member !== undefined && isSameLoss(loss, member)) {
-      const { lostAt, isSpare, nodeId } = loss
+      const { lostAt, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
       // The stop may only have been presumed clean.
       const isInTurn = member.cause === 'crash' ? undefined : loss.isInTurn
-      return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId })
+      return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId, lostHost })
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
     const isLostAgain = member !== undefined && member.lostAt > loss.lostAt
@@ -47,6 +56,12 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     (member) => isStillLost(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
   return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
+}
+
+/** A host that fails after its server has exited, or long after it went silent, did not cause that loss. */
+function hostLostWith(loss: Loss, state: Observed): string | undefined {
+  const isRecent = !loss.isFoundLost && state.at.wall - loss.lostAt < hostLostWithinMs
+  return isRecent && !loss.hasEnded ? unreachableHostOf(state, loss) : undefined
 }
 
 function newLoss(member: LostMember, state: Observed): Loss {

@@ -20,6 +20,8 @@ export interface Loss extends LostMember {
   readonly isLostAgain?: boolean | undefined
   /** The broker had no replicas that clients use when it went down, and was no voter. */
   readonly isSpare?: boolean | undefined
+  /** The server's host, if all of it became unreachable with the server. */
+  readonly lostHost?: string | undefined
   /** A controller's node id. Its `id` is its address. */
   readonly nodeId?: string | undefined
 }
@@ -168,6 +170,9 @@ export const minImpactMs = 1_000
  * of a failover as causes, and more would hide short faults.
  */
 export const briefMs = 10_000
+
+/** The probes of a failed host's servers time out one after another, within this time. It is a generous choice. */
+export const hostLostWithinMs = 20_000
 
 /** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */
 export const maxItems = {

@@ -1,5 +1,5 @@
 /**
- * Tells an incident's story: its category, its title and its three opening sentences. The exporter and `analyze` each
+ * Tells an incident's story: its category, its title and its opening sentences. The exporter and `analyze` each
  * find the causes, the periods and the ending, and this file words them for both.
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
@@ -18,7 +18,7 @@ import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { causeKinds, type Cause } from './cause-kinds.ts'
 import type { ConsequenceKind } from './cause-traits.ts'
 import { extentOf, extentText, peakText } from './extent.ts'
-import { lengthOf, type Period, type Run } from './record.ts'
+import { hostLostWithinMs, lengthOf, type Period, type Run } from './record.ts'
 
 /** A state of the whole cluster that a cause brought about. */
 export interface Consequence {
@@ -72,16 +72,34 @@ export function tellStory(facts: StoryFacts): Story {
   const impactMs =
     facts.impactMs ?? impactPeriods.reduce((sum, { from, until = now }) => sum + Math.max(0, until - from), 0)
   const withImpact = { ...facts, impactPeriods, impactMs }
-  const summary = { impact: impactSentence(withImpact), cause: causeSentence(withImpact), end: endSentence(withImpact) }
+  const byHost = { ...withImpact, causes: withEachHostOnce(causes) }
+  const summary = { impact: impactSentence(withImpact), cause: causeSentences(byHost), end: endSentence(withImpact) }
   return {
     category: categoryOf(withImpact),
-    title: titleOf(withImpact),
+    title: titleOf(byHost),
     summary,
     causes,
     ending,
     impactPeriods,
     impactMs,
   }
+}
+
+/** Servers that were lost with their host are told as that host, at the time of the first of them. */
+function withEachHostOnce(causes: readonly Cause[]): readonly Cause[] {
+  const told: Cause[] = []
+  for (const cause of causes) {
+    const { hosts = [], at, servers } = cause
+    const mentionOf = (host: string) =>
+      told.find((each) => each.hosts?.includes(host) && at - each.at < hostLostWithinMs)
+    const untold = hosts.filter((host) => mentionOf(host) === undefined)
+    const mention = hosts.map(mentionOf).at(-1)
+    const text = `${untold.length === 1 ? 'host' : 'hosts'} ${list(untold)} became unreachable`
+    if (untold.length > 0) told.push({ ...cause, text })
+    else if (mention === undefined) told.push(cause)
+    else told[told.indexOf(mention)] = { ...mention, servers: [...mention.servers, ...servers] }
+  }
+  return told
 }
 
 /** Ascending, and without overlap. */
@@ -189,10 +207,11 @@ function impactSentence(facts: FactsWithImpact): string {
     ...withConnectionClause(facts, availabilityClause(facts)),
     ...(state === 'lost' ? [`Kafka lost ${loss}${where}`] : []),
     ...(facts.dataLoss.isSuspected === true ? ['acknowledged records may be lost'] : []),
-    ...timeoutClause(facts),
   ]
-  return `${clauses.join('; ')}.`
+  return asSentences([clauses.join('; '), ...timeoutClause(facts)])
 }
+
+const asSentences = (clauses: readonly string[]): string => clauses.map((clause) => `${capitalize(clause)}.`).join(' ')
 
 /** Partitions stay available over open connections, so their periods do not show that new ones fail. */
 function withConnectionClause({ causes, impactMs, until }: FactsWithImpact, availability: string): readonly string[] {
@@ -255,6 +274,7 @@ function topicsWithDurations(topics: readonly TopicImpact[], { moreTopics, isLow
   const clauses = topics
     .toSorted((a, b) => b.unwritableMs - a.unwritableMs)
     .slice(0, total > maxTopicClauses ? maxTopicClauses - 1 : total)
+    .sort((a, b) => Number(a.isInternal) - Number(b.isInternal))
     .map(({ topic, partitions, unwritableMs }, index) => {
       // A greater number is a peak, which may not have lasted that long.
       const name = truncate(topic, maxNameLength)
@@ -325,9 +345,9 @@ function timeoutClause({ causes }: FactsWithImpact): readonly string[] {
 
 const maxListedCauses = 4
 
-function hintText({ kind }: Cause): string {
+function hintText({ kind, hosts }: Cause): string {
   const { typicalOf } = causeKinds[kind]
-  return typicalOf === undefined ? '' : ` (typical of ${typicalOf})`
+  return typicalOf === undefined || hosts !== undefined ? '' : ` (typical of ${typicalOf})`
 }
 
 /** The time of a cause whose start was not seen is only when it was found. */
@@ -336,7 +356,7 @@ function whenText(cause: Cause, previous: Cause, absences: readonly Period[] = [
     cause.isStartUnseen === true ? absences.findLast(({ from }) => from >= previous.at && from < cause.at) : undefined
   if (gap !== undefined) return `after ${elapsedText(lengthOf(gap))} without observation`
   if (!isTogether(previous, cause))
-    return mayPrecede(cause, previous) ? 'before or after that' : `${elapsedText(cause.at - previous.at)} later`
+    return mayPrecede(cause, previous) ? 'before or after that' : `then, ${elapsedText(cause.at - previous.at)} later`
   return cause.isStartUnseen === true || previous.isStartUnseen === true ? 'in addition' : 'at the same time'
 }
 
@@ -358,9 +378,9 @@ function consequencesText(lead: string, consequences: readonly Consequence[]): s
   return inOrder.length === 0 ? '' : `${lead} ${list(inOrder.map(({ kind }) => consequenceTexts[kind]))}`
 }
 
-function causeSentence(facts: FactsWithImpact): string {
-  const { causes, absences, kind, origin, isTest, consequences = [] } = facts
-  const [first, ...others] = causes
+function causeSentences(facts: FactsWithImpact): string {
+  const { causes, absences, origin, consequences = [] } = facts
+  const [first] = causes
   if (first === undefined) {
     return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
   }
@@ -369,23 +389,29 @@ function causeSentence(facts: FactsWithImpact): string {
     (result) => !listed.some((cause) => causeKinds[cause.kind].implies === result.kind),
   )
   const resultsOf = (cause: Cause) => results.filter((result) => causeOf(result, causes) === cause)
-  const clauses = listed.map((cause, index) => {
+  const [opening = '', ...later] = listed.map((cause, index) => {
     const previous = listed[index - 1]
-    const what = previous ? `${whenText(cause, previous, absences)} ${cause.text}` : `${cause.text}${hintText(cause)}`
+    const what = previous ? `${whenText(cause, previous, absences)}, ${cause.text}` : `${cause.text}${hintText(cause)}`
     return `${what}${consequencesText(', so', resultsOf(cause))}`
   })
-  const more = causes.length > listed.length ? `; ${causes.length - listed.length} more occurred` : ''
+  const more =
+    causes.length > listed.length ? `the incident had ${count(causes.length - listed.length, 'more fault')}` : ''
   const unplaced = results.filter((result) => !listed.flatMap(resultsOf).includes(result))
-  const text = `${clauses.join('; ')}${more}${consequencesText('; during the incident', unplaced)}`
+  const rest = [...later, more, consequencesText('during the incident,', unplaced)].filter((clause) => clause !== '')
+  return asSentences([beginningOf(facts, first, opening), ...rest])
+}
+
+/** `text` is the clause of the first cause. */
+function beginningOf({ causes, kind, origin, isTest }: FactsWithImpact, first: Cause, text: string): string {
   if (kind === 'maintenance' || isTest === true)
-    return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
+    return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}`
   if (kind === 'unconfirmed' && origin === 'exporter')
-    return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
+    return `The cause is not known: ${text}, but Kafka showed no sign of a failure`
   if (causes.every((cause) => cause.kind === 'unconfirmed'))
-    return `The cause is not known: the exporter saw only that ${text}.`
-  if (first.isStartUnseen === true) return `How it began is not known: ${text}.`
-  const isUnordered = others.some((cause) => !isTogether(first, cause) && mayPrecede(cause, first))
-  return isUnordered ? `Which fault came first is not known: ${text}.` : `It began when ${text}.`
+    return `The cause is not known: the exporter saw only that ${text}`
+  if (first.isStartUnseen === true) return `How it began is not known: ${text}`
+  const isUnordered = causes.some((cause) => !isTogether(first, cause) && mayPrecede(cause, first))
+  return isUnordered ? `Which fault came first is not known: ${text}` : `It began when ${text}`
 }
 
 function endSentence({ ending, impactMs, origin, until, kind, isTest }: FactsWithImpact): string {

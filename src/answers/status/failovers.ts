@@ -12,6 +12,7 @@ import { isPodCause } from '../../model/facts/pod-state.ts'
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
+import type { State } from '../../engine/store.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
@@ -73,7 +74,7 @@ const iso = (wallMs: number): string => new Date(wallMs).toISOString()
 const isoOf = (wallMs: number | undefined): string | undefined => (wallMs === undefined ? undefined : iso(wallMs))
 
 /** Converts failover records to their public form, newest first. `situation` gives controllers their node ids. */
-export function failoversOf(failovers: readonly Failover[], situation?: Situation): readonly FailoverStatus[] {
+export function failoversOf(failovers: readonly Failover[], situation?: State): readonly FailoverStatus[] {
   const withNodeIds = (record: Failover): Failover => ({
     ...record,
     members: record.members.map((member) => {
@@ -89,7 +90,7 @@ export function failoversOf(failovers: readonly Failover[], situation?: Situatio
       until: isoOf(record.until),
       text: titleOf(record),
       steps: stepsOf(record),
-      costText: costText(record),
+      costText: costText(record, record.until === undefined && (situation?.ledger.unwritable.count ?? 0) > 0),
       cost: record.cost,
       dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
       members: record.members.map(
@@ -150,16 +151,18 @@ function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>):
   return `${records(lost)} of ${list(topics.map(({ topic }) => truncate(topic, 60)))} ${lost === 1 ? 'was' : 'were'} lost`
 }
 
-function costText(failover: Failover): string {
+/** `mayLast`: writes still fail. A newer failover takes over the count, so the time is then a lower bound. */
+function costText(failover: Failover, mayLast: boolean): string {
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
   const earlier =
     earlierImpactMs > 0 ? `; ${durationText(Math.round(earlierImpactMs / 1_000))} of it before this failure` : ''
+  const affectedFor = mayLast ? 'have been affected for at least ' : `were affected for ${boundOf(failover)}`
   const texts = [
     ...(dataLoss ? [lossText(dataLoss)] : []),
     ...(unwritableMs >= 500
       ? [
-          `writes were affected for ${boundOf(failover)}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
+          `writes ${affectedFor}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
         ]
       : []),
     ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} blocked`] : []),

@@ -5,14 +5,16 @@ import { count, fullList, truncate } from '../../model/text/text.ts'
 /** For an incident with an impact on clients. */
 export function effectText(incident: Incident): string {
   const { topics, groups = [] } = incident
-  if (topics.length === 0) return groups.length > 0 ? 'Consumer groups were blocked.' : 'Clients were affected.'
+  const isOngoing = incident.origin === 'exporter' && incident.impactPeriods.some(({ until }) => until === undefined)
+  const [were, had, stopped] = isOngoing ? ['have been', 'have had', 'stops'] : ['were', 'had', 'stopped']
+  if (topics.length === 0) return groups.length > 0 ? `Consumer groups ${were} blocked.` : `Clients ${were} affected.`
   const counted = countedTopics(incident)
   const offline = counted.filter(({ unreadableMs }) => unreadableMs > 0)
   const all = topicsText(counted, incident.moreTopics)
-  if (offline.length === 0) return `Writes with acks=all to ${all} were interrupted.`
+  if (offline.length === 0) return `Writes with acks=all to ${all} ${were} interrupted.`
   if (offline.length === counted.length + incident.moreTopics)
-    return `Partitions of ${all} had no working leader, which stopped their reads and writes.`
-  return `Some partitions had no working leader, and writes with acks=all to ${all} were interrupted.`
+    return `Partitions of ${all} ${had} no working leader, which ${stopped} their reads and writes.`
+  return `Some partitions ${had} no working leader, and writes with acks=all to ${all} ${were} interrupted.`
 }
 
 /** An internal topic counts only if no user topic was affected. */

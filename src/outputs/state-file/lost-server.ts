@@ -49,5 +49,12 @@ export const savedMember = z.preprocess(decodeReason, objectOf<LostMember>(membe
 
 export const savedLoss = z.preprocess(
   decodeReason,
-  objectOf<Loss>({ ...member, isInTurn: flag, isLostAgain: flag, isSpare: flag, nodeId: z.string().optional() }),
+  objectOf<Loss>({
+    ...member,
+    isInTurn: flag,
+    isLostAgain: flag,
+    isSpare: flag,
+    lostHost: z.string().optional(),
+    nodeId: z.string().optional(),
+  }),
 )

@@ -29,7 +29,7 @@ it('does not count a server as down while nothing was observed', () => {
   expect(report).toMatch(/\| broker 1 \| stopped cleanly \|.* \| 1\d s \|/)
   expect(report).toContain('are lower bounds')
   expect(report).toContain('Broker 1 was found down (it may have run in the meantime)')
-  expect(report).toContain('without observation broker 2 was found down')
+  expect(report).toContain('without observation, broker 2 was found down')
 })
 
 it('does not rule out stalled groups that were unknown while their offsets took no writes', () => {

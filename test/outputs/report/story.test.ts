@@ -46,7 +46,7 @@ it('names in the title the late failure that stopped the clients', () => {
     periods: [{ from: after(50), until: after(246) }],
   })
   expect(title).toBe('Fault 1; then fault 2; then fault 5; and 3 other faults')
-  expect(summary.cause).toContain('20 s later fault 5')
+  expect(summary.cause).toContain('20 s later, fault 5')
 })
 
 it('gives no topic a duration in the list, where the table of availability has one', () => {
