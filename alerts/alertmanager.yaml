@@ -27,9 +27,11 @@ route:
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"']
               group_by: [job, namespace, cluster, kafka_cluster]
               group_interval: 80s
-        # The warnings about servers and redundancy share one message.
-        - matchers: ['alertname=~"KafkaBrokerDegraded|KafkaBrokerDown|KafkaBrokerUnregistered|KafkaNoBrokerFailureMargin|KafkaPartitionsUnderReplicated|KafkaQuorumNoFailureMargin"']
-          group_by: [job, namespace, cluster, kafka_cluster]
+        # A warning that ends within the interval is never sent as firing, so only those about groups wait that long.
+        # Each broker has its own message, which the resends of other brokers' alerts cannot repeat.
+        - matchers: ['consumergroup=""']
+          group_by: [job, namespace, cluster, kafka_cluster, alertname, broker]
+          group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
       receiver: page
@@ -42,14 +44,14 @@ receivers:
         send_resolved: true
         color: '#808080' # Never green, because other alerts may still fire.
         mrkdwn_in: [pretext] # Keeps underscores in names.
-        title: '{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}: {{ or .CommonLabels.alertname .CommonLabels.severity }} {{ .Status }}'
+        title: '{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}: {{ (index (or .Alerts.Firing .Alerts) 0).Labels.alertname }} {{ .Status }}'
         fallback: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ or .Annotations.summary .Labels.alertname }}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
         text: |-
           {{ range .Alerts.Firing -}}
           {{ or .Annotations.summary .Labels.alertname }} {{ .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }}
-          {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
+          {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
-          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
+          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
           {{ end }}
   - name: page
     pagerduty_configs:

@@ -132,9 +132,9 @@ groups:
         expr: max by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha:alert:firing{alertname="KafkaQuorumLost"})
         labels: { severity: critical, component: quorum }
         annotations:
-          summary: The quorum is lost. Nothing fails over.
+          summary: The quorum is lost.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -172,9 +172,9 @@ groups:
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"})
         labels: { severity: critical, component: kafka }
         annotations:
-          summary: Partitions have no leader and are offline.
+          summary: Partitions cannot be read or written.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions cannot be read or written. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -192,9 +192,9 @@ groups:
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaPartitionLeadersUnreachable"})
         labels: { severity: critical, component: kafka }
         annotations:
-          summary: Partition leaders are unreachable and have not failed over.
+          summary: Partitions have not failed over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -252,9 +252,9 @@ groups:
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaConsumerGroupsStalled"})
         labels: { severity: critical, component: kafka }
         annotations:
-          summary: Consumer groups are stalled and can neither commit nor rebalance.
+          summary: Consumer groups cannot commit or rebalance.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups cannot commit or rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -272,9 +272,9 @@ groups:
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerUnableToAct"})
         labels: { severity: critical, component: kafka }
         annotations:
-          summary: No controller is able to act. Nothing fails over.
+          summary: No controller is able to act.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps

@@ -60,9 +60,9 @@ groups:
       ) > 0
     labels: { severity: critical, component: quorum }
     annotations:
-      summary: The quorum is lost. Nothing fails over.
+      summary: The quorum is lost.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
   # The exporter fires this when a broker is known to run, but new connections to it fail.
@@ -88,9 +88,9 @@ groups:
       ) > 0
     labels: *critical
     annotations:
-      summary: Partitions have no leader and are offline.
+      summary: Partitions cannot be read or written.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions cannot be read or written. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
       <<: *texts
 
   # The exporter fires this when the metadata lists a leader that does not respond.
@@ -102,9 +102,9 @@ groups:
       ) > 0
     labels: *critical
     annotations:
-      summary: Partition leaders are unreachable and have not failed over.
+      summary: Partitions have not failed over.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
   # The exporter fires this when a high watermark does not follow its log end, or an in-sync replica does not respond.
@@ -144,9 +144,9 @@ groups:
       ) > 0
     labels: *critical
     annotations:
-      summary: Consumer groups are stalled and can neither commit nor rebalance.
+      summary: Consumer groups cannot commit or rebalance.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups cannot commit or rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
       <<: *texts
 
   # The exporter fires this when there is no controller, or it is down or lacks its quorum.
@@ -158,9 +158,9 @@ groups:
       ) > 0
     labels: *critical
     annotations:
-      summary: No controller is able to act. Nothing fails over.
+      summary: No controller is able to act.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
   # The exporter fires this when a migration to KRaft has a dangerous fault, which the label "problem" names.

@@ -56,7 +56,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: k, kind: kraft, severity: critical, component: quorum }
             exp_annotations:
-              summary: The quorum is lost. Nothing fails over.
+              summary: The quorum is lost.
               description: 'k: No quorum. Affected: orders. To do: Start controller 2. (As of 1970-01-01 00:00:01 UTC.)'
               caution: Do not restart running brokers unless a step says so.
               problem: No quorum.
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: k, kind: kraft, severity: critical, component: quorum }
             exp_annotations:
-              summary: The quorum is lost. Nothing fails over.
-              description: "k: The quorum is lost. Nothing fails over. (kind=kraft) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so."
+              summary: The quorum is lost.
+              description: "k: The quorum is lost. (kind=kraft) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so."
               caution: Do not restart running brokers unless a step says so.
               problem: ''
               first_steps: ''

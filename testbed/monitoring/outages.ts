@@ -37,7 +37,7 @@ const QUORUM_S = 30
 const CONTROLLER_S = 65
 /** The time that the exporter needs to detect a paused or unreachable server. */
 const SILENCE_S = 7
-/** An outage of this length keeps a second warning firing until the chat's next message, 135 s after the first. */
+/** An outage of this length keeps a second warning firing until the chat's next message, even with 1.5.0's routes. */
 const TWO_WARNINGS_S = 130
 
 interface Coordinators {

@@ -1,17 +1,20 @@
-/** An alert in about 60 words, for a pager or a chat: its own sentences, the affected clients, and the cluster's first steps. */
+/** An alert in about 50 words, for a pager or a chat: its own sentences, the affected clients, and the cluster's first steps. */
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { capitalize, truncate } from '../../model/text/text.ts'
+import { capitalize, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { alertRules } from '../../engine/tracking/faults/alerts.ts'
 import { findingsOf } from '../../answers/status/findings.ts'
+import { noFailoverText } from '../../answers/status/problem-text.ts'
+import { unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { affectedText } from './affected.ts'
 import { isFixedByNextSteps, titleOf, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
+import { withExtent } from './extent-text.ts'
 import { stepQuotesOf, withoutRepeatedQuotes } from './repeated-quotes.ts'
 
 /** By annotation. An empty one is absent. */
@@ -40,38 +43,46 @@ export const affectedOf = memoize((state: State): string => chatSafe(affectedTex
 const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
 
 const firstStepsOf = memoize((state: State): string => {
-  const pointer = 'The status page has more steps.'
   const cautions = cautionsOfAlerts(state).filter((each) => !isAboutConsumers(each))
-  return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer })
+  return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer: '' }).trim()
 })
 
 /** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
-function downBrokersText(state: State): string {
+function whatIsDown(state: State): string {
   const { reachable, brokers } = state.judgement
-  const down = downBrokerIds(state).length
-  if (reachable !== true || down === 0) return ''
-  return `${down} of ${brokers.size} brokers ${down === 1 ? 'does' : 'do'} not answer.`
+  const hosts = unreachableHosts(state).map(({ host }) => host)
+  const ofHosts = hosts.length === 1 ? `Host ${list(hosts)} is unreachable.` : `Hosts ${list(hosts)} are unreachable.`
+  const down = downBrokerIds(state)
+  const ofBrokers = `${down.length} of ${brokers.size} brokers ${down.length === 1 ? 'does' : 'do'} not answer.`
+  const hasOtherBroker = down.some((id) => unreachableHostOf(state, { kind: 'broker', id: String(id) }) === undefined)
+  return joined(hosts.length > 0 ? ofHosts : '', reachable === true && hasOtherBroker ? ofBrokers : '')
 }
 
 const joined = (...texts: readonly string[]): string => texts.filter((text) => text !== '').join(' ')
 
 const toDo = (steps: string): string => steps && `To do: ${steps}`
 
-/** Receivers print the description after the summary, so it must not begin with the same sentence. */
-function afterSummary(alert: Alert, text: string): string {
-  const summary = alertRules[alert.name].summary.replace(/\..*/, '')
-  return text.startsWith(`${summary} (`) ? `${capitalize(titleOf(alert))}${text.slice(summary.length)}` : text
+/** Receivers print the description after the summary, so it must not repeat that. */
+function afterSummary(alert: Alert, text: string, state: State): string {
+  const { name, holds } = alert
+  const summary = alertRules[name].summary.replace(/\..*/, '')
+  const repeatsSummary = text.startsWith(`${summary} (`) || text === `${summary}.`
+  const stopsFailover = name === 'KafkaQuorumLost' || (name === 'KafkaControllerUnableToAct' && repeatsSummary)
+  if (stopsFailover && holds === true && state.judgement.reachable === true)
+    return withExtent(`${noFailoverText(state)}.`, alert, state, false)
+  return repeatsSummary ? `${capitalize(titleOf(alert))}${text.slice(summary.length)}` : text
 }
 
 export function briefOf(alert: Alert, { text, advice }: AlertText, state: State): Brief {
   const { name, holds } = alert
   const isOfCluster = holds === true && isFixedByNextSteps(name)
   const steps = isOfCluster ? firstStepsOf(state) : ''
-  const clients = isOfCluster ? affectedOf(state) : ''
+  const namesItsClients = name === 'KafkaConsumerGroupsStalled'
+  const clients = isOfCluster && !namesItsClients ? affectedOf(state) : ''
   const affected = clients && `Affected: ${clients}`
   if (steps === '')
     return {
-      description: chatSafe(joined(afterSummary(alert, text), affected, toDo(advice))),
+      description: chatSafe(joined(afterSummary(alert, text, state), affected, toDo(advice))),
       problem: chatSafe(joined(text, advice)),
       first_steps: '',
       ended: holds === false ? 'true' : '',
@@ -79,9 +90,9 @@ export function briefOf(alert: Alert, { text, advice }: AlertText, state: State)
 
   const problem = truncate(text, maxProblemLength)
   const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
-  const cause = alertRules[name].severity === 'critical' ? downBrokersText(state) : ''
+  const cause = alertRules[name].severity === 'critical' ? whatIsDown(state) : ''
   const unsaid = withoutRepeatedQuotes(chatSafe(steps), chatSafe(problem), stepQuotesOf(state))
-  const [what, how] = [joined(afterSummary(alert, problem), cause), toDo(joined(advice, unsaid, cautions))]
+  const [what, how] = [joined(afterSummary(alert, problem, state), cause), toDo(joined(advice, unsaid, cautions))]
   const whole = joined(what, affected, how)
   return {
     description: chatSafe(whole.length <= maxDescriptionLength ? whole : joined(what, how)),

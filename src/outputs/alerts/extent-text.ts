@@ -10,6 +10,7 @@ import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alert
 import { health } from '../../engine/subjects/partitions/health.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import { cannotStart, isStarting, exitOfBroker } from '../../engine/questions/servers/exits.ts'
+import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { failureCause, failureClause } from '../../answers/advice/life-text.ts'
@@ -41,7 +42,10 @@ function whyDown(situation: Situation, id: number, isStateSaid = false): string 
 }
 
 const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
-  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker), true),
+  KafkaBrokerDown: (situation, { broker = '' }) => {
+    const host = unreachableHostOf(situation, { kind: 'broker', id: broker })
+    return host === undefined ? whyDown(situation, Number(broker), true) : `host ${host} is unreachable`
+  },
   KafkaHaClusterUnreachable: (situation) => {
     const ids = downBrokerIds(situation)
     if (ids.length === 0) return undefined
@@ -51,7 +55,9 @@ const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
   KafkaQuorumLost: (situation, { kind }) => {
     const servers = quorumServers(situation, kind === 'kraft' ? 'kraft' : 'zookeeper')
     const down = servers.filter(({ state }) => state === 'down').length
-    return down === 0 ? undefined : `no response from ${down} of ${count(servers.length, 'server')}`
+    return down === 0
+      ? undefined
+      : `no response from ${down} of ${count(servers.length, kind === 'kraft' ? 'controller' : 'ZooKeeper server')}`
   },
   KafkaQuorumNoFailureMargin: (situation, { kind }) => {
     const quorum = kind === 'kraft' ? 'kraft' : 'zookeeper'
@@ -94,7 +100,7 @@ const extentsWithoutFinding: typeof extents = {
     if (coordinator !== undefined && lostQuorums.has(coordinator))
       return `the ${coordinator === 'kraft' ? 'KRaft' : 'ZooKeeper'} quorum is lost`
     const id = controller?.id ?? -1
-    return all.get(id)?.state === 'down' ? `the last one was broker ${id}` : undefined
+    return all.get(id)?.state === 'down' ? `the last controller was broker ${id}` : undefined
   },
   KafkaNoBrokerFailureMargin: ({ judgement: { underReplicated = 0, outOfSync } }) => {
     const ids = [...(outOfSync ?? [])].flatMap(([id, { dropped }]) => (dropped > 0 ? [id] : [])).sort((a, b) => a - b)

@@ -1,5 +1,4 @@
 /** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
-import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
 import { namingLabels, singleBraces } from './placeholders.ts'
 import type { Settings } from './settings.ts'
@@ -9,15 +8,6 @@ const named = (names: readonly string[]): string => `alertname=~"${names.join('|
 /** An urgent alert must page although an incident is open. A data loss alerts for an hour, and must not keep one open. */
 const withOwnIncident = [...urgentOutages, ...dataLossAlerts]
 
-const aboutServers: readonly AlertName[] = [
-  'KafkaBrokerDegraded',
-  'KafkaBrokerDown',
-  'KafkaBrokerUnregistered',
-  'KafkaNoBrokerFailureMargin',
-  'KafkaPartitionsUnderReplicated',
-  'KafkaQuorumNoFailureMargin',
-]
-
 const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
 const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }}`
 const summary = '{{ or .Annotations.summary .Labels.alertname }}'
@@ -25,7 +15,7 @@ const summary = '{{ or .Annotations.summary .Labels.alertname }}'
 const oneLine = `{{ range .Alerts.Firing }} ${summary}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}`
 const pairsOf = (field: string): string =>
   `{{ range .${field}.SortedPairs }}{{ println .Name "=" .Value | ${singleBraces} }}{{ end }}`
-const firstAlert = '(index (or .Alerts.Firing .Alerts) 0).Annotations'
+const firstAlert = '(index (or .Alerts.Firing .Alerts) 0)'
 
 /** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
 const outlastingResends = (evaluationSeconds: number): string =>
@@ -63,9 +53,11 @@ route:
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"${withOwnIncident.join('|')}"']
               group_by: [${labels}]
               group_interval: ${outlastingResends(Number.parseInt(settings.interval))}
-        # The warnings about servers and redundancy share one message.
-        - matchers: ['${named(aboutServers)}']
-          group_by: [${labels}]
+        # A warning that ends within the interval is never sent as firing, so only those about groups wait that long.
+        # Each broker has its own message, which the resends of other brokers' alerts cannot repeat.
+        - matchers: ['consumergroup=""']
+          group_by: [${labels}, alertname, broker]
+          group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
       receiver: page
@@ -78,14 +70,14 @@ receivers:
         send_resolved: true
         color: '#808080' # Never green, because other alerts may still fire.
         mrkdwn_in: [pretext] # Keeps underscores in names.
-        title: '${cluster}: {{ or .CommonLabels.alertname .CommonLabels.severity }} {{ .Status }}'
+        title: '${cluster}: {{ ${firstAlert}.Labels.alertname }} {{ .Status }}'
         fallback: '[${cluster}]${oneLine}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
         text: |-
           {{ range .Alerts.Firing -}}
           ${summary} {{ .Annotations.description | ${escaped} }}
-          {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
+          {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
-          Resolved: {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
+          Resolved: {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
           {{ end }}
   - name: page
     pagerduty_configs:
@@ -97,9 +89,9 @@ receivers:
           firing: '{{ range .Alerts.Firing }}${pairsOf('Labels')}${pairsOf('Annotations')}{{ println }}{{ end }}'
         links: # PagerDuty rejects an empty URL.
           - text: Current state
-            href: '{{ or .CommonAnnotations.group_url ${firstAlert}.status_url .ExternalURL }}'
+            href: '{{ or .CommonAnnotations.group_url ${firstAlert}.Annotations.status_url .ExternalURL }}'
           - text: Runbook
-            href: '{{ or ${firstAlert}.runbook_url .ExternalURL }}'
+            href: '{{ or ${firstAlert}.Annotations.runbook_url .ExternalURL }}'
   - name: kafka-follow-ups
 `
 }

@@ -50,6 +50,10 @@ it.each([
   expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(['135s', wait])
 })
 
+it('a warning about a server that fails again waits at most 15 s', () => {
+  expect(ours?.routes?.at(-1)?.group_interval).toBe('15s')
+})
+
 describe('amtool', () => {
   function receiversOf(file: object, alerts: readonly string[]): readonly string[] {
     const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
@@ -212,7 +216,15 @@ describe.each([
     await fire('KafkaBrokerDown broker=3')
     await expect.poll(notified).toHaveLength(1)
     await fire('KafkaQuorumNoFailureMargin kind=zookeeper')
-    await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaBrokerDown KafkaQuorumNoFailureMargin'])
+    await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaQuorumNoFailureMargin'])
+  })
+
+  it.concurrent("a second broker's warning does not repeat the first one's older steps", async ({ expect }) => {
+    const { fire, notified } = cluster()
+    await fire('KafkaBrokerDown broker=1')
+    await expect.poll(notified).toHaveLength(1)
+    await fire('KafkaBrokerDown broker=2')
+    await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaBrokerDown'])
   })
 
   it("the manual's silence covers one broker and its consequences", async () => {

@@ -43,9 +43,14 @@ describe('a message', () => {
     })
     expect(chatOf(alerts, cluster).text.split('\n')).toEqual([
       'A broker is down. Start broker 2.',
-      'KafkaBrokerDown 2 https://s/ https://i https://r',
-      'Resolved: KafkaBrokerDown 1 https://s/ https://i',
+      'KafkaBrokerDown 2 https://s/ https://r',
+      'Resolved: KafkaBrokerDown 1 https://i',
     ])
+  })
+
+  it('has the name of a firing alert in its title, also if the alerts differ', () => {
+    const alerts = [resolved(down(1)), down(2, {}, { alertname: 'KafkaLogDirOffline' })]
+    expect(chatOf(alerts, cluster).title).toBe('pay: KafkaLogDirOffline firing')
   })
 
   it('states the cluster and the fault although every query has failed', () => {

@@ -50,7 +50,6 @@ describe('brokers 1 and 2 stopped, with the shipped rules and routes', () => {
       const areFilled = async () => (empty = await emptyPanels(prometheus)).length === 0
       await waitUntil('data in every panel', areFilled, DEADLINE_MS, 1_000).catch(() => undefined)
     }
-    // A message about new steps can come first, and the chat's next one follows 80 s later.
     report = await tryOutage({ ...whole, lastsS: 110 }, { everyS: 1, whenHealthy })
   }, 1_200_000)
 

@@ -28,7 +28,7 @@ const HELD_MS = 75_000
 const DELIVERED_MS = 30_000
 /** The longest that an urgent alert usually waits, including the expiry of a session. */
 const WAIT_S = 30
-/** The `group_interval` of warnings, which is the longest. */
+/** The `group_interval` of warnings about consumer groups, which is the longest. */
 const GROUPED_MS = 135_000
 /** Covers the gap between two samples, and a time that is cut to the second. */
 const SAMPLED_MS = 5_000

@@ -137,7 +137,7 @@ export const faultKinds = {
     withoutBrokers: true,
     isShown: ({ judgement }, { holds }): boolean => holds === true && judgement.reachable !== undefined,
     brokers: (situation): readonly number[] => combinedVoters(situation) ?? [],
-    alert: critical('KafkaQuorumLost', 'The quorum is lost. Nothing fails over.', {
+    alert: critical('KafkaQuorumLost', 'The quorum is lost.', {
       agreement: 'all',
       ...ofQuorum,
       isUrgent: true,
@@ -282,7 +282,7 @@ export const faultKinds = {
     // Also from stale metadata: partitions that were offline when last seen are not back until the metadata says so.
     isShown: ({ judgement }): boolean => (judgement.health?.leaderless ?? 0) > 0,
     brokers: ({ judgement }): readonly number[] => [...(judgement.awaited?.keys() ?? [])],
-    alert: critical('KafkaPartitionsLeaderless', 'Partitions have no leader and are offline.', {
+    alert: critical('KafkaPartitionsLeaderless', 'Partitions cannot be read or written.', {
       agreement: 'any',
       isUrgent: true,
       isOver: 'reading',
@@ -316,7 +316,7 @@ export const faultKinds = {
     // For a leader that is known to run, `cannot_connect` says that the impact is not known.
     isShown: ({ judgement }, { holds }): boolean => holds === true && (judgement.health?.unreachableLeader ?? 0) > 0,
     brokers: (situation): readonly number[] => unreachableLeaders(situation).map(({ id }) => id),
-    alert: critical('KafkaPartitionLeadersUnreachable', 'Partition leaders are unreachable and have not failed over.', {
+    alert: critical('KafkaPartitionLeadersUnreachable', 'Partitions have not failed over.', {
       agreement: 'all',
       isOver: 'reading',
       ifUnknown: { refutedByHealth: 'Kafka has kept the leaders and their ISRs for longer than a session lasts' },
@@ -417,7 +417,7 @@ export const faultKinds = {
     shows: 'text',
     forStop: { coveredBy: 'coordinators' },
     withoutBrokers: true,
-    alert: critical('KafkaConsumerGroupsStalled', 'Consumer groups are stalled and can neither commit nor rebalance.', {
+    alert: critical('KafkaConsumerGroupsStalled', 'Consumer groups cannot commit or rebalance.', {
       agreement: 'all',
       isOver: 'reading',
       ifUnknown: {
@@ -449,7 +449,7 @@ export const faultKinds = {
     severity: 'critical',
     shows: 'nothing',
     forStop: { coveredBy: 'failover' },
-    alert: critical('KafkaControllerUnableToAct', 'No controller is able to act. Nothing fails over.', {
+    alert: critical('KafkaControllerUnableToAct', 'No controller is able to act.', {
       agreement: 'all',
       inhibitedBy: ['KafkaHaClusterUnreachable', 'KafkaQuorumLost'],
       isOver: 'reading',
