@@ -80,7 +80,7 @@ async function playOutage(
   const shownMs = (message: RegExp): number => (loggedAt(subject, message, killedAt)[0] ?? Infinity) - killedAt
   const killMs = shownMs(/broker does not answer/)
   // With fewer dead brokers than replicas, every partition gets a new leader.
-  const offlineMs = options.kill.length < options.replicas ? undefined : shownMs(/leaderless partitions wait/)
+  const offlineMs = options.kill.length < options.replicas ? undefined : shownMs(/leaderless partitions (are )?wait/)
   const slowestMs = Math.max(...scrapesMs)
   figures['median scrape / calm median'] = median(scrapesMs) / calmMs
   figures['slowest scrape / calm median'] = slowestMs / calmMs

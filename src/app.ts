@@ -116,8 +116,9 @@ export function createApp(
     async handOver() {
       const address = config.evictions?.service
       if (address === undefined || service?.isEvicted !== true) return
-      logger.info({}, 'judging evictions until a successor is ready')
-      if (!(await service.awaitSuccessor(address))) logger.warn({}, 'no successor is ready: evictions are not judged')
+      logger.info({}, 'checking evictions until another replica is ready')
+      if (!(await service.awaitSuccessor(address)))
+        logger.warn({}, 'no other replica is ready: evictions will not be checked')
     },
     async stop() {
       podReader?.stop()
@@ -255,7 +256,10 @@ function listeners(config: Config, logger: Logger, { server, service, ...handler
       server.serve(handler, onError)
       for (const { port, isOpen, text } of portRules(access()))
         if (isOpen)
-          logger.info({ listener: port, detail: text }, 'every client of a port may take a turn to stop a server')
+          logger.info(
+            { listener: port, detail: text },
+            'any client that reaches this port can take a turn to stop a server',
+          )
       return listening
     },
     async stop(timeoutMs) {

@@ -16,6 +16,7 @@ export type Settings = Readonly<Record<string, unknown>>
 export interface LogLine {
   readonly level: string
   readonly msg: string
+  readonly journal?: string
   readonly kafka_cluster?: string
 }
 

@@ -29,11 +29,7 @@ export type Loaded =
       readonly clusters: ReadonlyMap<string, Config> | undefined
       /** An equivalent configuration file, with all defaults and without secrets. */
       readonly file: string
-      /**
-       * One sentence for each setting that has no effect, and for each value that is probably a mistake. Each sentence
-       * becomes the `msg` of a log line, which must not change between releases. If you reword a sentence, add its old
-       * text to journal/released-wording.ts.
-       */
+      /** One sentence for each setting that has no effect, and for each value that is probably a mistake. */
       readonly warnings: readonly string[]
     }
   /** `message` has one line per error. */

@@ -16,7 +16,7 @@ import type { Decisions } from '../engine/tracking/alert-lifecycle/decisions.ts'
 import { IncidentRecorder } from '../answers/incidents/recorder.ts'
 import { errorLog } from '../answers/journal/error-log.ts'
 import { Journal } from '../answers/journal/journal.ts'
-import type { Entry } from '../answers/journal/kinds.ts'
+import { logFields, type Entry } from '../answers/journal/kinds.ts'
 import type { Logger } from '../answers/journal/logger.ts'
 import { catalogue } from '../outputs/metrics/catalogue.ts'
 import { collisionsOf, withoutCollisions } from '../outputs/metrics/constant-labels.ts'
@@ -165,7 +165,8 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   }
   /** Runs a step so that its exception or rejection stops neither the other steps nor the process. */
   const contain = (step: string, run: () => unknown): void => {
-    const failed = (error: unknown): void => fail('an internal error hides the state of the cluster', error, { step })
+    const failed = (error: unknown): void =>
+      fail('the cluster state is unknown because of an internal error', error, { step })
     try {
       const result = run()
       if (result instanceof Promise) result.catch(failed)
@@ -180,7 +181,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     clock,
     warn,
     onOtherCluster,
-    onError: (source, error) => fail('a look could not be judged', error, { source }),
+    onError: (source, error) => fail('a poll failed with an internal error', error, { source }),
   })
   const incidents = new IncidentLog(store)
   const newSender = (): AlertSender | undefined =>
@@ -213,14 +214,14 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const record = (entries: readonly Entry[]): void => {
     changes.take(entries, store.state.at.wall)
     onJournal?.(entries)
-    for (const { level, message, fields } of entries) logger[level](fields, message)
+    for (const entry of entries) logger[entry.level](logFields(entry), entry.message)
   }
   const lagHistory = new LagHistory()
   const lease = turnLease(config, store, {
     clock,
     log: (level, message, fields) => logger[level](fields, message),
     onForeignChange: (taken, released) => record(foreignEntries(taken, released)),
-    onError: (error) => fail('an internal error hides the state of the cluster', error, { step: 'lease' }),
+    onError: (error) => fail('the cluster state is unknown because of an internal error', error, { step: 'lease' }),
   })
   const otherTurns = sharedTurns.join(config.labels['kafka_cluster'] ?? '', () => store.state, lease)
   const warnOfNamesakes = (id: string | undefined): void => {

@@ -104,7 +104,7 @@ let kerberosOfProcess: { readonly user: unknown; readonly authenticate: Kerberos
 function sharedKerberos(sasl: KerberosUser, warn: SourceDeps['warn']): KerberosAuthenticator {
   const user = [sasl.principal, sasl.password, sasl.keytab, sasl.configPath]
   if (kerberosOfProcess === undefined || !isSame(kerberosOfProcess.user, user)) {
-    const warnNotRenewed = (detail: string): void => warn('Kerberos tickets are not renewed', { detail })
+    const warnNotRenewed = (detail: string): void => warn('cannot renew Kerberos tickets', { detail })
     kerberosOfProcess = { user, authenticate: kerberosAuthenticator(sasl, undefined, warnNotRenewed) }
   }
   const first = kerberosOfProcess

@@ -212,7 +212,7 @@ class Member {
   async #replace(old: WatchedCluster, { before, now }: { readonly before: string; readonly now: string }) {
     if (old !== this.#cluster || this.#isStopped) return
     const fields = { cluster_id: now, previous_cluster_id: before }
-    this.#logger.warn(fields, 'the bootstrap servers lead to another cluster: its history starts now')
+    this.#logger.warn(fields, 'the bootstrap servers now belong to a different cluster: starting a new history')
     this.#warnOfOpenAlerts()
     this.#cluster = this.#create()
     await old.stop().catch((error: unknown) => this.#logError('a cluster could not be stopped', error))
@@ -222,7 +222,7 @@ class Member {
 
   #warnOfOpenAlerts(): void {
     const alerts = this.#cluster.directAlerts()?.openAlerts.length ?? 0
-    if (alerts > 0) this.#logger.warn({ alerts }, 'a cluster with firing alerts is no longer watched')
+    if (alerts > 0) this.#logger.warn({ alerts }, 'a cluster with firing alerts is no longer monitored')
   }
 
   /** Never rejects. */

@@ -48,8 +48,11 @@ describe('a fleet', () => {
     ])
     expect(new Set(messages.flatMap(({ groupKey, alerts }) => [groupKey, alerts[0]?.fingerprint])).size).toBe(4)
     expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toMatchObject([
-      { msg: 'every client of a port may take a turn to stop a server' },
+      { msg: 'any client that reaches this port can take a turn to stop a server' },
     ])
+    expect(exporter.lines).toContainEqual(
+      expect.objectContaining({ kafka_cluster: 'b', journal: 'partitions_unavailable' }),
+    )
     await exporter.app.stop()
     const saved = ['a', 'b'].map((name) => JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8')) as object)
     expect(saved).toMatchObject([{ clusterId: one.id }, { clusterId: two.id }])
@@ -64,7 +67,7 @@ describe('a fleet', () => {
     await Promise.all([exporter.untilYes(a), exporter.untilYes(b)])
     isBroken = true
     await one.send({ do: 'controller', broker: 2 })
-    await expect.poll(() => exporter.logged('a look could not be judged')).not.toEqual([])
+    await expect.poll(() => exporter.logged('a poll failed with an internal error')).not.toEqual([])
     isBroken = false
     expect(await exporter.json('/api/v1/status')).toMatchObject({
       clusters: [{ name: 'a', level: 'unknown' }, { name: 'b' }],
@@ -86,7 +89,7 @@ describe('a fleet', () => {
     await exporter.untilYes('')
     isBroken = true
     await kafka.send({ do: 'controller', broker: 2 })
-    await expect.poll(() => exporter.logged('a look could not be judged')).not.toEqual([])
+    await expect.poll(() => exporter.logged('a poll failed with an internal error')).not.toEqual([])
     isBroken = false
     expect([(await exporter.request('/metrics')).status, (await exporter.mayStop('')).answer]).toEqual([200, 'unknown'])
   })
@@ -122,7 +125,9 @@ describe('a reload', () => {
     await gone.send(leaderless)
     await expect.poll(() => hook.received).toHaveLength(1)
     await exporter.reload({ ...top, clusters: quiet })
-    expect(exporter.logged('a cluster with firing alerts is no longer watched')).toMatchObject([{ kafka_cluster: 'b' }])
+    expect(exporter.logged('a cluster with firing alerts is no longer monitored')).toMatchObject([
+      { kafka_cluster: 'b' },
+    ])
     expect(JSON.parse(readFileSync(join(directory, 'b.json'), 'utf8'))).toMatchObject({ alerts: [expect.anything()] })
 
     await exporter.app.stop()
@@ -224,7 +229,9 @@ describe('a reload', () => {
     await exporter.reload({ state: { directory }, clusters: { a: entry(two) } })
     await exporter.untilYes(a)
     expect(await exporter.status(a)).toMatchObject({ cluster: { id: two.id }, turns: [] })
-    expect(exporter.logged('the bootstrap servers lead to another cluster: its history starts now')).toHaveLength(1)
+    expect(
+      exporter.logged('the bootstrap servers now belong to a different cluster: starting a new history'),
+    ).toHaveLength(1)
     await exporter.app.stop()
     expect(JSON.parse(readFileSync(join(directory, 'a.json'), 'utf8'))).toMatchObject({ clusterId: one.id })
   })
@@ -239,7 +246,9 @@ describe('a reload', () => {
     expect((await exporter.status()).level).toMatch(/unknown|critical/)
     await exporter.reload(entry(kafka))
     await exporter.untilYes()
-    expect(exporter.logged('the bootstrap servers lead to another cluster: its history starts now')).toEqual([])
+    expect(exporter.logged('the bootstrap servers now belong to a different cluster: starting a new history')).toEqual(
+      [],
+    )
   })
 
   it('with an error in one cluster changes no cluster, and says so', async () => {

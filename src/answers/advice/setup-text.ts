@@ -15,9 +15,7 @@ export const missingAclTexts = {
 } as const satisfies Record<keyof Access, string>
 
 export interface AddressAdvice {
-  /** The `msg` of the log line. Users search their logs for it, so it must not be reworded. */
-  readonly logMessage: string
-  /** The problem as the status page describes it. */
+  /** The problem as the status page and the log describe it. */
   readonly description: string
   readonly todo: string
 }
@@ -27,32 +25,26 @@ const controllerPortTodo = (option: OptionName): string =>
 
 export const addressAdvice: Readonly<Record<AddressProblemName, AddressAdvice>> = {
   controller_port: {
-    logMessage: "the address is a KRaft controller's, not a broker's",
     description: 'the address belongs to a KRaft controller, not to a broker',
     todo: controllerPortTodo(asFlag),
   },
   not_kafka: {
-    logMessage: 'the address is not a Kafka listener',
     description: 'the address is not a Kafka listener',
     todo: 'correct the port',
   },
   other_cluster: {
-    logMessage: 'the address belongs to another cluster, which is not watched',
     description: 'the address belongs to another cluster, which is not monitored',
     todo: 'run one exporter for each cluster',
   },
   shared: {
-    logMessage: 'several brokers advertise the same address: it does not tell which of them answers',
     description: 'several brokers advertise the same address, so the exporter cannot distinguish them',
     todo: 'give each broker its own address in advertised.listeners, or run the exporter where it can reach each broker',
   },
   other_broker: {
-    logMessage: 'another broker answers than the one that advertises the address',
     description: 'one broker advertises the address, but a different broker answers there',
     todo: 'check advertised.listeners and any proxy or load balancer at this address',
   },
   advertised_unreachable: {
-    logMessage: 'the cluster answers, but not at the addresses that brokers advertise: clients here cannot use them',
     description: 'the bootstrap server answers, but the advertised addresses are unreachable from this host',
     todo: 'check advertised.listeners, or run the exporter where the advertised addresses can be reached',
   },

@@ -101,9 +101,10 @@ function availabilityEntries(
   const { leader, absent } = verdict
   const available = seemsAvailable(verdict)
   const fields = votersOf(kind, verdict)
+  const pageFields = { countedBy: verdict.isCountedByProbes === true ? 'probes' : 'leader' }
   const entries: Entry[] = []
   if (logged.hasChanged(`${kind} lost`, available === undefined ? undefined : !available)) {
-    entries.push(entry(available === true ? 'quorum_back' : lossKind(state, kind), fields))
+    entries.push({ ...entry(available === true ? 'quorum_back' : lossKind(state, kind), fields), pageFields })
   }
   const hasMargin = hasMarginNow(verdict)
   const isWarningOver = hasMargin === true && (available === false || wouldShowLostVoter(state, kind))
@@ -111,7 +112,7 @@ function availabilityEntries(
     logged.hasChanged(`${kind} without margin`, faultOrEnd(hasMargin === false, isWarningOver)) &&
     available === true
   ) {
-    entries.push(entry(hasMargin === true ? 'quorum_with_margin' : 'quorum_without_margin', fields))
+    entries.push({ ...entry(hasMargin === true ? 'quorum_with_margin' : 'quorum_without_margin', fields), pageFields })
   }
   // Log the list of absent voters only for KRaft, where the leader reports which voters are fetching. In ZooKeeper
   // mode, each absent server gets its own entry instead.

@@ -19,6 +19,7 @@ import { brokenTopics, ifKnown, type PartitionHealth } from '../../engine/subjec
 import { coordinatorEntries, electionEntries, quorumEntries, sessionEntries } from './coordinators.ts'
 import { newTruncations } from './data-loss.ts'
 import { DegradationJournal } from './degradation.ts'
+import { hostEntries } from './hosts.ts'
 import { entry, type Entry } from './kinds.ts'
 import { LimitsJournal } from './limits.ts'
 import { faultOrEnd, LoggedState } from './logged-state.ts'
@@ -39,6 +40,7 @@ import { isStarting } from '../../engine/questions/servers/exits.ts'
 export class Journal {
   readonly #logged = new LoggedState()
   readonly #wrongAddresses = new Map<AddressProblemName, readonly string[]>()
+  readonly #hosts = new LoggedState()
   readonly #members = new MemberJournal()
   readonly #degradation = new DegradationJournal()
   readonly #steps = new StepJournal()
@@ -75,6 +77,7 @@ export class Journal {
       ...this.#logs.entries(before, after),
       ...this.#limits.entries(before, after),
       ...targetEntries(before, after),
+      ...hostEntries(after, this.#hosts),
       ...this.#sourceEntries(after),
     ]
   }

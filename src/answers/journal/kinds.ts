@@ -1,6 +1,6 @@
 /**
- * Every kind of journal entry, with its log message and its sentence for the status page. Log messages are a stable
- * interface, because users search for them and `analyze` parses them, so never reword one. Page sentences may change.
+ * Every kind of journal entry, with its log message and its sentence for the status page. Both may be reworded.
+ * A kind's name, level and fields are a stable interface: users filter by them, and `analyze` reads them.
  */
 import { brokers, count, list, records, capitalize } from '../../model/text/text.ts'
 import { addressAdvice } from '../advice/setup-text.ts'
@@ -76,6 +76,10 @@ const kinds = {
   broker_silent: warn('broker does not answer', (facts: { address: string; broker?: number; reason: string }) => {
     return `broker ${facts.broker ?? facts.address} does not answer (${facts.reason})`
   }),
+  // The page dates each change, so it leaves out a host that the exporter never reached.
+  host_unreachable: warn('host is unreachable', ({ address, before }: { address: string; before?: string }) =>
+    before === 'reachable' ? `host ${address} is unreachable` : undefined,
+  ),
   broker_starting: info('broker is starting', ({ broker }: { broker: number }) => `broker ${broker} is starting`),
   broker_joined: info('broker joined the cluster', ({ broker }: OfBroker) => `broker ${broker} joined the cluster`),
   broker_left: info(
@@ -101,30 +105,30 @@ const kinds = {
   turn_completed: info('turn completed', (facts: OfTurn) => `turn for ${facts.servers} completed`),
   turn_expired: warn('turn expired', (facts: OfTurn) => `turn for ${facts.servers} expired (held by ${facts.holder})`),
   maintenance_began: info(
-    'server stopped cleanly in its turn: maintenance',
+    'server shut down cleanly during its turn: planned maintenance',
     (facts: OfTurn) => `${facts.servers} shut down cleanly during its turn (planned maintenance)`,
   ),
   maintenance_failed: warn(
-    'server failed in its turn: no maintenance',
+    'server failed during its turn: not counted as maintenance',
     (facts: OfTurn) => `${facts.servers} failed during its turn, or did not start in time (not counted as maintenance)`,
   ),
 
   partitions_moving: info(
-    'replicas are being moved',
+    'partition reassignment started',
     (facts: { partitions: number; to: string }) =>
       `partition reassignment started: ${count(facts.partitions, 'partition')}${facts.to === '' ? '' : ` to broker ${facts.to}`}`,
   ),
-  partitions_moved: info('all replicas are where they were to be moved', 'partition reassignment finished'),
+  partitions_moved: info('partition reassignment finished', 'partition reassignment finished'),
 
   // The page has separate sections for failovers and next steps. `analyze` parses these log lines.
-  server_lost: warn<Lost>('a server was lost', hidden),
-  server_back: info<Lost>('a server that was lost is back', hidden),
-  server_removed: info<Lost>('a server that was lost is no longer expected', hidden),
-  next_steps: warn('what to do now', hidden),
-  nothing_to_do: info('nothing is to be done any more', hidden),
+  server_lost: warn<Lost>('server became unavailable', hidden),
+  server_back: info<Lost>('server is available again', hidden),
+  server_removed: info<Lost>('unavailable server is no longer expected to return', hidden),
+  next_steps: warn('next steps', hidden),
+  nothing_to_do: info('no further action is needed', hidden),
 
   partitions_available: info(
-    'every partition has a leader that answers',
+    'every partition has a reachable leader',
     withUnwritable('every partition has a leader again'),
   ),
   partitions_writable: info(
@@ -141,9 +145,12 @@ const kinds = {
     ]
     return `${list(parts)} (${topicsText(facts.topics)})`
   }),
-  partitions_wait: warn('leaderless partitions wait for their last replica', (facts: { partitions: string }) => {
-    return `leaderless partitions are waiting for their last in-sync replica: ${waitingText(facts.partitions)}`
-  }),
+  partitions_wait: warn(
+    'leaderless partitions are waiting for their last in-sync replica',
+    (facts: { partitions: string }) => {
+      return `leaderless partitions are waiting for their last in-sync replica: ${waitingText(facts.partitions)}`
+    },
+  ),
   writes_stalled: warn(
     'writes with acks=all are stalled',
     (facts: { partitions: number; topics: string }) =>
@@ -201,71 +208,74 @@ const kinds = {
     'milestone',
   ),
 
-  controller: info('controller', ({ id }: { id: number }) => `broker ${id} is the controller`),
-  no_controller: warn('no controller is named', 'no active controller'),
+  controller: info('active controller', ({ id }: { id: number }) => `broker ${id} is the controller`),
+  no_controller: warn('no active controller', 'no active controller'),
   controllers_differ: warn(
-    'ZooKeeper and the brokers name different controllers',
+    'ZooKeeper and the brokers disagree on the controller',
     (facts: { brokers: number; zookeeper: number }) => {
       const named = (id: number): string => (id < 0 ? 'none' : brokers([id]))
       return `ZooKeeper and the brokers disagree on the controller (ZooKeeper: ${named(facts.zookeeper)}; the brokers: ${named(facts.brokers)})`
     },
   ),
   controllers_agree: info(
-    'ZooKeeper and the brokers name the same controller',
+    'ZooKeeper and the brokers agree on the controller again',
     'ZooKeeper and the brokers agree on the controller again',
   ),
   no_elections: warn(
-    'nobody elects, though elections are due: nothing fails over',
+    'leader elections are overdue: no failover is happening',
     withPartitions('leader elections are overdue: no failover is happening'),
   ),
   brokers_cut_off: warn(
-    "no broker has a session with ZooKeeper, or KRaft's controllers, any more: nothing fails over",
+    'all brokers have lost their sessions with ZooKeeper or the KRaft controllers: no failover is possible',
     withPartitions(
       'all brokers have lost their sessions with ZooKeeper or the KRaft controllers: no failover is possible',
     ),
   ),
-  elections_again: info('elections come again', 'leader elections have resumed'),
+  elections_again: info('leader elections have resumed', 'leader elections have resumed'),
 
   quorum_lost: warn(
-    'quorum lost: nothing fails over',
+    'quorum lost: no failover is possible',
     withVoters('quorum lost: no failover is possible', 'does not serve'),
     'milestone',
   ),
   quorum_lost_kafka_serves: warn(
-    'quorum lost: Kafka serves on, nothing fails over',
+    'quorum lost: Kafka is still serving, but no failover is possible',
     withVoters('quorum lost: Kafka is still serving, but no failover is possible'),
     'milestone',
   ),
   quorum_lost_not_needed: warn(
-    'quorum lost: Kafka does without it',
+    'quorum lost: Kafka does not depend on it',
     withVoters('quorum lost, but Kafka does not depend on it'),
     'milestone',
   ),
   quorum_back: info('quorum is back', withVoters('quorum is back', 'serves again'), 'milestone'),
   quorum_without_margin: warn(
-    'quorum has no margin: with one more voter it is lost',
-    withVoters('no redundancy left: one more voter failure loses the quorum'),
+    'no redundancy left: one more voter failure can lose the quorum',
+    withVoters('no redundancy left: one more voter failure can lose the quorum'),
   ),
-  quorum_with_margin: info('quorum has a margin again', withVoters('the quorum tolerates a voter failure again')),
+  quorum_with_margin: info(
+    'the quorum tolerates a voter failure again',
+    withVoters('the quorum tolerates a voter failure again'),
+  ),
   quorum_leader: info('quorum leader', (facts: OfVoters & { leader: string; epoch?: number }) => {
     const { kind, leader, epoch } = facts
     return `${quorums[kind]}: ${voterNoun(facts)} ${leader} leads the quorum${epoch === undefined ? '' : ` (epoch ${epoch})`}`
   }),
   quorum_restless: warn(
-    'the quorum elects again and again',
+    'the quorum leader keeps changing',
     ({ kind, elections, minutes }: OfQuorum & { elections: number; minutes: number }) =>
       `${quorums[kind]}: the quorum leader keeps changing (${count(elections, 'election')} in ${minutes} minutes)`,
   ),
-  quorum_settled: info('the quorum keeps its leader', withVoters('the quorum leader is stable again')),
+  quorum_settled: info('the quorum leader is stable again', withVoters('the quorum leader is stable again')),
   quorum_disputed: warn(
-    'who belongs to the quorum, or leads it, is told differently',
+    'servers disagree on the leader or voters of the quorum',
     () => "controllers or ZooKeeper servers disagree on the quorum's leader or voters",
   ),
   quorum_agreed: info(
-    'who belongs to the quorum, and leads it, is agreed upon',
+    'servers agree on the leader and voters of the quorum again',
     "the quorum's leader and voters are no longer disputed",
   ),
-  voters_absent: warn('voters take no part in the quorum', (facts: OfVoters & { voters: string }) => {
+  voters_absent: warn('voters are not participating in the quorum', (facts: OfVoters & { voters: string }) => {
     const { kind, voters } = facts
     const ids = voters.split(',')
     const subject = ids.length === 1 ? `${voterNoun(facts)} ${voters} is` : `${voterNoun(facts)}s ${list(ids)} are`
@@ -275,50 +285,47 @@ const kinds = {
   zookeeper_answers: info('ZooKeeper server answers', ofServer('ZooKeeper server', 'answers')),
   zookeeper_silent: warn('ZooKeeper server does not answer', ofServer('ZooKeeper server', 'does not answer')),
   zookeeper_refuses: warn(
-    'ZooKeeper server tells nothing of its state',
+    'ZooKeeper server does not report its state',
     ofServer('ZooKeeper server', 'does not report its state'),
   ),
-  controller_answers: info('controller tells of the quorum', ofServer('controller', 'describes the quorum again')),
+  controller_answers: info(
+    'controller describes the quorum again',
+    ofServer('controller', 'describes the quorum again'),
+  ),
   controller_refuses: warn(
-    'controller tells nothing of the quorum',
+    'controller does not describe the quorum',
     ofServer('controller', 'refuses to describe the quorum'),
   ),
 
-  session_expired: warn(
-    'session of this broker expired',
-    ({ broker }: OfBroker) => `broker ${broker}'s session expired`,
-  ),
-  session_closed: info(
-    'session of this broker closed',
-    ({ broker }: OfBroker) => `broker ${broker}'s session was closed`,
-  ),
-  session_runs_out: warn('nobody keeps the session of this broker alive', hidden),
+  session_expired: warn('broker session expired', ({ broker }: OfBroker) => `broker ${broker}'s session expired`),
+  session_closed: info('broker session closed', ({ broker }: OfBroker) => `broker ${broker}'s session was closed`),
+  session_runs_out: warn('broker has stopped renewing its session', hidden),
 
   address_wrong: warn(
-    (facts: { problem: AddressProblemName; addresses: string }) => addressAdvice[facts.problem].logMessage,
+    (facts: { problem: AddressProblemName; addresses: string }) => addressAdvice[facts.problem].description,
     (facts) => `${addressAdvice[facts.problem].description} (${facts.addresses})`,
   ),
   address_right: info(
-    'the addresses lead where they should',
+    'address problem resolved',
     (facts: { addresses: string }) => `address problem resolved: ${facts.addresses}`,
   ),
   limit_unmatched: warn('an entry of group.limits does not apply as written', hidden),
-  permission_missing: warn('Kafka refuses', (facts: { permission: string }) => `missing ACL (${facts.permission})`),
+  permission_missing: warn('ACL is missing', (facts: { permission: string }) => `missing ACL (${facts.permission})`),
   permission_given: info(
-    'Kafka refuses no more',
+    'ACL is no longer missing',
     (facts: { permission: string }) => `ACL no longer missing (${facts.permission})`,
   ),
 
-  source_fails: warn('source brings nothing', hidden),
-  source_works: info('source works again', hidden),
-  log_file_unread: warn('log file is not read', hidden),
-  log_file_read: info('log file is read', hidden),
-  log_file_truncated: info('log file was truncated: what was written just before may not have been read', hidden),
-  more_log_files: warn('the same, or the opposite, of more log files', hidden),
-  critical_event: warn('the logs tell', hidden),
-  major_event: info('the logs tell', hidden),
-  more_critical_events: warn('more such events in the logs', hidden),
-  more_major_events: info('more such events in the logs', hidden),
+  source_fails: warn('source returns no data', hidden),
+  source_works: info('source returns data again', hidden),
+  log_file_unread: warn('log file cannot be read', hidden),
+  log_file_read: info('log file is readable again', hidden),
+  log_file_truncated: info('log file was truncated: its last lines may have been missed', hidden),
+  more_log_files: warn('messages about further log files were suppressed', hidden),
+  critical_event: warn('a server logged an event', hidden),
+  major_event: info('a server logged an event', hidden),
+  more_critical_events: warn('messages about further log events were suppressed', hidden),
+  more_major_events: info('messages about further log events were suppressed', hidden),
   logged_error: warn('a server logged an error', hidden),
 }
 
@@ -346,21 +353,18 @@ export function entry<Name extends KindName>(kind: Name, facts: FactsOf<Name> & 
   return { kind, level, message: typeof message === 'string' ? message : message(facts as never), fields: facts }
 }
 
-const byMessage: ReadonlyMap<unknown, KindName> = new Map(
-  (Object.keys(kinds) as KindName[]).map((kind) => [kinds[kind].message, kind]),
-)
+export const kindNames = Object.keys(kinds) as readonly KindName[]
+
+export const isKindName = (name: string): name is KindName => Object.hasOwn(kinds, name)
+
+/** The fields of an entry's log line. Its kind is in `journal`, because entries use `kind` and `event` for their facts. */
+export const logFields = ({ kind, fields }: Entry): Fields => ({ journal: kind, ...fields })
 
 /** The page's sentence for a journal line that `analyze` has parsed from the exporter's log. */
 export function pageTextOfLogLine(kind: KindName, facts: Readonly<Record<string, string>>): string {
   const typed = Object.entries(facts).map(([name, value]) => [name, /^\d+$/.test(value) ? Number(value) : value])
   return pageText(entry(kind, Object.fromEntries(typed) as never)) ?? ''
 }
-
-/**
- * Looks up the kind of journal entry by a log line's `msg`. Returns undefined if the line is not a journal entry, or if
- * its kind has no fixed `msg`.
- */
-export const journalKindOf = (message: string): KindName | undefined => byMessage.get(message)
 
 /** Returns undefined if the page does not show this entry. */
 export function pageText({ kind, fields, pageFields }: Entry): string | undefined {
@@ -454,14 +458,17 @@ interface Voters extends OfQuorum {
   readonly serving?: number
   readonly voters?: number
   readonly majority?: number
+  /** `probes` if the count leaves out voters that the exporter cannot reach, although they may be serving. */
+  readonly countedBy?: string
 }
 
 /** Appends the voter counts, as in `ZooKeeper: quorum is back (2 of 3 voters serve, 2 needed)`. A single voter gets `ofOnlyVoter` instead. */
 function withVoters(text: string, ofOnlyVoter?: string) {
-  return ({ kind, serving, voters, majority }: Voters): string => {
+  return ({ kind, serving, voters, majority, countedBy }: Voters): string => {
     if (voters === 1 && ofOnlyVoter !== undefined)
       return `the only ${kind === 'kraft' ? 'controller' : 'ZooKeeper server'} ${ofOnlyVoter}`
-    const verb = serving === 1 ? 'serves' : 'serve'
+    const ending = serving === 1 ? 's' : ''
+    const verb = countedBy === 'probes' ? `answer${ending} as leader or follower` : `serve${ending}`
     const all = voters === undefined ? [] : [count(voters, 'voter')]
     // No voter serves without a leader, even if some respond. `0 of 3` would read as if all were down.
     const counted = serving === undefined || serving === 0 ? all : all.map((total) => `${serving} of ${total} ${verb}`)

@@ -105,7 +105,8 @@ export class AllLogsSource implements Source<Logs> {
     if (this.#basis?.settings === settings && this.#basis.hosts === hosts.join()) return
     this.#basis = { settings, hosts: hosts.join() }
     const targets = sidecarTargets(settings.sidecars, hosts)
-    if (targets.length > maxOrigins) this.#options.warn('too many sidecars; the rest is not read', { read: maxOrigins })
+    if (targets.length > maxOrigins)
+      this.#options.warn('too many sidecars: those over the limit are not polled', { read: maxOrigins })
     this.#targets = new Map(targets.slice(0, maxOrigins).map((target) => [target.name, target]))
   }
 

@@ -101,7 +101,7 @@ export class LogsSource implements Source<Logs> {
       failed: (path, failure) => {
         options.counters.failed(path, failure)
         if (path === options.positions) {
-          options.warn('positions are not written: a restart does not know how far the logs were read', {
+          options.warn('the positions file cannot be written: a restart may skip or repeat log lines', {
             detail: failure.detail,
           })
         }
@@ -281,7 +281,7 @@ export class LogsSource implements Source<Logs> {
     const minutesOff = at === undefined ? undefined : doubt.take(at, nowMs)
     if (minutesOff === undefined) return
     const fields = { file, minutes: minutesOff, ...fittingZone(this.#options.timeZone, minutesOff, nowMs) }
-    this.#options.warn('the times of the logs are those of another time zone: set --logs.time-zone', fields)
+    this.#options.warn('log timestamps are in a different time zone: set --logs.time-zone', fields)
   }
 
   #parse(work: () => void): void {

@@ -9,7 +9,6 @@ import type { Config } from '../../config/config.ts'
 import { destinationsOf } from '../../config/destinations.ts'
 import { errorLog } from '../../answers/journal/error-log.ts'
 import { createLogger, type Logger } from '../../answers/journal/logger.ts'
-import { logStartupMessage } from '../../answers/journal/released-wording.ts'
 import { checkOutput } from '../../config/redacted.ts'
 import { proxyWarnings } from '../../collect/net/proxy.ts'
 import type { ConfigFiles, Valid } from '../../server/reload/config-files.ts'
@@ -48,7 +47,7 @@ export async function serve({ files, loaded, env, webPort, stopRequested, onHang
     setFlagsFromString('--interrupt-budget=500000')
   growHeapAsNeeded(loaded.clusters !== undefined)
   const logger = createLogger(config.log)
-  for (const warning of warningsOf(loaded)) logStartupMessage(logger, 'warn', warning)
+  for (const warning of warningsOf(loaded)) logger.warn({}, warning)
   const app = createApp(config, logger, buildInfo, { files, warningsOf }, webPort)
   if (loaded.clusters !== undefined) surviveErrors(logger)
   let closeSocket: (() => void) | undefined
@@ -57,7 +56,7 @@ export async function serve({ files, loaded, env, webPort, stopRequested, onHang
     logger.info({ version: buildInfo.version, port, path: config.web.telemetryPath }, 'listening')
     closeSocket = await openReloadSocket(app, config)
   } catch (error) {
-    logStartupMessage(logger, 'error', error instanceof Error ? error.message : String(error))
+    logger.error({}, error instanceof Error ? error.message : String(error))
     // The parts that have started would keep the process alive.
     process.exit(exitCodes.failed)
   }

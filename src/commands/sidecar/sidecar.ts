@@ -53,7 +53,7 @@ export async function runSidecar(argv: readonly string[], env: NodeJS.ProcessEnv
     if (isSame(next.access, access)) return
     access = next.access
     if (next.problems.length > 0) {
-      logger.warn({ detail: next.problems.join('; ') }, 'credentials are not renewed')
+      logger.warn({ detail: next.problems.join('; ') }, 'cannot reload the credentials')
       return
     }
     if (access?.tls !== undefined) server.renew(serverTlsOf(access.tls))
@@ -88,7 +88,7 @@ function follow(logs: LogsConfig, feed: Feed, logger: Logger): Runner<Logs> {
     counters: {
       sent: () => undefined,
       busy: (ms) => (busyMs += ms),
-      failed: (file, { detail }) => logger.warn({ file, detail }, 'a file cannot be used'),
+      failed: (file, { detail }) => logger.warn({ file, detail }, 'cannot access a file'),
     },
   })
   const runner: Runner<Logs> = new Runner<Logs>(source, {
@@ -101,7 +101,7 @@ function follow(logs: LogsConfig, feed: Feed, logger: Logger): Runner<Logs> {
       return taken
     },
     report: ({ fact, failure }) =>
-      fact === undefined ? logger.warn({ ...failure }, 'the logs were not read') : feed.take(fact),
+      fact === undefined ? logger.warn({ ...failure }, 'cannot read the logs') : feed.take(fact),
     onUnexpectedError: (error) => logger.error({ error: String(error) }, 'an internal error was not handled'),
   })
   runner.start()

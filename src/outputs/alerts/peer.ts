@@ -51,7 +51,7 @@ export class Peer {
     const problem = await this.#ask(now, clusterId)
     this.#isBusy = false
     if (problem !== undefined && !this.#hasFailed)
-      this.#log('the turns of another exporter are not known', { peer: this.#name, problem })
+      this.#log('cannot read the turns of another exporter', { peer: this.#name, problem })
     this.#hasFailed = problem !== undefined
   }
 

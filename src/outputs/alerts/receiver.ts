@@ -142,8 +142,8 @@ export class Receiver {
 
   #report(reply: Reply): void {
     const receiver = this.name
-    if (!reply.ok && this.isUp !== false) this.#log('alerts are not delivered', { receiver, problem: reply.problem })
-    if (reply.ok && this.isUp === false) this.#log('alerts are delivered again', { receiver })
+    if (!reply.ok && this.isUp !== false) this.#log('alert delivery failed', { receiver, problem: reply.problem })
+    if (reply.ok && this.isUp === false) this.#log('alert delivery has recovered', { receiver })
     this.isUp = reply.ok
     this.failure = reply.ok ? undefined : reply
   }

@@ -105,7 +105,7 @@ export class Silences {
     const reply = await this.#endpoint.send({ method: 'POST', path: '/silences', body, timeoutMs })
     if (!reply.ok && !this.#hasFailed) {
       const todo = 'allow POST /api/v2/silences, or set --no-alertmanager.silences'
-      this.#log('maintenance is not silenced', { receiver: this.#name, problem: reply.problem, todo })
+      this.#log('cannot create or renew a maintenance silence', { receiver: this.#name, problem: reply.problem, todo })
     }
     this.#hasFailed = !reply.ok
     const id = reply.ok ? created.safeParse(reply.json).data?.silenceID : undefined

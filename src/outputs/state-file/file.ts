@@ -193,7 +193,11 @@ export class StateFile {
     this.#problem = { kind: 'left_alone', file: this.#path, cause: problem, fix: todo }
     this.#kept.release()
     for (const section of this.#sections) section.read({}, 0)
-    this.#deps.warn('the state file is left alone, and nothing is remembered', { file: this.#path, problem, todo })
+    this.#deps.warn('the state file cannot be used: it is left unchanged, and no state is saved', {
+      file: this.#path,
+      problem,
+      todo,
+    })
   }
 
   /**
@@ -249,7 +253,7 @@ export class StateFile {
       return
     }
     if (this.#problem === undefined)
-      this.#deps.warn('the state file cannot be written: nothing new is remembered', { file: this.#path, problem })
+      this.#deps.warn('the state file cannot be written: changes are not saved', { file: this.#path, problem })
     this.#writtenChanges = []
     this.#problem = { kind: 'not_writable', file: this.#path, cause: problem, fix }
   }

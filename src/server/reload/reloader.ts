@@ -4,7 +4,6 @@
  */
 import { unknownAdminsProblem } from '../../config/security/roles.ts'
 import type { Logger } from '../../answers/journal/logger.ts'
-import { logStartupMessage } from '../../answers/journal/released-wording.ts'
 import type { ReloadResult } from '../../outputs/web/fleet-contract.ts'
 import {
   changedPaths,
@@ -131,7 +130,7 @@ export class Reloader {
     this.#watched = this.#onlySettings(attempt.contents)
     this.failedAt = undefined
     this.succeededAt = Date.now()
-    for (const warning of warningsOf(loaded)) if (!known.has(warning)) logStartupMessage(logger, 'warn', warning)
+    for (const warning of warningsOf(loaded)) if (!known.has(warning)) logger.warn({}, warning)
     const { needsRestart, ...changes } = applied
     const named = Object.entries(changes)
       .map(([change, names]) => [change, names.map((name) => name || 'the cluster').join(', ')] as const)
@@ -149,7 +148,7 @@ export class Reloader {
 
   #failed(trigger: Trigger, detail: string): ReloadResult {
     this.failedAt = Date.now()
-    this.#deps.logger.error({ trigger, detail }, 'the configuration was not reloaded, the old one stays in use')
+    this.#deps.logger.error({ trigger, detail }, 'the configuration was not reloaded: the previous one stays in use')
     return { ok: false, text: `The configuration was not reloaded, the old one stays in use.\n${detail}` }
   }
 

@@ -137,9 +137,9 @@ export class Renewal {
         ]
         const fields = { ...fieldsOf(first, changed), detail: loaded.ok ? needsReload : loaded.message }
         errors.add(JSON.stringify(fields))
-        const which = first.what === webServerGroup ? 'the renewed TLS files' : 'renewed files'
+        const which = first.what === webServerGroup ? 'changed TLS files' : 'changed files'
         if (!logged.has(JSON.stringify(fields)))
-          this.#options.warn(`${which} cannot be used, the old ones stay in use`, fields)
+          this.#options.warn(`${which} cannot be reloaded: the previous ones stay in use`, fields)
       }
     }
     await renewGroups(groups.filter(({ what }) => what === propertiesGroup))
@@ -161,7 +161,7 @@ export class Renewal {
     for (const group of groups) {
       const fields = fieldsOf(group, changed)
       if (haveUsersChanged && group.what === otherGroup) this.#reportUsers(loaded.config, fields)
-      else this.#options.info('renewed files are in use', fields)
+      else this.#options.info('changed files were reloaded', fields)
     }
   }
 
@@ -174,7 +174,7 @@ export class Renewal {
       warn('an admin is no longer a user: remove it from --web.admin, or the next start fails', { ...fields, detail })
     const hasUsers = web.users !== undefined
     if (this.#startedWithUsers && hasUsers) {
-      info('renewed files are in use', fields)
+      info('changed files were reloaded', fields)
     } else if (this.#startedWithUsers) {
       warn(
         'the web configuration has no users any more: the last ones stay in use, and a restart removes the password',

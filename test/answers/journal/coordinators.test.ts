@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { coordinatorEntries, electionEntries, quorumEntries } from '../../../src/answers/journal/coordinators.ts'
+import { pageText } from '../../../src/answers/journal/kinds.ts'
 import { LoggedState } from '../../../src/answers/journal/logged-state.ts'
 import type { EnsembleServer, Ensemble } from '../../../src/model/facts/zookeeper.ts'
 import { failed, type FailureReason } from '../../../src/model/helpers/result.ts'
@@ -92,8 +93,8 @@ describe('unreachable ZooKeeper servers and controllers', () => {
     })
     store.receives('quorum', kraftQuorum([{ kind: 'refused', detail: 'it is of another cluster' }]))
     expect(coordinatorEntries(store.state, logged).map(({ message, fields }) => [message, fields['detail']])).toEqual([
-      ['ZooKeeper server tells nothing of its state', 'it executes nothing'],
-      ['controller tells nothing of the quorum', 'it is of another cluster'],
+      ['ZooKeeper server does not report its state', 'it executes nothing'],
+      ['controller does not describe the quorum', 'it is of another cluster'],
     ])
     expect(coordinatorEntries(store.state, logged)).toEqual([])
   })
@@ -122,10 +123,25 @@ const marginal = ensemble(leads(1), follows(), dead())
 const lost = ensemble(notServing, dead(), dead())
 const led = 'info: quorum leader kind=zookeeper leader=zk1:2181 epoch=5'
 const noMargin =
-  'warn: quorum has no margin: with one more voter it is lost kind=zookeeper serving=2 voters=3 majority=2'
-const isLost = 'warn: quorum lost: nothing fails over kind=zookeeper serving=0 voters=3 majority=2'
+  'warn: no redundancy left: one more voter failure can lose the quorum kind=zookeeper serving=2 voters=3 majority=2'
+const isLost = 'warn: quorum lost: no failover is possible kind=zookeeper serving=0 voters=3 majority=2'
 
 describe('the journal of a quorum', () => {
+  it.each([
+    ['the leader counts its followers', leads(1), '2 of 3 voters serve'],
+    [
+      'only probes count them',
+      { ...leads(1), syncedFollowers: undefined },
+      '2 of 3 voters answer as leader or follower',
+    ],
+  ])('says how the voters were counted: %s', (_, leader, counted) => {
+    const { state } = new TestStore()
+      .receives('zookeeper', ensemble(leader, follows(), follows()))
+      .tick(1_000)
+      .receives('zookeeper', ensemble(leader, follows(), dead()))
+    expect(quorumEntries(state, new LoggedState()).map(pageText)[0]).toContain(`(${counted}, 2 needed)`)
+  })
+
   it.each<[why: string, polls: Ensemble[], lines: string[][]]>([
     ['the leader is logged once', [healthy, healthy, healthy], [[led], [], []]],
     [
@@ -138,7 +154,7 @@ describe('the journal of a quorum', () => {
         [isLost],
         [],
         ['info: quorum is back kind=zookeeper serving=2 voters=3 majority=2', noMargin],
-        ['info: quorum has a margin again kind=zookeeper serving=3 voters=3 majority=2'],
+        ['info: the quorum tolerates a voter failure again kind=zookeeper serving=3 voters=3 majority=2'],
       ],
     ],
     ['a start in the middle of an outage', [lost, lost, lost, lost, lost, lost], [[], [], [], [], [], [isLost]]],
@@ -161,7 +177,7 @@ describe('the journal of a quorum', () => {
     quorumEntries(store.state, logged)
     store.receives('liveness', liveness({ 1: down(), 2: down(), 3: up() })).receives('zookeeper', lost)
     expect(quorumEntries(store.tick(1_000).state, logged).map(({ message }) => message)).toEqual([
-      'quorum lost: nothing fails over',
+      'quorum lost: no failover is possible',
     ])
   })
 
@@ -176,11 +192,11 @@ describe('the journal of a quorum', () => {
           ({ message, fields }) => `${message} ${Object.values(fields).join(' ')}`,
         )
       })
-    expect(epochs(3)).toContain('voters take no part in the quorum kraft 103')
-    expect(epochs(4, 5, 6, 8)).toContain('the quorum elects again and again kraft 4 5')
+    expect(epochs(3)).toContain('voters are not participating in the quorum kraft 103')
+    expect(epochs(4, 5, 6, 8)).toContain('the quorum leader keeps changing kraft 4 5')
     expect(epochs(9)).toEqual(['quorum leader kraft 101 9'])
     store.tick(300_000)
-    expect(epochs(9)).toEqual(['the quorum keeps its leader kraft'])
+    expect(epochs(9)).toEqual(['the quorum leader is stable again kraft'])
   })
 
   it('does not claim that Kafka is serving if no broker is reachable', () => {
@@ -188,7 +204,7 @@ describe('the journal of a quorum', () => {
       .receives('liveness', liveness({ 1: down() }))
       .receives('zookeeper', healthy)
       .receives('zookeeper', lost)
-    expect(quorumEntries(store.state, new LoggedState())[0]?.message).toBe('quorum lost: nothing fails over')
+    expect(quorumEntries(store.state, new LoggedState())[0]?.message).toBe('quorum lost: no failover is possible')
   })
 
   it('logs that Kafka does not depend on a ZooKeeper ensemble left over from a migration', () => {
@@ -198,20 +214,20 @@ describe('the journal of a quorum', () => {
       store.receives('zookeeper', healthy).receives('zookeeper', lost).state,
       new LoggedState(),
     )
-    expect(entry?.message).toBe('quorum lost: Kafka does without it')
+    expect(entry?.message).toBe('quorum lost: Kafka does not depend on it')
   })
 
   it('logs a persistent disagreement about the voters, and its end', () => {
     const differs: Ensemble = { ...healthy, memberships: new Map([['zk1:2181', membership(5)]]) }
     const agrees: Ensemble = { ...healthy, memberships: new Map([['zk1:2181', membership(3, 0, 1n)]]) }
     const lines = quorumLines(differs, differs, differs, agrees).map((each) =>
-      each.filter((line) => line.includes('told') || line.includes('agreed')),
+      each.filter((line) => line.includes('agree')),
     )
     expect(lines).toEqual([
       [],
-      ['warn: who belongs to the quorum, or leads it, is told differently facts=2'],
+      ['warn: servers disagree on the leader or voters of the quorum facts=2'],
       [],
-      ['info: who belongs to the quorum, and leads it, is agreed upon facts=0'],
+      ['info: servers agree on the leader and voters of the quorum again facts=0'],
     ])
   })
 })
@@ -242,11 +258,11 @@ describe('stalled leader elections', () => {
   it('logs a disputed controller and overdue elections once each, and the end of both', () => {
     const after = electionLines()
     expect(after(5, replicas, 1)).toEqual([])
-    expect(after(5, replicas, 2)).toEqual(['warn: ZooKeeper and the brokers name different controllers'])
-    expect(after(30, [1, 2], 2)).toEqual(['warn: nobody elects, though elections are due: nothing fails over'])
+    expect(after(5, replicas, 2)).toEqual(['warn: ZooKeeper and the brokers disagree on the controller'])
+    expect(after(30, [1, 2], 2)).toEqual(['warn: leader elections are overdue: no failover is happening'])
     expect(after(5, [1, 2], 1, 2)).toEqual([
-      'info: elections come again',
-      'info: ZooKeeper and the brokers name the same controller',
+      'info: leader elections have resumed',
+      'info: ZooKeeper and the brokers agree on the controller again',
     ])
   })
 

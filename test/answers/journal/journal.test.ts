@@ -54,7 +54,7 @@ describe('the journal', () => {
     log.store.receives('liveness', liveness({ 1: up() }))
     expect(log.lines()).toEqual([
       'info: the cluster answers cluster_id=the-cluster',
-      'info: controller id=1',
+      'info: active controller id=1',
       'info: broker answers address=kafka1:9092',
     ])
     log.store.receives('topology', cluster).receives('liveness', allUp)
@@ -85,9 +85,9 @@ describe('the journal', () => {
       'warn: partitions are unavailable leaderless=0 unreachable_leader=1 topics=t (1)',
     ])
     for (let i = 0; i < 5; i++) log.store.receives('liveness', allUp).receives('topology', cluster)
-    expect(log.lines().filter((line) => !line.includes('a server '))).toEqual([
+    expect(log.lines().filter((line) => !line.includes(': server '))).toEqual([
       'info: broker answers address=kafka2:9092 broker=2',
-      'info: every partition has a leader that answers leaderless=0 unreachable_leader=0',
+      'info: every partition has a reachable leader leaderless=0 unreachable_leader=0',
     ])
   })
 
@@ -102,7 +102,7 @@ describe('the journal', () => {
     log.store.receives('configs', configs({ t: 2 }))
     expect(linesAfter(withIsr(-1, [1]))).toEqual([])
     expect(linesAfter(withIsr(1, [1]))).toEqual([
-      'info: every partition has a leader that answers leaderless=0 unreachable_leader=0 unwritable=1',
+      'info: every partition has a reachable leader leaderless=0 unreachable_leader=0 unwritable=1',
     ])
     expect(linesAfter(withIsr(1, [1]))).toEqual([])
     // The ISR has grown, but only offsets can show that records are committed.
@@ -121,9 +121,9 @@ describe('the journal', () => {
     const log = started()
     const moving = { topic: 't', partition: 0, adding: [4], removing: [1] }
     for (let i = 0; i < 3; i++) log.store.receives('reassignments', { access: 'granted', partitions: [moving] })
-    expect(log.lines()).toEqual(['info: replicas are being moved partitions=1 to=4'])
+    expect(log.lines()).toEqual(['info: partition reassignment started partitions=1 to=4'])
     log.store.receives('reassignments', { access: 'granted', partitions: [] })
-    expect(log.lines()).toEqual(['info: all replicas are where they were to be moved'])
+    expect(log.lines()).toEqual(['info: partition reassignment finished'])
   })
 
   it('logs a new failure reason, but not a new detail text', () => {
@@ -146,14 +146,14 @@ describe('the journal', () => {
       'warn: partitions are unavailable leaderless=0 unreachable_leader=2 topics=t (2)',
     ])
     log.store.receives('liveness', allUp).receives('topology', cluster)
-    expect(log.lines().filter((line) => !/broker answers|a server /.test(line))).toEqual([
+    expect(log.lines().filter((line) => !/broker answers|: server /.test(line))).toEqual([
       'info: the cluster answers cluster_id=the-cluster',
-      'info: every partition has a leader that answers leaderless=0 unreachable_leader=0',
+      'info: every partition has a reachable leader leaderless=0 unreachable_leader=0',
     ])
   })
 
   it.each([
-    ['the recovery', allUp, ['info: every partition has a leader that answers leaderless=0 unreachable_leader=0']],
+    ['the recovery', allUp, ['info: every partition has a reachable leader leaderless=0 unreachable_leader=0']],
     ['no duplicate', liveness({ 1: up(), 2: down() }), []],
   ])('logs %s after availability was unknown because an unprobed broker led', (_, then, expected) => {
     const log = started()
@@ -170,7 +170,7 @@ describe('the journal', () => {
   ])('warns if there is no controller, %s', (_, log) => {
     const none = { up: true, view: brokerView({ controllerId: -1 }), returnedAt: undefined } as const
     log.store.receives('liveness', liveness({ 1: none, 2: none }))
-    expect(log.lines()).toContain('warn: no controller is named id=-1')
+    expect(log.lines()).toContain('warn: no active controller id=-1')
   })
 
   it('ignores the random controller ids in KRaft metadata', () => {
@@ -186,7 +186,7 @@ describe('the journal', () => {
     log.store.receives('topology', cluster)
     expect(log.lines().filter((line) => line.includes('source'))).toEqual([])
     for (let i = 0; i < 3; i++) log.store.pollsNothing('topology')
-    expect(log.lines()).toEqual(['warn: source brings nothing source=topology'])
+    expect(log.lines()).toEqual(['warn: source returns no data source=topology'])
   })
 
   it('logs a source at its second failure, and its recovery once', () => {
@@ -194,9 +194,9 @@ describe('the journal', () => {
     log.store.fails('topology')
     expect(log.lines()).toEqual([])
     for (let i = 0; i < 5; i++) log.store.fails('topology')
-    expect(log.lines()).toEqual(['warn: source brings nothing source=topology detail=no result within 3000 ms'])
+    expect(log.lines()).toEqual(['warn: source returns no data source=topology detail=no result within 3000 ms'])
     log.store.receives('topology', cluster).receives('topology', cluster)
-    expect(log.lines()).toEqual(['info: source works again source=topology'])
+    expect(log.lines()).toEqual(['info: source returns data again source=topology'])
   })
 })
 
@@ -205,7 +205,7 @@ describe('a source that fails to authenticate', () => {
     const log = new Log()
     log.store.counters.topology.failed('b1:9092', { reason: 'auth', detail: 'wrong password' })
     for (let i = 0; i < 5; i++) log.store.pollsNothing('topology')
-    expect(log.lines()).toEqual(['warn: source brings nothing source=topology detail=b1:9092: wrong password'])
+    expect(log.lines()).toEqual(['warn: source returns no data source=topology detail=b1:9092: wrong password'])
   })
 })
 
@@ -224,7 +224,7 @@ describe('other logged changes', () => {
     log.lines()
     log.store.receives('topology', topologyWith(led(2, [2], 2), ledBy(2))).tick(100)
     expect(log.lines()).toEqual([
-      'info: every partition has a leader that answers leaderless=0 unreachable_leader=0',
+      'info: every partition has a reachable leader leaderless=0 unreachable_leader=0',
       'warn: unclean leader election: records may be lost partitions=1',
     ])
   })
@@ -234,7 +234,7 @@ describe('other logged changes', () => {
     log.store.receives('liveness', liveness({ 1: down(), 2: down() }))
     log.store.receives('topology', topologyWith(led(-1, [1], 1), led(-1, [2], 1))).tick(100)
     expect(log.lines()).toContain(
-      'warn: leaderless partitions wait for their last replica partitions=broker 1 (1), broker 2 (1)',
+      'warn: leaderless partitions are waiting for their last in-sync replica partitions=broker 1 (1), broker 2 (1)',
     )
     expect(log.store.tick(100).state.at.mono).toBeGreaterThan(0)
     expect(log.lines()).toEqual([])
@@ -246,13 +246,15 @@ describe('other logged changes', () => {
     log.store.receives('topology', topologyWith(led(-1, [1, 2], 1), led(2, [1, 2], 1))).tick(100)
     const lines = log.lines()
     expect(lines).toContain('warn: partitions are unavailable leaderless=1 unreachable_leader=0 topics=t (1)')
-    expect(lines.filter((line) => line.includes('wait for'))).toEqual([])
+    expect(lines.filter((line) => line.includes('waiting for'))).toEqual([])
   })
 
   it('a missing ACL once, and again when it is granted', () => {
     const log = started()
     log.store.receives('reassignments', { access: 'refused', partitions: [] }).tick(100)
-    expect(log.lines()).toEqual(['warn: Kafka refuses permission=Describe on the cluster: reassignments are not known'])
+    expect(log.lines()).toEqual([
+      'warn: ACL is missing permission=Describe on the cluster: reassignments are not known',
+    ])
     log.store.receives('reassignments', { access: 'granted', partitions: [] })
     expect(log.lines()).toHaveLength(1)
   })
@@ -271,12 +273,11 @@ it('logs each kind of address problem once, and its end', () => {
   const bootstrap = { 'seed:1': up() }
   const silent = { 1: down(), 2: down(), 3: down() }
   const foreign = { 'b:1': up({ clusterId: 'x' }) }
-  const unreachable =
-    'the cluster answers, but not at the addresses that brokers advertise: clients here cannot use them'
+  const unreachable = 'the bootstrap server answers, but the advertised addresses are unreachable from this host'
   const names = 'kafka1:9092 (broker 1), kafka2:9092 (broker 2), kafka3:9092 (broker 3)'
 
   expect(log({ ...bootstrap, ...foreign })).toEqual([
-    'warn: the address belongs to another cluster, which is not watched: b:1 (cluster x)',
+    'warn: the address belongs to another cluster, which is not monitored: b:1 (cluster x)',
   ])
   store.receives('topology', topology())
   expect(log({ ...bootstrap, ...foreign, ...silent })).toEqual([])
@@ -284,7 +285,7 @@ it('logs each kind of address problem once, and its end', () => {
   expect(log({ ...bootstrap, ...foreign, ...silent })).toEqual([])
   expect(log({ 'seed:1': down(), ...foreign, ...silent })).toEqual([])
   expect(log({ ...bootstrap, ...foreign, 1: up(), 2: up(), 3: up() })).toEqual([
-    `info: the addresses lead where they should: ${names}`,
+    `info: address problem resolved: ${names}`,
   ])
 })
 
@@ -297,10 +298,10 @@ it('logs the next steps once they are stable, and again when none remain', () =>
         .receives('topology', topology({ brokers: [1], topics: { t: [{ leader: 1, replicas: [1, 2], isr: [1] }] } }))
         .tick(1_000)
     }
-    return log.lines().filter((line) => /to do|to be done/.test(line))
+    return log.lines().filter((line) => /next steps|no further action/.test(line))
   }
   expect(pass(8, { 1: up(), 2: down() })).toEqual([])
-  expect(pass(8, { 1: up(), 2: down() })).toEqual(['warn: what to do now steps=Start broker 2.'])
+  expect(pass(8, { 1: up(), 2: down() })).toEqual(['warn: next steps steps=Start broker 2.'])
   expect(pass(20, { 1: up(), 2: down() })).toEqual([])
-  expect(pass(20, { 1: up(), 2: up() })).toEqual(['info: nothing is to be done any more'])
+  expect(pass(20, { 1: up(), 2: up() })).toEqual(['info: no further action is needed'])
 })

@@ -26,7 +26,10 @@ const denied = files(logFile('/a.log', { up: false, failure: 'permission denied'
 
 describe('files', () => {
   it('are logged when they become unreadable, with the reason, and when they recover', () => {
-    const [cannot, back] = ['warn: log file is not read file=/a.log reason=', 'info: log file is read file=/a.log']
+    const [cannot, back] = [
+      'warn: log file cannot be read file=/a.log reason=',
+      'info: log file is readable again file=/a.log',
+    ]
     expect(linesOf([readable, gone, gone, denied, readable, readable])).toEqual([
       [],
       [`${cannot}no such file`],
@@ -38,22 +41,22 @@ describe('files', () => {
   })
 
   it('that the glob no longer matches are forgotten', () => {
-    expect(linesOf([gone, files(), gone])[2]).toEqual(['warn: log file is not read file=/a.log reason=no such file'])
+    expect(linesOf([gone, files(), gone])[2]).toEqual(['warn: log file cannot be read file=/a.log reason=no such file'])
   })
 
   it('produce only a few lines if thousands fail together', () => {
     const many = Array.from({ length: 2_000 }, (_, i) => logFile(`/${i}.log`, { up: false }))
     const [lines = []] = linesOf([files(...many)])
     expect(lines).toHaveLength(6)
-    expect(lines[0]).toBe('warn: log file is not read file=/0.log reason=it cannot be read')
-    expect(lines[5]).toBe('warn: the same, or the opposite, of more log files files=1995')
+    expect(lines[0]).toBe('warn: log file cannot be read file=/0.log reason=it cannot be read')
+    expect(lines[5]).toBe('warn: messages about further log files were suppressed files=1995')
   })
 
   it('are logged when they were truncated', () => {
     const cut = files(logFile('/a.log', { truncations: 2 }))
     expect(linesOf([readable, cut, cut])).toEqual([
       [],
-      ['info: log file was truncated: what was written just before may not have been read file=/a.log truncations=2'],
+      ['info: log file was truncated: its last lines may have been missed file=/a.log truncations=2'],
       [],
     ])
   })
@@ -64,7 +67,7 @@ describe('events', () => {
   const lost = (line: number, more = {}) => logEvent('zkc_session_expired', { at, text: `line ${line}`, ...more })
   const taken = (count: number, ...newest: Logs['newest']): Logs => logsOf({ newest, totalEvents: count })
   const line = (number: number): string =>
-    `info: the logs tell event=zkc_session_expired severity=major component=kafka at=2026-11-22T12:00:01.000Z file=/logs/server.log text=line ${number}`
+    `info: a server logged an event event=zkc_session_expired severity=major component=kafka at=2026-11-22T12:00:01.000Z file=/logs/server.log text=line ${number}`
 
   it('that are major or critical are logged once', () => {
     expect(linesOf([taken(1, lost(1)), taken(1, lost(1)), taken(3, lost(1), lost(2), lost(3))])).toEqual([
@@ -94,7 +97,7 @@ describe('events', () => {
     const [first, second, third] = linesOf(polls, 40_000)
     expect(first).toHaveLength(10)
     expect(second).toEqual([])
-    expect(third).toEqual(['info: more such events in the logs severity=major events=40'])
+    expect(third).toEqual(['info: messages about further log events were suppressed severity=major events=40'])
   })
 
   it('that are critical come first, are warnings, and have a separate rate limit', () => {
@@ -102,7 +105,9 @@ describe('events', () => {
     const flood = Array.from({ length: 14 }, (_, i) => lost(i))
     const [first = [], second] = linesOf([taken(15, ...flood, dead), taken(16, ...flood, dead, dead)])
     expect(first).toHaveLength(11)
-    expect(first[0]).toMatch(/^warn: the logs tell event=kafka_disks_all_failed severity=critical .* have failed$/)
+    expect(first[0]).toMatch(
+      /^warn: a server logged an event event=kafka_disks_all_failed severity=critical .* have failed$/,
+    )
     expect(second).toHaveLength(1)
   })
 
@@ -113,7 +118,7 @@ describe('events', () => {
     const [first = [], second] = linesOf([all, logsOf({ ...all, files: [] })], 60_000)
     expect(first).toHaveLength(11)
     expect(first[10]).toContain('event=kafka_fatal')
-    expect(second).toEqual(['warn: more such events in the logs severity=critical events=41'])
+    expect(second).toEqual(['warn: messages about further log events were suppressed severity=critical events=41'])
   })
 
   it('are logged as far as they were kept, if the buffer overflowed', () => {

@@ -346,7 +346,7 @@ describe('failures', () => {
     const { follower, observe, warn } = setup()
     follower.events.failed('/positions.json', { reason: 'closed', detail: 'no space left' })
     expect((await observe()).files).toEqual([logFile('/logs/server.log')])
-    const message = 'positions are not written: a restart does not know how far the logs were read'
+    const message = 'the positions file cannot be written: a restart may skip or repeat log lines'
     expect(warn).toHaveBeenCalledWith(message, { detail: 'no space left' })
   })
 
@@ -375,7 +375,7 @@ it("warns about a log in another time zone, even if ZooKeeper's log is in the co
   Object.assign(now, before)
   expect(warn.mock.calls).toEqual([
     [
-      'the times of the logs are those of another time zone: set --logs.time-zone',
+      'log timestamps are in a different time zone: set --logs.time-zone',
       { file: '/logs/server.log', minutes: 60, in_use: '+02:00', fits: '+03:00' },
     ],
   ])

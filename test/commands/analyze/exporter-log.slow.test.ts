@@ -2,6 +2,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
+import { entry, isKindName, logFields } from '../../../src/answers/journal/kinds.ts'
+import { logfmt } from '../../../src/answers/journal/logger.ts'
+import { exporterEvent } from '../../../src/commands/analyze/input/exporter-log.ts'
 import { compareNight, viewsOf, type Comparison } from '../../../testbed/nights/compare.ts'
 import type { Night } from '../../../testbed/nights/truth.ts'
 import { analyzeInput, run, analyzeFiles, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
@@ -56,6 +59,21 @@ describe("the exporter's log", () => {
       expect(expected).toHaveLength(10)
       expect(summaryOf(await analyzeInput(plain.map(wrap).join('\n')))).toEqual(expected)
     }
+  })
+  it.each([
+    ['logfmt', logfmt],
+    ['JSON', (line: string) => `${line}\n`],
+  ])('gives the same incidents with the current messages, in %s', async (_, format) => {
+    const reworded = lines.map((message) => {
+      const { event = '', level, facts = {} } = exporterEvent({ message }) ?? {}
+      const kind = event.replace('exporter_', '')
+      const found = isKindName(kind) ? entry(kind, facts as never) : undefined
+      const fields = found === undefined ? { ...facts, msg: kind } : { ...logFields(found), msg: found.message }
+      return format(JSON.stringify({ level, time: timeOf(message), ...fields }))
+    })
+    const [before, after] = [await analyzeInput(lines.join('\n')), await analyzeInput(reworded.join(''))]
+    expect(summaryOf(after)).toEqual(summaryOf(before))
+    expect(after.incidents.map(({ figures }) => figures)).toEqual(before.incidents.map(({ figures }) => figures))
   })
   it('shows the impact on partitions', async () => {
     const { incidents, files, notes } = await analyzeInput(lines.join('\n'))

@@ -117,7 +117,7 @@ describe('an exporter without the turn', () => {
     const other = await withWebhook(`--alert.peer=${await serve(() => response)}`)
     await other.pass(42, { dead: [1] })
     expect(firingIn(other.received)).toEqual(['KafkaBrokerDown 1'])
-    expect(other.log).toEqual([expect.stringContaining('the turns of another exporter are not known')])
+    expect(other.log).toEqual([expect.stringContaining('cannot read the turns of another exporter')])
   })
 })
 

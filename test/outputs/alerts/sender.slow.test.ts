@@ -100,7 +100,7 @@ describe('an Alertmanager that allows only POST', () => {
     await pass(15, -1)
     expect(sender.receivers[0]?.isUp).toBe(false)
     await pass(30, -1)
-    expect(log).toEqual([expect.stringMatching(/^alerts are not delivered .*127\.0\.0\.1:\d+.*HTTP status 500/)])
+    expect(log).toEqual([expect.stringMatching(/^alert delivery failed .*127\.0\.0\.1:\d+.*HTTP status 500/)])
     expect(log.join()).not.toContain('secret')
     status = 200
     await pass(15, -1)

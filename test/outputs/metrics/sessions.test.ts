@@ -94,7 +94,7 @@ describe('the session families', () => {
     const ends = new Date(store.now.wall + 8_000).toISOString()
     const running = lines.filter((line) => line.includes('"broker":2'))
     expect(running).toEqual([
-      `warn: nobody keeps the session of this broker alive {"broker":2,"session":"0xb","ends_at":"${ends}","basis":"dump"}`,
+      `warn: broker has stopped renewing its session {"broker":2,"session":"0xb","ends_at":"${ends}","basis":"dump"}`,
     ])
     store
       .pass(8_100)

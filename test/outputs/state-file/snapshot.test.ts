@@ -296,7 +296,7 @@ describe('after a restart', () => {
 })
 
 describe('the file', () => {
-  const leftAlone = 'the state file is left alone, and nothing is remembered'
+  const leftAlone = 'the state file cannot be used: it is left unchanged, and no state is saved'
 
   it.each([
     ['cut', (text: string) => text.slice(0, text.length / 2), 'it is cut or damaged'],

@@ -139,7 +139,12 @@ describe('isolation', () => {
     expect(text + page.text).not.toContain('hunter2')
     await app.get('/clusters/b/').expect(500, 'internal error\n')
     await app.get('/clusters/b/metrics').expect(500)
-    expect(errors).toEqual(['a page failed', 'a page failed', 'a page failed', 'a scrape failed'])
+    expect(errors).toEqual([
+      'an HTTP request failed',
+      'an HTTP request failed',
+      'an HTTP request failed',
+      'a scrape failed',
+    ])
     for (const path of ['/-/ready', '/-/healthy', '/sd', '/runbook', '/clusters/a/']) await app.get(path).expect(200)
   })
 

@@ -98,7 +98,10 @@ describe('renewed files', () => {
     mount({ ...validFiles, 'ca.pem': otherCa, 'cert.pem': second.cert, 'key.pem': second.key, 'web.yml': users('bob') })
     for (let n = 0; n < 3; n++) await renewal.check()
     expect(newest()).toEqual({ ca: otherCa.trim(), cert: second.cert.trim(), key: second.key.trim(), users: ['bob'] })
-    expect(logged).toEqual(['renewed files are in use: TLS to Kafka', 'renewed files are in use: users of the pages'])
+    expect(logged).toEqual([
+      'changed files were reloaded: TLS to Kafka',
+      'changed files were reloaded: users of the pages',
+    ])
   })
 
   it('give a warning when they remove the last user', async () => {
@@ -130,8 +133,8 @@ describe('renewed files', () => {
     for (let n = 0; n < 3; n++) await renewal.check()
     expect(newest()).toEqual({ ...old, users: ['bob'] })
     expect(logged).toEqual([
-      'renewed files cannot be used, the old ones stay in use: TLS to Kafka',
-      'renewed files are in use: users of the pages',
+      'changed files cannot be reloaded: the previous ones stay in use: TLS to Kafka',
+      'changed files were reloaded: users of the pages',
     ])
     mount({ ...validFiles, 'cert.pem': second.cert, 'key.pem': second.key, 'web.yml': users('bob') })
     await renewal.check()
@@ -145,8 +148,8 @@ describe('renewed files', () => {
     await renewal.check()
     expect(used.at(-1)?.web.tls?.pair.cert.pem.trim()).toBe(second.cert.trim())
     expect(logged).toEqual([
-      'the renewed TLS files cannot be used, the old ones stay in use: TLS of the web server',
-      'renewed files are in use: TLS of the web server',
+      'changed TLS files cannot be reloaded: the previous ones stay in use: TLS of the web server',
+      'changed files were reloaded: TLS of the web server',
     ])
   })
 
@@ -154,7 +157,7 @@ describe('renewed files', () => {
     mount({ ...validFiles, 'hook.pem': second.cert, 'hook.key': second.key })
     await renewal.check()
     expect(used.at(-1)?.evictions?.tls.pair.cert.pem.trim()).toBe(second.cert.trim())
-    expect(logged).toEqual(['renewed files are in use: TLS for evictions'])
+    expect(logged).toEqual(['changed files were reloaded: TLS for evictions'])
   })
 
   it('that disappear leave the last valid files in use', async () => {
@@ -202,7 +205,7 @@ describe('in a fleet', () => {
     const isRenewed = inUse().map(({ kafka }) => kafka.tls?.ca?.pem.trim() === otherCa.trim())
     expect(isRenewed).toEqual([true, false, true, true, true])
     expect(logged.filter((line) => line.includes('cannot'))).toEqual([
-      'renewed files cannot be used, the old ones stay in use: TLS to Kafka of b',
+      'changed files cannot be reloaded: the previous ones stay in use: TLS to Kafka of b',
     ])
   })
 

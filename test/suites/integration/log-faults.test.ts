@@ -135,7 +135,7 @@ describe('a full disk', () => {
     fill(at('state/filler'))
     appendFileSync(log, lines(0, 10))
     await counts(first, 10)
-    await expectLogged(first, /msg="positions are not written: [^\n]*detail="ENOSPC/)
+    await expectLogged(first, /msg="the positions file cannot be written: [^\n]*detail="ENOSPC/)
     expect(positionsIn(positions)).toEqual(whole)
     await first.kill()
 
@@ -163,7 +163,7 @@ describe('permission', () => {
     writeFileSync(log, lines(3, 5), { mode: 0o600 })
     await counts(exporter, 3)
     await isUp(exporter, log, 0)
-    await expectLogged(exporter, /msg="log file is not read" file=\S+ reason="EACCES/)
+    await expectLogged(exporter, /msg="log file cannot be read" journal=log_file_unread file=\S+ reason="EACCES/)
     chmodSync(log, 0o644)
     await counts(exporter, 5)
     await isUp(exporter, log, 1)
@@ -192,7 +192,10 @@ describe('a bind mount of a single log file', () => {
     renameSync(log, `${log}.1`)
     writeFileSync(log, line(0))
     await isUp(exporter, seen, 0)
-    await expectLogged(exporter, /msg="log file is not read" file=\S+seen\.log reason=.*deleted or replaced/)
+    await expectLogged(
+      exporter,
+      /msg="log file cannot be read" journal=log_file_unread file=\S+seen\.log reason=.*deleted or replaced/,
+    )
   })
 })
 

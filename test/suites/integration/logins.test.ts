@@ -178,7 +178,7 @@ describe("keytool's stores", () => {
     const exporter = await exporterWith(mutual, keyStore('renewed.jks'))
     await eventually(() => /broker does not answer/.exec(exporter.log())?.[0])
     written('renewed.jks', readFileSync(at('two.jks')).subarray(0, 700))
-    await eventually(() => /cannot be used.*truncated Java key store/.exec(exporter.log())?.[0])
+    await eventually(() => /cannot be reloaded.*truncated Java key store/.exec(exporter.log())?.[0])
     copyFileSync(at('two.jks'), at('renewed.jks'))
     await expectTopic(exporter)
   })

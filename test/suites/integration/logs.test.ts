@@ -134,7 +134,12 @@ describe('the exporter beside a node', () => {
     exporter.input?.write(`${lines.join('\n')}\n`)
     await shows(exporter, sum(counted(lines, 'zookeeper'), counted(linesOf('kafka'), 'kafka')))
     exporter.input?.end()
-    await eventually(() => /msg="log file is not read" file=- reason="standard input /.exec(exporter.log())?.[0])
+    await eventually(
+      () =>
+        /msg="log file cannot be read" journal=log_file_unread file=- reason="standard input /.exec(
+          exporter.log(),
+        )?.[0],
+    )
     expect(series(await exporter.metrics(), 'kafka_ha_log_file_up')?.['file=-']).toBe(0)
     expect(exporter.isRunning()).toBe(true)
   })
@@ -142,7 +147,7 @@ describe('the exporter beside a node', () => {
   it('logs a warning for a missing file', async () => {
     const exporter = await started([`--logs.kafka=${at('later/server.log')}`])
     const logs = (pattern: RegExp) => eventually(() => pattern.exec(exporter.log())?.[0])
-    await logs(/level=warn msg="log file is not read" file=\S+later\/server\.log reason=.+/)
+    await logs(/level=warn msg="log file cannot be read" journal=log_file_unread file=\S+later\/server\.log reason=.+/)
     expect(series(await exporter.metrics(), 'kafka_ha_log_file_up')).toEqual({
       [`file=${at('later/server.log')}`]: 0,
     })

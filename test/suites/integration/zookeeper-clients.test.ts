@@ -116,7 +116,7 @@ describe('a server that requires SASL authentication', () => {
     const server = ensemble.nodes.map(({ host, clientPort }) => `${host}:${clientPort}`).join()
     const exporter = await startExporter(['--kafka.server=127.0.0.1:1', `--zookeeper.server=${server}`])
     try {
-      const line = await eventually(() => /.*source brings nothing.*source=znodes.*/.exec(exporter.log())?.[0])
+      const line = await eventually(() => /.*source returns no data.*source=znodes.*/.exec(exporter.log())?.[0])
       expect(line).toContain('SASL')
       const tried = 'kafka_ha_requests_total{source="znodes",api="connect"}'
       await new Promise((resolve) => setTimeout(resolve, 5_000))

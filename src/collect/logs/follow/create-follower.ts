@@ -189,7 +189,9 @@ class FileFollower implements Follower {
       if (room-- > 0) this.#follow(path, pattern)
       else if (!this.#hasWarnedOfLimit) {
         this.#hasWarnedOfLimit = true
-        this.#options.events.warn('too many log files match; the rest is not followed', { followed: maxPaths })
+        this.#options.events.warn('too many log files match: those over the limit are not followed', {
+          followed: maxPaths,
+        })
       }
     }
   }
@@ -206,9 +208,12 @@ class FileFollower implements Follower {
     this.#paths.set(path, followed)
     // For explicit paths, the configuration check has already logged this warning.
     if (isGlob && this.#deps.mounts.isMountedAlone(path)) {
-      events.warn('a log file is mounted alone: once it is rotated, nothing new is seen; mount its directory', {
-        file: path,
-      })
+      events.warn(
+        'a log is mounted as a single file: new lines are missed after log rotation; mount its directory instead',
+        {
+          file: path,
+        },
+      )
     }
   }
 

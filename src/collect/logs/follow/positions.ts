@@ -125,7 +125,7 @@ export class PositionKeeper {
       if (!this.isLoaded) report(path, { reason, detail: `${detail}: no log is read` })
       else {
         const fields = { file: path, problem: detail }
-        events.warn('the positions in the logs cannot be read; files begin as at a first start', fields)
+        events.warn('the positions file cannot be read: logs are followed as on the first start', fields)
       }
       return undefined
     }

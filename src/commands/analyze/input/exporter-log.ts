@@ -1,12 +1,13 @@
 /**
- * Parses the exporter's own log, in logfmt or JSON. It relies on `msg` and field names, which stay the same across
- * releases.
+ * Parses the exporter's own log, in logfmt or JSON. It relies on the field `journal` and on the other fields' names,
+ * which stay the same across releases.
  */
-import { journalKindOf, type KindName } from '../../../answers/journal/kinds.ts'
+import { isKindName, type KindName } from '../../../answers/journal/kinds.ts'
 import { printable } from '../../../collect/logs/parse/owned.ts'
 import type { LogRecord } from '../../../collect/logs/parse/records.ts'
 import { clusterNamesText } from '../../../model/settings/fleet.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
+import { kindOfOldMessage } from './old-messages.ts'
 
 /** `listening` marks the start of an exporter process. `other` is any line that does not report a cluster event. */
 export type ExporterEvent = `exporter_${KindName | 'listening' | 'other'}`
@@ -21,21 +22,25 @@ const maxFactLength = 1_000
 
 /** Returns undefined if the line comes from another program. */
 export function exporterEvent(record: LogRecord): Omit<LogEvent, 'file' | 'line'> | undefined {
-  const { time = '', level = '', msg = '', ...facts } = fieldsOf(record)
+  const { time = '', level = '', msg = '', journal = '', ...facts } = fieldsOf(record)
   if (!timePattern.test(time) || !levelPattern.test(level)) return undefined
-  const kind = msg === 'listening' ? msg : (journalKindOf(msg) ?? 'other')
   const pairs = Object.entries(facts).map(([name, value]) => ` ${name}=${value}`)
   return {
     at: Date.parse(time),
     component: 'exporter',
     level: level === 'info' ? 'info' : 'warn',
-    event: `exporter_${kind}` satisfies ExporterEvent,
+    event: `exporter_${kindOf(journal, msg)}` satisfies ExporterEvent,
     class: 'lifecycle',
     severity: level === 'info' ? 'info' : 'minor',
     fields: {},
     facts,
     text: printable(msg + pairs.join('')),
   }
+}
+
+function kindOf(journal: string, msg: string): KindName | 'listening' | 'other' {
+  if (isKindName(journal)) return journal
+  return msg === 'listening' ? msg : (kindOfOldMessage(msg) ?? 'other')
 }
 
 /** Lines of the process, which concern each of its clusters. */

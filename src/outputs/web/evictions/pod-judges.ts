@@ -187,7 +187,7 @@ export function guarded<Result>(cluster: FleetCluster, read: () => Result): Resu
   }
 }
 
-export const failureMessage = 'an eviction could not be judged'
+export const failureMessage = 'an eviction could not be checked'
 
 function notKnown(text: string): StopAnswer {
   return { answer: 'unknown', text, reasons: [] }

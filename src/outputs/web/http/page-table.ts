@@ -138,7 +138,7 @@ function isDecodable(path: string): boolean {
 /** Replaces Express's default error handler, which would send the message and the stack trace to the client. */
 export function internalError(deps: Pick<WebDeps, 'onError'>): ErrorRequestHandler {
   return (error: unknown, _request, response: Response, next) => {
-    deps.onError('a page failed', error)
+    deps.onError('an HTTP request failed', error)
     if (response.headersSent) {
       next(error)
     } else {

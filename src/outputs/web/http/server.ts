@@ -119,10 +119,6 @@ async function listen(server: Server, { host, port }: ServerDeps['listen'], opti
   })
 }
 
-/**
- * This text becomes the `msg` of a log line, which must not change between releases. If you reword a reason, add its
- * old text to journal/released-wording.ts.
- */
 export function listenError(at: string, code: string): string {
   const reasons: Readonly<Record<string, string>> = {
     EADDRINUSE: 'address already in use',

@@ -47,7 +47,7 @@ describe('a log file that is mounted alone', () => {
     )
     await scene.read(follower)
     expect(scene.warnings).toEqual([
-      'a log file is mounted alone: once it is rotated, nothing new is seen; mount its directory',
+      'a log is mounted as a single file: new lines are missed after log rotation; mount its directory instead',
     ])
     await follower.close()
   })

@@ -325,7 +325,7 @@ describe('the positions file', () => {
     expect(await poll()).toEqual([])
     append(log, '1\n')
     expect(await poll()).toEqual(['1'])
-    expect(scene.warnings).toEqual(['the positions in the logs cannot be read; files begin as at a first start'])
+    expect(scene.warnings).toEqual(['the positions file cannot be read: logs are followed as on the first start'])
     await follower.close()
     expect(parsePositions(read(positions, 'utf8')).paths).toHaveLength(1)
   })

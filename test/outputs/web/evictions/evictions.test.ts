@@ -146,7 +146,7 @@ describe('the answer to an eviction', () => {
     const { post, errors } = webhook(undefined)
     const { status, text } = await post(recorded)
     expect([status, text]).toEqual([500, 'Internal Server Error'])
-    expect(errors).toEqual([['an eviction could not be judged', 'Error: a defect']])
+    expect(errors).toEqual([['an eviction could not be checked', 'Error: a defect']])
   })
 })
 

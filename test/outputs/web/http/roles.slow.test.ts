@@ -80,7 +80,7 @@ async function exporter(web: object, { isFleet = false, scheme = 'http' } = {}) 
 /** The routes' own responses to a request without parameters. */
 const admitted = [400, 400, 400, 410, 200, 200]
 const forbidden = admitted.map(() => 403)
-const openPort = 'every client of a port may take a turn to stop a server'
+const openPort = 'any client that reaches this port can take a turn to stop a server'
 
 describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
   it('let only admins make changes, and keep users and certificates of one name apart', async () => {

@@ -60,7 +60,7 @@ describe('the pages', () => {
     })
     const answer = await request(routes(deps)).get('/')
     expect([answer.status, answer.text]).toEqual([500, 'internal error\n'])
-    expect(deps.errors).toEqual(['a page failed: inner secret'])
+    expect(deps.errors).toEqual(['an HTTP request failed: inner secret'])
   })
 })
 

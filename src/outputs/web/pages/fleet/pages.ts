@@ -97,7 +97,7 @@ async function readFleet<Details>(
       summaries.push(summary)
       details.set(name, detail)
     } catch (error) {
-      cluster.onError('a page failed', error)
+      cluster.onError('an HTTP request failed', error)
       summaries.push(failedSummary(name))
     }
   }
