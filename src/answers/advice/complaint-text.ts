@@ -5,7 +5,7 @@ import type { Situation } from '../../engine/situation.ts'
 import type { Life } from '../../engine/subjects/lives/life.ts'
 import { serverText } from '../../model/records/turns.ts'
 import { capitalize } from '../../model/text/text.ts'
-import type { Action, Reason, Step } from './recovery.ts'
+import { isRecovery, type Action, type Reason, type Step } from './recovery.ts'
 import type { StepWords } from './step-words.ts'
 
 type Server = Pick<Life, 'kind' | 'id'>
@@ -55,15 +55,17 @@ const symptoms: ReadonlySet<Reason> = new Set([
 /** For a symptom, these actions can only guess where to look. */
 const guesses: ReadonlySet<Action> = new Set(['check_broker', 'check_network', 'repair'])
 
-export function complaintOfStep({ kind, targets, reason, action, error }: Step, situation: Situation) {
-  const isSymptom = symptoms.has(reason) || action === 'resume' || (kind === 'controller' && reason === 'catching_up')
+export function complaintOfStep(step: Step, situation: Situation) {
+  const { kind, targets, reason, action, error } = step
+  if (kind === 'topic') return undefined
+  const servers = targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? [])
+  const isUnexplained =
+    isRecovery(step) && servers.every(({ state, outage }) => state !== 'cannot_start' && outage?.cause === undefined)
+  const isSymptom = symptoms.has(reason) || isUnexplained || (kind === 'controller' && reason === 'catching_up')
+  const hasOwnError = error !== undefined && reason !== 'quorum_timeout'
   // These follow a check of the same server, which has the quote.
   const isFollowUp = action === 'restart' || (action === 'check_settings' && reason !== 'start_interrupted')
-  if (kind === 'topic' || !isSymptom || isFollowUp || error !== undefined) return undefined
-  return firstComplaint(
-    situation,
-    targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? []),
-  )
+  return isSymptom && !isFollowUp && !hasOwnError ? firstComplaint(situation, servers) : undefined
 }
 
 /** The cautions stay, and so does an action that is no guess. undefined if there is nothing to quote. */

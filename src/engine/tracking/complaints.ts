@@ -41,7 +41,9 @@ export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> |
     const { since = start, line: quoted } = next.get(key) ?? {}
     // A server that has given up its start logs no more.
     const lastRunAt = life.outage?.cause?.at ?? at.wall
-    const currentFrom = Math.max(lastRunAt - maxSilenceMs, wallOf(life.returnedAt ?? -Infinity, at))
+    // The error of an earlier process may have been fixed.
+    const processSince = life.state === 'starting' ? life.outage?.attempt?.since : life.returnedAt
+    const currentFrom = Math.max(lastRunAt - maxSilenceMs, wallOf(processSince ?? -Infinity, at))
     const lines = (byServer.get(key) ?? [])
       .flatMap(({ errors }) => errors)
       .filter(({ lastAt }) => lastAt >= currentFrom)

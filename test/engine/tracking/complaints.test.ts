@@ -91,9 +91,10 @@ it('quotes the repeated error of a start that timed out, and not its cancellatio
   const fatal =
     'ERROR [BrokerServer id=3] Fatal error during broker startup. Prepare to shutdown (kafka.server.BrokerServer)\njava.util.concurrent.CancellationException'
   const store = leaderless()
-  statusWith(store, repeated(wrongPassword, 5, 18) + repeated(fatal, 19))
+  expect(statusWith(store, repeated(wrongPassword, 5, 18)).advice).toMatch(/^Start broker 3.*Invalid username/)
+  const { findings } = statusWith(store, repeated(wrongPassword, 5, 18) + repeated(fatal, 19))
   expect(steadyAdviceOf(store.state)).toMatch(/^Look into what broker 3 keeps logging.*Invalid username or password/)
-  expect(steadyAdviceOf(store.state)).not.toContain('Cancellation')
+  expect(findings.map(({ text, advice }) => text + advice).join()).not.toContain('Cancellation')
 })
 
 it.each([
@@ -113,6 +114,13 @@ it.each([
     ].join(''),
   )
   expect(out.includes('3 kept logging: "Attempt')).toBe(isQuoted)
+})
+
+it('does not quote the previous process for a broker that is starting', () => {
+  const start = repeated('INFO [BrokerServer id=3] Starting broker (kafka.server.BrokerServer)', 19)
+  const { advice } = statusWith(leaderless(), repeated(wrongPassword, 5, 15) + start)
+  expect(advice).toContain('it is starting')
+  expect(advice).not.toContain('password')
 })
 
 it('replaces the guess about a lost quorum, in steady words, while the line repeats', () => {

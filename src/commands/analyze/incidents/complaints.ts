@@ -9,7 +9,7 @@ import {
 } from '../../../engine/subjects/complaints.ts'
 import { capitalize } from '../../../model/text/text.ts'
 import { between } from '../timeline/by-time.ts'
-import type { Actor } from '../timeline/types.ts'
+import type { Actor, Loss } from '../timeline/types.ts'
 import type { Context } from './context.ts'
 import type { IncidentParts } from './grouping.ts'
 import { serverLossesOf, serverName } from './servers.ts'
@@ -42,8 +42,9 @@ export function complaintText(parts: IncidentParts, context: Context): string | 
 
 function faultsOf(
   { failovers, quorumGaps, fetchStalls, zookeeperGaps }: IncidentParts,
-  { timeline }: Context,
+  context: Context,
 ): readonly Fault[] {
+  const { timeline } = context
   // Kafka logs a failure other than an exit only after a timeout.
   const late = (role: Actor['role'], id: number, { from, until }: Omit<Fault, 'actor'>): Fault => {
     return { actor: { role, id, name: '' }, from: from - isrDetectionMs, until }
@@ -52,7 +53,11 @@ function faultsOf(
   const nodes = [...new Set(timeline.files.flatMap(({ node }) => node ?? []))]
   return [
     ...failovers.flatMap((failover) =>
-      serverLossesOf(failover).map(({ actor, from }) => ({ actor, from, until: failover.until })),
+      serverLossesOf(failover).map((loss) => ({
+        actor: loss.actor,
+        from: faultStartOf(loss, context),
+        until: failover.until,
+      })),
     ),
     ...quorumGaps.flatMap((gap) =>
       gap.system === 'kraft' ? nodes.map((id) => late('node', id, gap)) : myids.map((id) => late('zookeeper', id, gap)),
@@ -60,6 +65,18 @@ function faultsOf(
     ...fetchStalls.map((stall) => late('broker', stall.follower, stall)),
     ...zookeeperGaps.flatMap((gap) => gap.brokers.map((id) => late('broker', id, gap))),
   ]
+}
+
+/** A start that fails continues the server's recent losses, unless a start has succeeded in between. */
+function faultStartOf({ actor, from, hasFailedStart }: Loss, { events, timeline }: Context): number {
+  if (!hasFailedStart || isZookeeper(actor)) return from
+  const started = between(events, from - lookBackMs, from).findLast(
+    ({ event, fields }) => event === 'kafka_started' && fields.self === actor.id,
+  )
+  const own = timeline.failovers
+    .flatMap(serverLossesOf)
+    .filter((loss) => loss.actor.role === actor.role && loss.actor.id === actor.id)
+  return own.find((loss) => loss.from > (started?.at ?? from - lookBackMs) && loss.from < from)?.from ?? from
 }
 
 function linesOf(actor: Actor, from: number, until: number, { errors, events, timeline }: Context): readonly Line[] {
@@ -73,7 +90,13 @@ function linesOf(actor: Actor, from: number, until: number, { errors, events, ti
   const dense = errors.filter(
     ({ isRepeating, lastAt, isOverflow }) => !isOverflow && (isRepeating || lastAt <= until + maxSilenceMs),
   )
-  return [...dense, ...hostWarningsIn(between(events, from - lookBackMs, until))]
+  // An old error begins anew in each rotated file.
+  const older = errors.filter(({ firstAt, lastAt }) => firstAt < from && lastAt >= from - maxSilenceMs).filter(isOwn)
+  const oldKinds = new Set(older.map(({ kind }) => kind))
+  return [
+    ...dense.filter(({ kind }) => !oldKinds.has(kind)),
+    ...hostWarningsIn(between(events, from - lookBackMs, until)),
+  ]
     .filter(({ firstAt, lastAt }) => firstAt <= until && lastAt >= from)
     .filter(isOwn)
 }

@@ -38,9 +38,7 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
   const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
   // The exception of a timeout says only that the server gave up waiting.
   const quote = exit?.cause === 'quorum_timeout' ? complaintOf(situation, server) : undefined
-  return (
-    exit && { exit: quote === undefined ? exit : { ...exit, detail: `it kept logging ${quote}`, error: undefined } }
-  )
+  return exit && { exit: quote === undefined ? exit : { ...exit, detail: `it kept logging ${quote}` } }
 }
 
 /**
