@@ -6,6 +6,8 @@ import type { Configs } from '../../src/model/facts/configs.ts'
 import type { LogDir } from '../../src/model/facts/disks.ts'
 import type { Znodes } from '../../src/model/facts/znodes.ts'
 import { statusOf } from '../../src/answers/status/status.ts'
+import { verdictLine } from '../../src/answers/status/text.ts'
+import { wordCount } from '../../src/model/text/text.ts'
 import { type Status } from '../../src/answers/status/status-json.ts'
 import type { Ensemble, EnsembleServer } from '../../src/model/facts/zookeeper.ts'
 import { znodes } from '../../testbed/scenes/coordinators.ts'
@@ -83,7 +85,16 @@ export const offlineDir: LogDir = {
   usableBytes: undefined,
 }
 
-export const statusIn = ({ state }: TestStore): Status => statusOf(state, { version: '1.2.3', changes: [] })
+/** Every scene that a test builds also checks the length of the first line. */
+export function statusIn({ state }: TestStore): Status {
+  const status = statusOf(state, { version: '1.2.3', changes: [] })
+  const line = verdictLine(status)
+  if (wordCount(line) > 45) throw new Error(`The first line has over 45 words: ${line}`)
+  return status
+}
+
+/** The verdict with all of its advice, as a fleet's list shows it. */
+export const wholeVerdict = ({ level, summary, advice }: Status): string => verdictLine({ level, summary, advice })
 
 /** The next steps in short form. `start 2|3 (awaited)` means either broker, and `2&3` means both. */
 export function stepsIn({ state }: TestStore): readonly string[] {

@@ -48,7 +48,8 @@ export const ofLostQuorum: Cautions = (situation) => {
   const needsRestart = rejectedCertificates(situation).some(
     ({ kind, member }) => kind === 'controller' && isCombinedController(situation, member),
   )
-  return situation.judgement.reachable === true && !needsRestart
+  const mayRun = situation.judgement.reachable === true || situation.judgement.brokers.size === 0
+  return mayRun && !needsRestart
     ? [caution('stop', `Do not restart ${runningBrokersText(situation)}.`, 'running_brokers')]
     : []
 }

@@ -1,5 +1,6 @@
 /** The words for the state of a server that is down. The status, the alerts and may-stop share them. */
 import { withoutStartMs, lifeOf } from '../../engine/questions/servers/exits.ts'
+import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
 import { capitalize, durationText } from '../../model/text/text.ts'
@@ -29,7 +30,7 @@ export function silentStartAdvice(server: ServerName): string {
 export function missingStartText(situation: Situation, servers: readonly ServerName[]) {
   for (const server of servers) {
     const minutes = Math.floor((withoutStartMs(situation, server) ?? 0) / 60_000)
-    if (minutes === 0) continue
+    if (minutes === 0 || unreachableHostOf(situation, server) !== undefined) continue
     const text = `${capitalize(serverText(server))} has been down for over ${durationText(60 * minutes)}.`
     return { text, advice: silentStartAdvice(server) }
   }

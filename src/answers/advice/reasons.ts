@@ -40,6 +40,7 @@ import {
   type Words,
 } from './step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
+import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withComplaint } from './complaint-text.ts'
@@ -98,6 +99,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
           : step.kind === 'controller' && lostQuorum(situation) === 'kraft'
             ? rollbackLines(situation)
             : [],
+      why: step.action === 'wait' ? '' : undefined,
       isFirst: 'if_followed',
       cautions: step.action === 'wait' ? [noRestartWithoutQuorum(targetsText(step))] : [],
     }),
@@ -253,12 +255,14 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   registering: {
     why: 'The registration is missing at the moment.',
-    words: (step) => ({
+    words: (step, situation) => ({
       instruction: `Wait for ${targetsText(step)} to register.`,
       saidBy: 'details',
       details: [
         `${capitalize(targetsText(step))} ${byNumber(step, 'is', 'are')} not registered at the moment.`,
-        `If that lasts for a minute, restart ${byNumber(step, 'it', 'them')}.`,
+        ...(hasJustReturned(situation, 'broker')
+          ? []
+          : [`If that lasts for a minute, restart ${byNumber(step, 'it', 'them')}.`]),
       ],
       cautions: [],
     }),
@@ -273,10 +277,12 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   no_majority: {
     why: "The quorum's servers answer, but cannot form a majority.",
-    words: () => ({
-      instruction: "Check the network between the quorum's servers.",
-      saidBy: 'details',
-      details: ["The quorum's servers answer, but cannot form a majority.", 'Check the network between them.'],
+    words: ({ action }) => ({
+      instruction:
+        action === 'wait'
+          ? 'Wait for the quorum to elect a leader.'
+          : "Check the network between the quorum's servers: they answer, but cannot form a majority.",
+      why: action === 'wait' ? 'A server has just returned.' : '',
       cautions: [],
     }),
   },

@@ -13,10 +13,18 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
-import { cannotStart, currentAttempt, isStarting, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
+import {
+  cannotStart,
+  currentAttempt,
+  hasJustReturned,
+  isStarting,
+  lifeOf,
+  outageOf,
+} from '../../engine/questions/servers/exits.ts'
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
-import type { Situation } from '../../engine/situation.ts'
+import { isSilence } from '../../engine/questions/servers/hosts.ts'
+import { brokerFailure, type Situation } from '../../engine/situation.ts'
 import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
 import { isPortClosed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { Server } from '../../engine/subjects/quorum/metadata-mode.ts'
@@ -156,6 +164,8 @@ export interface Target {
   readonly id: string
   /** The name to show in sentences, such as `zk1` for `zk1:2181`. */
   readonly name: string
+  /** Set if the server's whole host is unreachable. */
+  readonly host?: string
 }
 
 export interface Step {
@@ -187,7 +197,7 @@ export interface Step {
   readonly after?: readonly number[]
   /** The exporter has no address at which to probe some target, so its process may be running. */
   readonly isUnprobed?: boolean
-  /** Connections to some target time out, as they also do once the accept queue of a paused process is full. */
+  /** Some target is unreachable, as a paused process also is once its accept queue is full. */
   readonly mayBePaused?: boolean
   /** The broker accepts requests but does not finish them, which may be the fault of its disk. */
   readonly hangs?: boolean
@@ -308,7 +318,7 @@ function startSteps(situation: Situation, ids: readonly number[], reason: Reason
       notBefore,
       ...(awaitsShutdown && { awaitsShutdown }),
       ...(hangs && { hangs }),
-      ...(group.some((id) => downReasonOf(situation.judgement, id) === 'timeout' && !cannotStart(situation, id)) && {
+      ...(group.some((id) => isSilence(brokerFailure(situation, id)) && !cannotStart(situation, id)) && {
         mayBePaused: true,
       }),
       ...(group.some((id) => downReasonOf(situation.judgement, id) === undefined) &&
@@ -453,14 +463,17 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
     ...waitForLaggingVoters(situation, quorum),
   ]
   if (steps.length > 0) return steps
-  if (voters !== undefined) return [brokerStep('check_network', voters, 'no_majority')]
+  const action = hasJustReturned(situation, voters === undefined ? serverKinds[quorum] : 'broker')
+    ? 'wait'
+    : 'check_network'
+  if (voters !== undefined) return [brokerStep(action, voters, 'no_majority')]
   const all = quorumServers(situation, quorum)
   const step = { kind: serverKinds[quorum], targets: targetsOf(situation, quorum, all), needed: all.length }
   // If the exporter watches none of the quorum's servers, it cannot name the ones that are down.
   return [
     all.length === 0
       ? { ...step, action: 'start', reason: 'quorum', isUnprobed: true }
-      : { ...step, action: 'check_network', reason: 'no_majority' },
+      : { ...step, action, reason: 'no_majority' },
   ]
 }
 
@@ -507,7 +520,7 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
       targets: targetsOf(situation, quorum, group),
       needed: Math.min(needed, group.length),
       reason: action === 'check_settings' ? 'refused' : 'quorum',
-      ...(group.some(({ reason }) => reason === 'timeout') && { mayBePaused: true }),
+      ...(group.some(({ failure }) => isSilence(failure)) && { mayBePaused: true }),
     }),
   )
   return areEnough ? starts : [...repairs, ...starts]

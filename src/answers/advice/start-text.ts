@@ -8,6 +8,7 @@ import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/
 import { idsOf, needsNoStart, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
+import { hostsOf } from './host-steps.ts'
 import { keepDisks } from './shared-cautions.ts'
 import { currentAttempt, withoutStartMs, lifeOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
 import { silentStartAdvice } from './life-text.ts'
@@ -57,7 +58,8 @@ export function failedElectionText(situation: Situation): readonly string[] {
 export function stillRunsText(step: Step, { judgement }: Situation): readonly Line[] {
   if (step.isUnprobed === true)
     return ['If the process is still running, resume it, and kill it (kill -9) only if its log shows no progress.']
-  if (step.mayBePaused === true) return [timeoutText(step)]
+  if (step.mayBePaused === true && hostsOf(step).length === 0)
+    return ['If the process is paused, resume it; otherwise check the host and the network.']
   // A controlled shutdown waits for the controller, which does not know this broker.
   if (step.action === 'restart' && step.reason === 'not_registered') return ['If the shutdown hangs, use kill -9.']
   if (step.action !== 'resume') return []
@@ -74,10 +76,6 @@ export function stillRunsText(step: Step, { judgement }: Situation): readonly Li
       withoutReason: `If a server is not paused, ${advice}.`,
     },
   ]
-}
-
-function timeoutText(step: Step): string {
-  return `Connections to ${targetsText(step)} time out: if the process is paused, resume it; otherwise check the host and the network.`
 }
 
 const serversOf = ({ kind, targets }: Step): readonly ServerName[] =>

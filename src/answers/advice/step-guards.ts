@@ -7,6 +7,7 @@ import { list, truncate } from '../../model/text/text.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
+import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { brokerStep, idsOf, isRecovery, recoverBrokers, startsBrokers, type Step } from './recovery.ts'
 import { mayVote } from '../../engine/questions/what-if/processes.ts'
@@ -79,11 +80,12 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
 }
 
 /**
- * A broker whose request threads wait for a lost quorum recovers with it, and could not start again before. Only a
+ * A broker whose request threads wait for a lost quorum recovers soon after it, and could not start again before. Only a
  * combined node is still resumed, because the quorum may be waiting for its vote.
  */
 export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]): readonly Step[] {
-  if (lostQuorum(situation) === undefined) return steps
+  const isSettling = hasJustReturned(situation, 'zookeeper') || hasJustReturned(situation, 'controller')
+  if (lostQuorum(situation) === undefined && !isSettling) return steps
   return steps.flatMap((step) => {
     if (step.kind !== 'broker' || step.action !== 'resume') return [step]
     const waiting = idsOf(step).filter((id) => !mayVote(situation, id))

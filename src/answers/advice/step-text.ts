@@ -3,11 +3,12 @@
  * broker 2.", or as the items of a list.
  */
 import { asFlag } from '../../model/text/option-names.ts'
-import { capitalize, list } from '../../model/text/text.ts'
+import { brokers, capitalize, list } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { firstWithHostsOf } from './host-steps.ts'
 import { newDiskText } from './new-disk-text.ts'
 import { reasons, wordsOf } from './reasons.ts'
-import { sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
+import { idsOf, sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
 import { roomSentences } from './room-text.ts'
 import { sentence, textOf, unsaid, type Line, type Sentence } from './sentences.ts'
 import {
@@ -35,7 +36,7 @@ export function runningText(steps: readonly Step[], state: Situation, option = a
   const passages: Passage[] = []
   const holds: Line[] = []
   let sequence: Sequence = []
-  for (const step of steps) {
+  for (const step of steps.filter((each) => firstWithHostsOf(each, steps) === each)) {
     const words = wordsOf(step, state)
     if ('clause' in words) sequence = [...sequence, { step, words }]
     else if (words.saidBy === 'cautions') holds.push(...words.cautions)
@@ -92,7 +93,6 @@ function notesOn(steps: readonly Step[], state: Situation): readonly Line[] {
 /** A step as an item of a numbered list. */
 export interface StepSentences {
   readonly instruction: Sentence
-  /** A short list may omit or fold these. */
   readonly explanations: readonly Sentence[]
   /** The cautions, and how to carry out the step safely. Every list shows them. */
   readonly precautions: readonly Sentence[]
@@ -166,8 +166,11 @@ function sequenceText(sequence: Sequence, state: Situation): string {
 
 function sessionWaitText(step: Step, seconds: number, opensSentence: boolean): string {
   if (step.awaitsShutdown === true) return `wait for ${targetsText(step)} to finish shutting down`
-  const owner = opensSentence ? byNumber(step, 'its', 'their') : byNumber(step, "the broker's old", "the brokers' old")
-  return `wait ${seconds} s for ${owner} ZooKeeper ${byNumber(step, 'session', 'sessions')} to expire`
+  const session = `ZooKeeper ${byNumber(step, 'session', 'sessions')}`
+  const whose = opensSentence
+    ? `${byNumber(step, 'its', 'their')} ${session}`
+    : `the ${session} of ${brokers(idsOf(step))}`
+  return `wait ${seconds} s for ${whose} to expire`
 }
 
 /** The clause for a step that shares its verb or its targets with the previous step. */

@@ -1,6 +1,7 @@
 /** What a row of reasons.ts says about a step, and the phrases that all rows share. */
 import { brokers, bytesText, list, ranges } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { hostsOf, hostsText } from './host-steps.ts'
 import type { Action, Step } from './recovery.ts'
 import type { Caution, Line } from './sentences.ts'
 
@@ -84,9 +85,11 @@ export function directoryText(directory: string | undefined): string {
 }
 
 /** Names the targets of a step: `broker 2 or 3`, `zk1 and zk2`, `2 of c1, c2 and c3`. */
-export function targetsText({ kind, targets, needed }: Step): string {
+export function targetsText(step: Step): string {
+  const { kind, targets, needed } = step
   const names = targets.map(({ name }) => name)
   const isAny = needed === 1 && names.length > 1
+  if (hostsOf(step).length > 0) return hostsText(hostsOf(step), isAny ? 'or' : 'and')
   if (kind === 'broker') return isAny ? anyBrokerText(names.map(Number)) : brokers(names.map(Number))
   // Write "ZooKeeper on node1" or "the controller on node1", unless the host name already shows the service, as `zk1`
   // does.

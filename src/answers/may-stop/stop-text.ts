@@ -32,6 +32,8 @@ import {
   durationText,
   withoutControlCharacters,
 } from '../../model/text/text.ts'
+import { hostsText } from '../advice/host-steps.ts'
+import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { State } from '../../engine/store.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
 import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
@@ -145,6 +147,11 @@ interface Phrases {
   readonly groups: string
 }
 
+function hostsNote({ state, objection: { brokers: ids = [] } }: Phrases): string {
+  const hosts = new Set(ids.flatMap((id) => unreachableHostOf(state, { kind: 'broker', id: String(id) }) ?? []))
+  return hosts.size === 0 ? '' : ` or anything else on ${hostsText([...hosts])}`
+}
+
 const keepDisk = 'Keep the disk: an empty or a new one loses these records.'
 
 const onlyCopy = (phrases: Phrases): Sentence => ({
@@ -172,7 +179,7 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
     todo: "Check the exporter's credentials, and that it can reach every advertised address. Until then, check the ISRs yourself before you use --force.",
   }),
   unreachable: (phrases) => ({
-    text: `the exporter cannot reach ${phrases.brokers}, and Kafka has not confirmed that ${phrases.ofBrokers('it is', 'they are')} down`,
+    text: `the exporter cannot reach ${phrases.brokers}${hostsNote(phrases)}, and Kafka has not confirmed that ${phrases.ofBrokers('it is', 'they are')} down`,
     todo: `${phrases.ofBrokers('It', 'They')} may still serve clients: check the process and the network path.`,
   }),
   no_metadata: () => ({ text: 'the exporter has no current leaders and ISRs' }),

@@ -5,6 +5,8 @@
 import { renewalSentences } from '../advice/certificate-text.ts'
 import { isPrintable, onlyIf, throttleRate, toolsFor, type KafkaTools } from '../advice/commands.ts'
 import { planCost, planCostText, type PlanCost } from './plan-cost.ts'
+import { risksOf } from '../../engine/questions/risks/risks.ts'
+import { riskText } from './risk-text.ts'
 import { reassignmentJson } from './replica-placement.ts'
 import { maxTopicsInCommand, topicFixes, type MinIsrChange, type TopicFixes } from './topic-fixes.ts'
 import { safeMinIsr, safeReplicationFactor } from '../../model/facts/configs.ts'
@@ -423,7 +425,7 @@ function reassignmentSteps(context: Context, reassignment: Reassignment): readon
     ...(options.planFile === undefined
       ? [
           summarized(
-            'Replicas have to be reassigned. Write a plan for that, with your usual flags. The command prints the remaining steps.',
+            `${purposeText(context, kinds)} Write a plan for that, with your usual flags. The command prints the remaining steps.`,
             linked(write, kinds, [writePlanCommand(context)]),
             true,
           ),
@@ -442,6 +444,14 @@ function reassignmentSteps(context: Context, reassignment: Reassignment): readon
       linked(verify, kinds, [tools.awaitReassignment(file, reassignment.partitions)]),
     ),
   ]
+}
+
+/** A brief list of fixes has no other link from the reassignment to its risks. */
+function purposeText({ state }: Context, kinds: readonly RiskKind[]): string {
+  const [worst, ...others] = (risksOf(state) ?? []).filter(({ kind }) => kinds.includes(kind))
+  if (worst === undefined) return 'Reassign replicas, so that their topics tolerate a broker failure.'
+  const more = others.length === 0 ? '' : ` and ${count(others.length, 'other risk')}`
+  return `Reassign replicas to fix "${riskText(worst, state.judgement.brokers.size).title}"${more}.`
 }
 
 function writePlanCommand({ state, options }: Context): string {

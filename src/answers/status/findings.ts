@@ -50,7 +50,8 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
     // A lost quorum explains silent brokers. It must not displace a wrong setting, which is not critical.
     const lost = problems.filter(({ kind }) => kind === 'quorum_lost' && noAccess.severity === 'critical')
     const quorums = lost.map((problem) => findingOf(state, problem, false, option))
-    return [...leading.map((finding) => withStartSteps(state, finding, option)), ...quorums, ...trailing]
+    const explained = withStartSteps(state, { ...noAccess, steps: lost.flatMap(({ steps }) => steps) }, option)
+    return [...leading.map((finding) => (finding === noAccess ? explained : finding)), ...quorums, ...trailing]
   }
   const plain = problems.map((problem) => findingOf(state, problem, false, option))
   const isDoubt = ({ kind, severity }: TypedFinding): boolean =>
@@ -71,7 +72,6 @@ function withoutRepeatedAddress(notices: readonly TypedFinding[]): readonly Type
 
 /** If the exporter has no access because of a total outage, the advice is to start the brokers. */
 function withStartSteps(state: State, finding: TypedFinding, option = asFlag): TypedFinding {
-  if (finding.kind !== 'no_access') return finding
   if (!shownFaults(state, ['no_access']).some(({ detail }) => detail.isTotalOutage)) return finding
   const steps = problemsOf(state).find(({ kind }) => kind === 'cluster_unreachable')?.steps ?? []
   return { ...finding, advice: adviceOf(steps, state, option), steps }

@@ -56,10 +56,12 @@ export function wordingOf(verdict: GroupVerdict): Wording {
     .map(({ topic }) => truncate(topic, 60))
   const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
   const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
+  // The steps of two diagnoses often share some of their sentences.
+  const steps = texts.slice(0, isKafka ? 1 : 2).flatMap(({ step }) => step.split(/(?<=\.) (?=[A-Z])/))
   return {
     label: diagnosisLabels[diagnosis.kind],
     text: joined([...texts.map(({ evidence }) => evidence), resetsText(verdict, topics), remark]),
-    advice: joined(texts.slice(0, isKafka ? 1 : 2).map(({ step }) => step)),
+    advice: joined(steps),
   }
 }
 

@@ -36,10 +36,7 @@ export function largestOutageFirst(situation: Situation, all: readonly TypedFind
   const [largest] = outages.toSorted((a, b) => b.subject.count - a.subject.count)
   const first = outages.find((outage) => !outage.isExpendable || outage === largest)
   if (largest === undefined || first === undefined) return all
-  const also = first !== largest && {
-    text: `${first.finding.text} ${alsoText(largest)}`,
-    alsoCounts: largest.finding.kind,
-  }
+  const also = first !== largest && { text: `${first.finding.text} ${alsoText(largest)}` }
   return [{ ...first.finding, ...also }, ...all.filter((finding) => finding !== first.finding)]
 }
 

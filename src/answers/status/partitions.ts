@@ -17,11 +17,12 @@ export interface PartitionSubject {
 
 /**
  * Names the matching partitions as the subject of a sentence: `partition orders-2`, `3 partitions of orders` or `14
- * partitions of 3 topics`.
+ * partitions of 3 topics`. `withTotal` gives `3 of 6 partitions of orders` for a single topic.
  */
 export function subjectOf(
   { layout }: Pick<PartitionHealth, 'layout'>,
   matches: (row: number) => boolean,
+  { withTotal = false } = {},
 ): PartitionSubject {
   let topics = 0
   let lastTopic: number | undefined
@@ -35,8 +36,10 @@ export function subjectOf(
     if (layout.topicOf[row] !== lastTopic) topics++
     lastTopic = layout.topicOf[row]
   }
-  const name = layout.topics[layout.topicOf[first] ?? -1]?.name ?? ''
+  const { name = '', count: total = 0 } = layout.topics[layout.topicOf[first] ?? -1] ?? {}
   if (number === 1) return { text: `partition ${name}-${layout.partition[first] ?? 0}`, count: 1 }
+  if (withTotal && topics === 1)
+    return { text: `${number === total ? 'all' : `${number} of`} ${total} partitions of ${name}`, count: number }
   return {
     text: `${count(number, 'partition')} of ${topics === 1 ? name : `${topics} topics`}`,
     count: number,
@@ -116,7 +119,9 @@ export function brokenPartitions(state: State): {
   const running = [...misrouted, ...refusing]
   const broken = mostAffectedTopics(health)
   const byName = topicsByName(health.layout)
-  const topics = broken.slice(0, maxTopics).flatMap(({ name }) => {
+  // Internal topics always get a place, but after the users' topics.
+  const shown = broken.slice(0, maxTopics).sort((a, b) => Number(a.internal) - Number(b.internal))
+  const topics = shown.flatMap(({ name }) => {
     const { first = 0, count: of = 0 } = byName.get(name) ?? {}
     return brokenStates.flatMap(([code, stateName, what]) => {
       const rows = Array.from({ length: of }, (_, i) => first + i).filter((row) => health.state[row] === code)

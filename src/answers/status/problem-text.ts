@@ -27,7 +27,7 @@ import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { unexplainedStalls } from '../../engine/subjects/partitions/unexplained-stalls.ts'
 import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { adviceSentences, type Finding, type TypedFinding } from './finding.ts'
+import type { Finding, TypedFinding } from './finding.ts'
 import { marginSuffix } from './margin-text.ts'
 import { subjectIn, subjectOf } from './partitions.ts'
 import {
@@ -55,13 +55,16 @@ import { absentVotersOf } from '../../engine/questions/servers/complaints.ts'
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
   const { kind, steps } = problem
-  const { advice, text, ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
+  const { advice, text, figures = [], ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
+  const [claim = '', ...causes] = [text].flat()
   const finding = {
     kind,
     problem,
     severity: severityAbout(situation, kind, problem.brokers),
     runbook: runbookOf(kind),
-    text: [text].flat().join(' '),
+    text: textOf([claim, ...causes, ...figures]),
+    parts: { claim, causes, figures },
+    serves,
     ...wording,
   }
   if (advice !== undefined) return { ...finding, advice }
@@ -70,13 +73,14 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
     ...obstaclesOf(situation, steps),
     ...cautionsOfProblem(situation, problem),
   ])
-  return { ...finding, advice: textOf(sentences), [adviceSentences]: sentences, steps }
+  return { ...finding, advice: textOf(sentences), steps }
 }
 
 /** By default the advice is the steps, and the table of faults has the runbook. */
 interface ProblemWording extends Partial<Pick<Finding, 'advice' | 'runbook'>> {
-  /** A list of sentences is joined. */
+  /** The claim, and then its causes. */
   readonly text: string | readonly string[]
+  readonly figures?: readonly string[]
 }
 
 type ProblemText = (
@@ -118,10 +122,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const { text, count: number } = partitionsIn(situation, states.leaderless)
     const has = number === 1 ? 'has' : 'have'
     const { withoutCandidate } = offlinePartitions(situation)
-    const which = withoutCandidate < number ? `${withoutCandidate} of them` : number === 1 ? 'it' : 'them'
-    const stuck =
-      withoutCandidate === 0 ? '' : ` No replica is eligible to lead ${which}, so an unclean election is needed.`
-    return { text: `${capitalize(text)} ${has} no leader.${stuck}` }
+    const stuck = `No replica is eligible to lead ${count(withoutCandidate, 'partition')}, so an unclean election is needed.`
+    return { text: [`${capitalize(text)} ${has} no leader.`, ...(withoutCandidate === 0 ? [] : [stuck])] }
   },
   unreachable_leader: (situation, { brokers: leaders }) => {
     const { text, count: number } = partitionsIn(situation, states.unreachableLeader)
@@ -172,24 +174,26 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
     const causes = causeSentences(situation)
     const why = causes.length > 0 ? causes : catchUpSentences(situation, steps)
-    return { text: [refused, ...why, ...replicaLagSentences(situation), ...unreadable(situation)] }
+    return { text: [refused, ...why], figures: [...replicaLagSentences(situation), ...unreadable(situation)] }
   },
   unreachable_isr: (situation, { brokers: ids }) => {
     const refusing = soonUnderMinIsr(situation)
     const partitions = situation.judgement.health
     const soon =
       partitions && refusing.size > 0
-        ? ` Once ${ids.length === 1 ? 'it leaves' : 'they leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`
-        : ''
-    const text = `Writes with acks=all wait for ${brokers(ids)}, which ${doOrDoes(ids)} not answer.${soon}`
-    return { text: [text, ...unreadable(situation)] }
+        ? [
+            `Once ${brokers(ids)} ${ids.length === 1 ? 'leaves' : 'leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`,
+          ]
+        : []
+    const text = `Writes with acks=all wait for ${brokers(ids)}, which ${doOrDoes(ids)} not answer.`
+    return { text, figures: [...soon, ...unreadable(situation)] }
   },
   writes_stalled: (situation) => {
     const rows = unexplainedStalls(situation.judgement)
     const { stalls } = situation.judgement
     const partitions = stalls === undefined ? 'partitions' : subjectOf(stalls, (row) => rows.has(row)).text
     const text = `Writes with acks=all to ${partitions} are stalled.`
-    return { text: [text, ...causeSentences(situation), ...unreadable(situation)] }
+    return { text: [text, ...causeSentences(situation)], figures: unreadable(situation) }
   },
   canary_failing: (situation, { brokers: leaders }) => {
     const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
@@ -236,7 +240,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const throttle = situation.judgement.degradation?.throttle
     const cause = throttle === undefined ? '' : `: ${throttleClause(throttle)}`
     const text = `${underReplicatedClause(situation)}${cause}.`
-    return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
+    return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }
   },
   no_new_connections: (situation, { brokers: ids }) => ({ text: noNewConnectionsText(situation, ids) }),
   cannot_connect: (situation, { brokers: ids }) => ({ text: cannotConnectText(situation, ids) }),
@@ -263,7 +267,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       return { text, runbook: undefined, advice: 'The missing replicas return when the log directory is back online.' }
     }
     const text = `${underReplicatedClause(situation)}.`
-    return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
+    return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }
   },
   voters_missing: (situation, { quorum = 'zookeeper', steps }) => {
     const { judgement } = situation
@@ -326,7 +330,9 @@ function degraded(
   text: string,
   more: readonly string[] = [],
 ): ProblemWording['text'] {
-  return serves ? `Serving, but ${textOf([text, ...more])}${marginSuffix(situation)}` : [capitalize(text), ...more]
+  return serves
+    ? [`Serving, but ${text}`, ...more, marginSuffix(situation).trim()].filter((each) => each !== '')
+    : [capitalize(text), ...more]
 }
 
 function underReplicatedClause({ judgement: { underReplicated = 0 } }: Situation): string {

@@ -44,7 +44,9 @@ function note(text: string, advice = ''): TypedFinding {
 /** The advice for maintenance has the same sentences. */
 function missingStart(state: State): readonly TypedFinding[] {
   if (state.judgement.service.isManaged || maintainedServers(state).length > 0) return []
-  const late = missingStartText(state, allProcesses(state))
+  // The process of an unreachable server may never have stopped.
+  const stopped = allProcesses(state).filter(({ reason }) => reason !== 'timeout' && reason !== 'no_route')
+  const late = missingStartText(state, stopped)
   return late === undefined ? [] : [note(late.text, late.advice)]
 }
 

@@ -1,11 +1,12 @@
 /**
  * The sections below the verdict, in a neutral form that both the status page and the terminal render.
  */
+import { groupBy } from '../../model/helpers/group-by.ts'
 import { timeOfDay, count, capitalize, durationText } from '../../model/text/text.ts'
 import { failoverLine, type FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { NodeStatus, ServerStatus } from './servers.ts'
-import type { GroupAlertsStatus, Status } from './status-json.ts'
+import type { GroupAlertsStatus, GroupTroubleStatus, Status } from './status-json.ts'
 
 /** A piece of text, optionally with its style on the page. The terminal ignores the style. */
 export type Piece =
@@ -21,6 +22,7 @@ export interface Line {
 
 export interface Section {
   readonly id:
+    | 'steps'
     | 'also'
     | 'group-alerts'
     | 'migration'
@@ -55,18 +57,22 @@ export function sectionsOf(
   // Default to empty lists, because the `status` command may query an older exporter whose JSON has no failovers or
   // turns.
   const { time, findings, broken, stalledGroups, groupsBehind, changes, failovers = [], turns = [] } = status
-  const [, ...others] = findings.filter(({ severity }) => severity !== 'note')
   const notes = findings.filter(({ severity }) => severity === 'note')
   const moreTopics = status.moreBrokenTopics + Math.max(0, broken.length - maxTopics)
   const stalled = stalledGroups?.longest ?? []
-  const troubled = status.groupsInTrouble?.worst ?? []
+  const troubled = withAdviceOnce(status.groupsInTrouble?.worst ?? [])
   const lagging = groupsBehind?.furthest ?? []
   const brokers = status.nodes.flatMap(({ servers }) => servers.filter(({ kind }) => kind === 'broker'))
   // A critical line of a server's log names the cause, so newer changes do not push it out.
   const shownChanges = changes.filter(({ severity }, i) => i < maxChanges || severity === 'critical')
   const moreChanges = changes.length - shownChanges.length
   const all = [
-    section('also', 'Also', others.map(findingLine)),
+    section(
+      'steps',
+      'Next steps',
+      stepTexts(status).map((text, i) => ({ pieces: [`${i + 1}. ${text}`] })),
+    ),
+    section('also', 'Also', otherProblems(status).map(findingLine)),
     ...(status.groupAlerts === undefined ? [] : [groupAlertsSection(status.groupAlerts)]),
     section(
       'migration',
@@ -82,7 +88,7 @@ export function sectionsOf(
     section(
       'partitions',
       'Partitions',
-      broken.slice(0, maxTopics).map((partitions) => partitionsLine(partitions, time)),
+      inSameState(broken.slice(0, maxTopics)).map((topics) => partitionsLine(topics, time)),
       moreTopics,
       count(moreTopics, 'more topic'),
     ),
@@ -125,6 +131,36 @@ export function sectionsOf(
   return all.filter(({ lines }) => lines.length > 0)
 }
 
+/** Empty if the first line has said it all. */
+export function stepTexts({ brief }: Pick<Status, 'brief'>): readonly string[] {
+  if (brief === undefined) return []
+  const steps = brief.steps.map(({ text, why }) => `${text} ${why}`.trim())
+  const texts = [brief.lead, ...steps, brief.remark].filter((text) => text !== '')
+  return texts.join(' ') === brief.action ? [] : texts
+}
+
+/** Stalled groups have their own section, so their finding is shown only for its advice. */
+export function otherProblems({ brief, findings }: Status): readonly Finding[] {
+  const others = brief?.also ?? findings.filter(({ severity }) => severity !== 'note').slice(1)
+  return others.filter(({ runbook, advice }) => runbook !== stalledRunbook || advice !== '')
+}
+
+export const stalledRunbook = 'KafkaConsumerGroupsStalled'
+
+type Broken = Pick<Status['broken'][number], 'state' | 'electionLoss'>
+
+/** The topics of each row. What an election would lose differs by topic. */
+export function inSameState<Each extends Broken>(broken: readonly Each[]): readonly (readonly Each[])[] {
+  return [...groupBy(broken, (each) => (each.electionLoss === undefined ? each.state : each)).values()]
+}
+
+function withAdviceOnce(groups: GroupTroubleStatus['worst']): GroupTroubleStatus['worst'] {
+  return groups.map((group) => {
+    const first = groups.find(({ advice }) => advice !== '' && advice === group.advice) ?? group
+    return first === group ? group : { ...group, advice: `See the advice for ${first.id}.` }
+  })
+}
+
 function section(
   id: Section['id'],
   title: string,
@@ -146,13 +182,20 @@ const sincePiece = (at: string, now: string, mayBeOlder = false): Piece =>
   quiet(`since ${timeOfDay(at)}${mayBeOlder ? ' or earlier' : ''} (${ageText(at, now)})`)
 const agoText = (at: string, now: string): string => `${timeOfDay(at)}, ${ageText(at, now)} ago`
 
-function partitionsLine(broken: Status['broken'][number], now: string): Line {
-  const which = broken.count === broken.of && broken.of > 1 ? `all ${broken.of}` : broken.partitions
-  const loss = broken.electionLoss === undefined ? '' : `. ${broken.electionLoss}`
-  const what: Piece = { text: broken.text, look: 'critical' }
-  return {
-    pieces: [strong(broken.topic), ` ${which}: `, what, ' ', sincePiece(broken.since, now, broken.mayBeOlder), loss],
-  }
+function partitionsLine(topics: Status['broken'], now: string): Line {
+  const [first] = topics
+  const [oldest] = topics.toSorted((a, b) => Date.parse(a.since) - Date.parse(b.since))
+  if (first === undefined || oldest === undefined) return { pieces: [] }
+  const names = topics.map((each) => `${each.topic} ${whichPartitions(each)}`).join('; ')
+  const isSameAge = topics.every(({ since }) => timeOfDay(since) === timeOfDay(oldest.since))
+  const since = sincePiece(oldest.since, now, oldest.mayBeOlder)
+  const loss = first.electionLoss === undefined ? '' : `. ${first.electionLoss}`
+  return { pieces: [`${names}: ${first.text}`, isSameAge ? ' ' : ', some ', since, loss] }
+}
+
+function whichPartitions({ count: number, of, partitions }: Status['broken'][number]): string {
+  if (number === of && of > 1) return `all ${of}`
+  return partitions.endsWith('...') ? `${number} of ${of}` : partitions
 }
 
 /** Only the newest failover and ongoing failovers show their timeline. */

@@ -99,8 +99,8 @@ export function nodesOf(state: State): { readonly nodes: readonly NodeStatus[]; 
 const reasons: Readonly<Record<FailureReason, string>> = {
   refused: 'down (connection refused)',
   closed: 'closes every connection',
-  timeout: 'unreachable (connection timed out): the process may be paused, or the host or the network may be down',
-  no_route: 'its host cannot be reached',
+  timeout: 'unreachable',
+  no_route: 'unreachable',
   hung: 'hangs: it accepts connections but does not answer',
   tls: 'TLS fails',
   auth: 'authentication failed',
@@ -114,6 +114,8 @@ export function failureText(failure: Failure): string {
   const { reason, detail } = failure
   if (isThrottled(failure) || failure.sign === 'own_certificate') return detail
   if (isClosedInHandshake(failure)) return `${reasons.closed} during the TLS handshake`
+  // The probes of a host that is down alternate between this error and a timeout.
+  if (reason === 'no_route' && detail.includes('EHOSTUNREACH')) return reasons.timeout
   const what = failure.isExporterSide === true ? 'no credentials could be obtained' : reasons[reason]
   return reasonsWithDetail.includes(reason) && detail !== '' ? `${what} (${withoutOpensslNoise(detail)})` : what
 }

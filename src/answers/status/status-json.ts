@@ -3,7 +3,6 @@
  * are not known are absent, and times are ISO 8601 in UTC. docs/reference/api.md describes each key.
  */
 import type { Action, Reason } from '../advice/recovery.ts'
-import type { StepSentences } from '../advice/step-text.ts'
 import type { DiagnosisKind } from '../../engine/subjects/groups/diagnosis.ts'
 import type { PartitionCounts } from '../../engine/questions/partitions/counts.ts'
 import type { QuotedError } from '../../engine/questions/servers/logged-errors.ts'
@@ -29,6 +28,8 @@ export interface Status {
   readonly nextSteps: readonly StepStatus[]
   /** The part of `advice` that the sentences of `nextSteps` do not say. Absent only in the response of an older exporter. */
   readonly adviceBesideSteps?: string | undefined
+  /** Absent only in the response of an older exporter. */
+  readonly brief?: Brief | undefined
   readonly time: string
   readonly version: string
   readonly cluster: ClusterStatus
@@ -63,7 +64,21 @@ export interface Status {
   readonly reloadFailedAt?: string | undefined
 }
 
-export const partsOfWhy = Symbol('partsOfWhy')
+/** For the summary and the action. With the level before them, the first line has at most 45 words. */
+export const maxVerdictWords = 44
+
+/** What the terminal and the page show of `advice`, `nextSteps` and `findings`: each thing once. */
+export interface Brief {
+  /** Follows `summary` on the first line. */
+  readonly action: string
+  /** The advice of a headline without steps, if it does not fit on that line. */
+  readonly lead: string
+  readonly steps: readonly Pick<StepStatus, 'text' | 'why'>[]
+  /** The cautions and forecasts that belong to no single step. */
+  readonly remark: string
+  /** What the headline and the steps leave unsaid of the findings. */
+  readonly also: readonly Finding[]
+}
 
 export interface StepStatus {
   readonly action: Action
@@ -77,8 +92,6 @@ export interface StepStatus {
   readonly text: string
   /** The reason for the step, and its cautions, as sentences. */
   readonly why: string
-  /** The key is a symbol, so that the JSON omits it. */
-  readonly [partsOfWhy]?: Omit<StepSentences, 'instruction'>
 }
 
 export interface ClusterStatus {

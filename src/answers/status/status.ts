@@ -7,6 +7,7 @@ import type { StateFileProblem } from '../../model/records/state-file.ts'
 import type { State } from '../../engine/store.ts'
 import { followedLogs, serversOfOrigin, type FollowedLogs } from '../../engine/questions/log-files.ts'
 import { shownErrors, type ShownErrors } from '../../engine/questions/servers/logged-errors.ts'
+import { unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { partitionCounts } from '../../engine/questions/partitions/counts.ts'
 import { highRisk } from '../../engine/questions/risks/risks.ts'
 import { lastChanges, type Change } from './changes.ts'
@@ -71,11 +72,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
     advice,
     highRisk: risk && highRiskSentence(risk),
     findings: findings.map(publicFinding),
-    ...stepsOf(
-      state,
-      findings.find(({ severity }) => severity !== 'note'),
-      optionNamesIn(about.entry),
-    ),
+    ...stepsOf(state, { summary, advice }, findings, optionNamesIn(about.entry)),
     time: new Date(at.wall).toISOString(),
     version,
     cluster: {
@@ -176,6 +173,9 @@ function troubleStatus(state: State): Status['groupsInTrouble'] {
 const maxFiles = 10
 
 function logsStatus(state: State, { files, unread, behind }: FollowedLogs, { shown }: ShownErrors): LogsStatus {
+  const cutOff = unreachableHosts(state).flatMap(({ sidecars }) => sidecars)
+  const whyUnread = (origin: string, failure: string): string =>
+    cutOff.includes(origin) ? 'unreachable' : failure + serversNote(serversOfOrigin(state, origin))
   return {
     files,
     unread: unread.length,
@@ -183,7 +183,7 @@ function logsStatus(state: State, { files, unread, behind }: FollowedLogs, { sho
       .slice(0, maxFiles)
       .map(({ path, origin = path, up, failure = 'it cannot be read', lagBytes }) => ({
         path,
-        text: up ? `${lagBytes} bytes behind` : failure + serversNote(serversOfOrigin(state, origin)),
+        text: up ? `${lagBytes} bytes behind` : whyUnread(origin, failure),
       })),
     errors: shown.length === 0 ? undefined : shown.map(errorStatusOf),
   }

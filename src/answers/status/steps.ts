@@ -1,63 +1,112 @@
-/** The next steps of the status, each with its instruction and its reason, and the advice that they leave unsaid. */
+/** The next steps of the status, the first action for its first line, and what the two leave unsaid. */
 import type { OptionName } from '../../model/text/option-names.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { wordCount } from '../../model/text/text.ts'
 import { obstaclesOf } from '../advice/cautions.ts'
+import { justifiedBy } from '../advice/evidence.ts'
 import { cautionsBeside } from '../advice/full-advice.ts'
+import { firstWithHostsOf, hostsOf } from '../advice/host-steps.ts'
 import { nextSteps } from '../advice/next-steps.ts'
-import type { Step } from '../advice/recovery.ts'
-import { textOf, unsaid } from '../advice/sentences.ts'
-import { runningText, sentencesOf } from '../advice/step-text.ts'
+import { isRecovery, type Step } from '../advice/recovery.ts'
+import { isCaution, textOf, unsaid, withoutReason, type Sentence } from '../advice/sentences.ts'
+import { withEachCautionOnce } from '../advice/shared-cautions.ts'
+import { adviceOf, runningText, sentencesOf, type StepSentences } from '../advice/step-text.ts'
+import { unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import type { State } from '../../engine/store.ts'
-import type { TypedFinding } from './finding.ts'
-import { partsOfWhy, type Status, type StepStatus } from './status-json.ts'
+import { publicFinding, type Finding, type TypedFinding } from './finding.ts'
+import { maxVerdictWords, type Brief, type Status, type StepStatus } from './status-json.ts'
 
 const maxSteps = 20
 
-/** `headline` is the finding that makes the headline, if there is one. */
+type Worded = StepSentences & { readonly step: Step }
+
 export function stepsOf(
   state: State,
-  headline: TypedFinding | undefined,
+  { summary, advice }: Pick<Status, 'summary' | 'advice'>,
+  findings: readonly TypedFinding[],
   option: OptionName,
-): Pick<Status, 'nextSteps' | 'adviceBesideSteps'> {
-  const steps = nextSteps(state)
-  const listed = sentencesOf(steps.slice(0, maxSteps), state, option).map(
-    ({ step, instruction, explanations, precautions }): StepStatus => {
-      const { action, kind, targets, needed, reason, notBefore } = step
-      const cautions = [...precautions, ...obstaclesOf(state, [step])]
-      return {
-        action,
-        kind,
-        targets: targets.map(({ id }) => id),
-        needed,
-        reason,
-        notBeforeSeconds: notBefore,
-        text: instruction.text,
-        why: textOf([...explanations, ...cautions]),
-        [partsOfWhy]: { explanations, precautions: cautions },
-      }
-    },
-  )
+): Pick<Status, 'nextSteps' | 'adviceBesideSteps' | 'brief'> {
+  const all = nextSteps(state)
+  const listed = all.slice(0, maxSteps)
+  const worded = sentencesOf(listed, state, option).map((each) => ({
+    ...each,
+    precautions: [...each.precautions, ...obstaclesOf(state, [each.step])],
+  }))
+  const problems = findings.filter(({ severity }) => severity !== 'note')
+  const headline = problems.find(({ text }) => text === summary)
+  const { steps = [] } = headline ?? {}
+  const ownAdvice = steps.length === 0 ? advice : ''
+  // For example, the wait for the failover of a broker that also has to be started.
+  const omitted = unlisted(steps, listed)
+  // The list has the steps of all problems, so it needs the cautions of all.
+  const cautions = unsaid(cautionsBeside(state, [...listed, ...omitted], all), obstaclesOf(state, listed))
+  const remark = textOf([...runningText(omitted, state, option), ...cautions])
+  const actions = ownAdvice === '' && worded[0] !== undefined ? firstActions(state, worded[0]) : [ownAdvice]
+  const action =
+    [...actions, 'See the next steps.'].find((text) => wordCount(`${summary} ${text}`) <= maxVerdictWords) ?? ''
   return {
-    nextSteps: listed,
-    adviceBesideSteps: headline === undefined ? '' : adviceBeside(state, steps, headline, option),
+    nextSteps: worded.map(stepStatus),
+    adviceBesideSteps: `${ownAdvice} ${remark}`.trim(),
+    brief: {
+      action,
+      lead: action === ownAdvice ? '' : ownAdvice,
+      steps: withEachThingOnce(worded),
+      remark,
+      also: problems.flatMap((finding): readonly Finding[] => {
+        const { text, rest = text, steps: own = [] } = finding
+        // The list has the order in which to start servers. A finding's own "Start brokers 2 and 3" would blur it.
+        const further = unlisted(own, [...listed, ...omitted]).filter(
+          (step) => !isRecovery(step) && step.action !== 'wait',
+        )
+        const todo = own.length === 0 ? finding.advice : adviceOf(further, state, option)
+        // In `check`, a doubt can displace the headline, which then has to be shown here.
+        const isCovered = headline?.rest !== undefined && todo === ''
+        const shown =
+          finding === headline
+            ? { text: finding.rest ?? '', advice: '' }
+            : { text: isCovered ? rest : text, advice: todo }
+        return shown.text === '' ? [] : [{ ...publicFinding(finding), ...shown }]
+      }),
+    },
   }
 }
 
-/**
- * Removes from the advice what the listed steps say. What remains are warnings such as "Do not restart running brokers",
- * and the steps that the list omits, such as the wait for the failover of a broker that also has to be started.
- */
-function adviceBeside(
-  state: State,
-  all: readonly Step[],
-  { advice, steps = [] }: TypedFinding,
-  option: OptionName,
-): string {
-  if (steps.length === 0) return advice
-  const listed = all.slice(0, maxSteps)
-  const isListed = (step: Step): boolean =>
-    listed.some(({ action, reason }) => action === step.action && reason === step.reason)
-  const omitted = steps.filter((step) => !isListed(step))
-  // The list has the steps of all problems, so it needs the cautions of all.
-  const cautions = unsaid(cautionsBeside(state, [...listed, ...omitted], all), obstaclesOf(state, listed))
-  return textOf([...runningText(omitted, state, option), ...cautions])
+function unlisted(steps: readonly Step[], listed: readonly Step[]): readonly Step[] {
+  return steps.filter((step) => !listed.some(({ action, reason }) => action === step.action && reason === step.reason))
+}
+
+function stepStatus({ step, instruction, explanations, precautions }: Worded): StepStatus {
+  const { action, kind, needed, reason, notBefore: notBeforeSeconds } = step
+  const targets = step.targets.map(({ id }) => id)
+  const why = textOf([...explanations, ...precautions])
+  return { action, kind, targets, needed, reason, notBeforeSeconds, text: instruction.text, why }
+}
+
+/** The best first. Nagios shows only the first line, so an action never goes without the cautions that protect data. */
+function firstActions(state: State, { step, instruction, precautions }: Worded): readonly string[] {
+  const isForHosts = hostsOf(step).length > 0 && step.reason !== 'newest_records'
+  const action = isForHosts
+    ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
+    : instruction
+  // A look at a host replaces no disk, but it may start a broker.
+  const ofData = cautionsBeside(state, []).filter(
+    ({ against }) => against === 'start' || (against === 'change' && !isForHosts),
+  )
+  const canDoHarm = justifiedBy[step.action] !== 'any'
+  const cautions = unsaid(withEachCautionOnce([...(canDoHarm ? precautions : []), ...ofData]), [instruction])
+  return [textOf([action, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]
+}
+
+/** The steps for the servers of one host become one, and a caution stays only with the first step that has it. */
+function withEachThingOnce(worded: readonly Worded[]): Brief['steps'] {
+  const steps = worded.map(({ step }) => step)
+  const merged = groupBy(worded, ({ step }) => firstWithHostsOf(step, steps))
+  const said: Sentence[] = []
+  return worded.flatMap(({ step, instruction, explanations }) => {
+    const same = merged.get(step)
+    if (same === undefined) return []
+    const precautions = unsaid(withEachCautionOnce(same.flatMap((each) => each.precautions)), said)
+    said.push(...precautions.filter(isCaution))
+    return [{ text: instruction.text, why: textOf([...explanations, ...precautions]) }]
+  })
 }

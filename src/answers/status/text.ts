@@ -3,8 +3,8 @@
  */
 import { sectionsOf, type Piece, type Section } from './sections.ts'
 import { processesOf } from './servers.ts'
-import type { Status } from './status-json.ts'
-import { capitalize, timeOfDay, withoutControlCharacters } from '../../model/text/text.ts'
+import { maxVerdictWords, type Status } from './status-json.ts'
+import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../../model/text/text.ts'
 
 const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
 
@@ -12,7 +12,9 @@ const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'U
 const maxChanges = 5
 
 /** The verdict in one line: `CRITICAL: Partition orders-2 has no leader. Start broker 2 first.` */
-export function verdictLine({ level, summary, advice }: Pick<Status, 'level' | 'summary' | 'advice'>): string {
+export function verdictLine(status: Pick<Status, 'level' | 'summary' | 'advice' | 'brief'>): string {
+  const { level, summary, brief } = status
+  const advice = brief?.action ?? status.advice
   // Nagios treats everything after a `|` as performance data.
   return withoutControlCharacters(`${levels[level]}: ${summary}${advice === '' ? '' : ` ${advice}`}`).replaceAll(
     '|',
@@ -30,12 +32,16 @@ export function statusText(status: Status): string {
     const asController = otherRoles.map((role) => `; as controller: ${role.text}`).join('')
     return { pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}`] }
   })
-  const sections = [...sectionsOf(status, Infinity, serverLines, maxChanges), ...logSections(status)].flatMap(
-    ({ title, lines, more }) => {
-      const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
-      return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]
-    },
-  )
+  // In an outage, the last changes repeat its open failovers, and the earlier failovers distract from them.
+  const open = status.level === 'critical' ? (status.failovers ?? []).filter(({ until }) => until === undefined) : []
+  const shown =
+    open.length === 0
+      ? sectionsOf(status, Infinity, serverLines, maxChanges)
+      : sectionsOf({ ...status, failovers: open }, Infinity, serverLines, 0)
+  const sections = [...shown, ...logSections(status)].flatMap(({ title, lines, more }) => {
+    const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
+    return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]
+  })
   return [...verdictLines(status), ...serviceLines(status), ...reloadLines(status), ...sections, ''].join('\n')
 }
 
@@ -43,11 +49,14 @@ export function serviceLines({ cluster: { service } }: Pick<Status, 'cluster'>):
   return service === undefined ? [] : [withoutControlCharacters(service.text)]
 }
 
-/** A high risk is on the verdict's line, unless that has advice, which may end with a command to copy. */
-export function verdictLines(status: Pick<Status, 'level' | 'summary' | 'advice' | 'highRisk'>): readonly string[] {
-  const { advice, highRisk } = status
+/** A high risk is on the verdict's line, unless that is full or has advice, which may end with a command to copy. */
+export function verdictLines(
+  status: Pick<Status, 'level' | 'summary' | 'advice' | 'brief' | 'highRisk'>,
+): readonly string[] {
+  const { summary, advice, brief, highRisk } = status
   if (highRisk === undefined) return [verdictLine(status)]
-  if (advice === '') return [verdictLine({ ...status, advice: highRisk })]
+  const hasRoom = (brief?.action ?? advice) === '' && wordCount(`${summary} ${highRisk}`) <= maxVerdictWords
+  if (hasRoom) return [verdictLine({ level: status.level, summary, advice: highRisk })]
   return [verdictLine(status), withoutControlCharacters(highRisk).replaceAll('|', '/')]
 }
 

@@ -30,6 +30,7 @@ export interface CheckResult extends Verdict {
   readonly cluster: ClusterStatus
   /** What is wrong now, worst first. */
   readonly findings: readonly Finding[]
+  readonly brief?: Status['brief']
   readonly nextSteps: readonly StepStatus[]
   readonly nodes: readonly NodeStatus[]
   readonly moreNodes: number

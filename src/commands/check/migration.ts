@@ -116,6 +116,7 @@ export function withReadiness(result: CheckResult, state: State): CheckResult {
     level,
     summary,
     advice,
+    brief: undefined,
     exitCode: exitCodes[level],
   })
   const fault = result.findings.find(({ severity }) => severity !== 'note')

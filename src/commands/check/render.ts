@@ -56,7 +56,9 @@ const nameOf = ({ cluster }: CheckResult): string => withoutControlCharacters(cl
 function fleetSection({ clusters }: FleetCheckResult): Section {
   const lines: string[] = []
   let omitted = 0
-  for (const [verdict, group] of groupBy(clusters, (each) => verdictLine({ ...each, advice: '' }))) {
+  for (const [verdict, group] of groupBy(clusters, ({ level, summary }) =>
+    verdictLine({ level, summary, advice: '' }),
+  )) {
     if (group[0]?.level === 'critical') lines.push(`${fullList(group.map(nameOf))}: ${verdict}`)
     else if (lines.length < maxBriefVerdicts) lines.push(`${list(group.map(nameOf))}: ${verdict}`)
     else omitted += group.length
@@ -105,7 +107,8 @@ export function checkMarkdown(result: Printable, { isVerbose = false }: Layout =
 }
 
 function markdownVerdict(result: Printable): string {
-  const { level, summary, advice } = result
+  const { level, summary } = result
+  const advice = ('findings' in result ? result.brief?.action : undefined) ?? result.advice
   const service = 'findings' in result ? serviceLines(result).map((line) => markdownText(line)) : []
   return [`**${level.toUpperCase()}:** ${markdownText(joined(summary, advice))}`, ...service].join('\n\n')
 }

@@ -7,6 +7,8 @@ import { fleetStatusOf } from '../../answers/status/fleet.ts'
 import { noticesOf } from '../../answers/status/notice-text.ts'
 import type { RiskReport } from '../../answers/risks/report.ts'
 import { statusFindings, statusOf } from '../../answers/status/status.ts'
+import { stepsOf } from '../../answers/status/steps.ts'
+import { optionNamesIn } from '../../model/text/option-names.ts'
 import type { Status } from '../../answers/status/status-json.ts'
 import { deniedFacts, unreadTopics } from '../../engine/questions/readiness.ts'
 import { riskSeverities } from '../../engine/subjects/risks/config-kinds.ts'
@@ -59,6 +61,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     cluster: status.cluster,
     findings: findings.map(publicFinding),
     nextSteps: status.nextSteps,
+    brief: stepsOf(state, headline, findings, optionNamesIn(config.name)).brief,
     nodes: status.nodes,
     moreNodes: status.moreNodes,
     partitions: status.partitions,

@@ -1,11 +1,8 @@
 /** What `check` prints below its verdict: everything, or the part that fits a screen. render.ts lays it out. */
-import { sentence, textOf, unsaid, type Sentence } from '../../answers/advice/sentences.ts'
 import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
-import { adviceSentences, type Finding } from '../../answers/status/finding.ts'
-import { partsOfWhy } from '../../answers/status/status-json.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
 import { refusedText } from './fact-text.ts'
-import { migrationSentences } from '../../answers/status/sections.ts'
+import { inSameState, migrationSentences, stepTexts } from '../../answers/status/sections.ts'
 
 export interface Item {
   readonly text: string
@@ -27,16 +24,13 @@ const maxBriefItems = 4
 const plain = (text: string): Item => ({ text })
 const hasItems = ({ items }: Section): boolean => items.length > 0
 export const joined = (...sentences: readonly string[]): string => sentences.filter((text) => text !== '').join(' ')
-const problemsOf = ({ findings }: CheckResult) => findings.filter(({ severity }) => severity !== 'note')
 
 export function allSections(result: CheckResult): readonly Section[] {
-  const { findings, nextSteps, risks, steps, notKnown } = result
-  const others = problemsOf(result).filter(({ text }) => text !== result.summary)
+  const { findings, risks, steps, notKnown } = result
   const notes = findings.filter(({ severity }) => severity === 'note')
   const explained = (risk: CheckedRisk): Item => ({ text: riskLine(risk), details: [risk.effect, `Fix: ${risk.fix}`] })
   return [
-    { title: 'Also', items: others.map(({ text, advice }) => plain(joined(text, advice))) },
-    { title: 'Next steps', items: nextSteps.map(({ text, why }) => plain(joined(text, why))), isNumbered: true },
+    ...adviceSections(result),
     ...migrationSections(result),
     ...affectedSections(result, Infinity),
     {
@@ -65,33 +59,22 @@ function migrationSections(result: CheckResult): readonly Section[] {
   ]
 }
 
-/** Says nothing twice, and in an outage nothing about risks. `width` is the room for the line of a risk. */
+/** In an outage, says nothing about risks. `width` is the room for the line of a risk. */
 export function briefSections(result: CheckResult, width: number): readonly Section[] {
-  const { level, summary, advice, nextSteps } = result
-  const headline = sentencesOf(result.findings.find(({ text }) => text === summary) ?? { advice })
-  const steps = nextSteps.map(({ text, [partsOfWhy]: parts }) => {
-    const all = [...(parts?.explanations ?? []), ...(parts?.precautions ?? [])]
-    // A command needs the sentences around it, which say when to run it.
-    const hasCommand = all.some(({ withoutCommand }) => withoutCommand !== undefined)
-    return [sentence(text), ...unsaid(hasCommand ? all : (parts?.precautions ?? []), headline)]
-  })
-  const hasNewSteps = unsaid(steps.flat(), headline).length > 0
-  const said = [...headline, ...steps.flat()]
-  const others = problemsOf(result)
-    .filter(({ text }) => text !== summary)
-    .map((other) => joined(other.text, textOf(unsaid(sentencesOf(other), said))))
   return [
-    { title: 'Also', items: others.map(plain) },
-    { title: 'Next steps', items: hasNewSteps ? steps.map(textOf).map(plain) : [], isNumbered: true },
+    ...adviceSections(result),
     ...migrationSections(result),
     ...affectedSections(result, maxBriefItems),
-    ...(level === 'critical' ? [] : briefReview(result, width)),
+    ...(result.level === 'critical' ? [] : briefReview(result, width)),
     planSection(result),
   ].filter(hasItems)
 }
 
-function sentencesOf(finding: Pick<Finding, 'advice' | typeof adviceSentences>): readonly Sentence[] {
-  return finding[adviceSentences] ?? [sentence(finding.advice)]
+function adviceSections(result: CheckResult): readonly Section[] {
+  return [
+    { title: 'Next steps', items: stepTexts(result).map(plain), isNumbered: true },
+    { title: 'Also', items: (result.brief?.also ?? []).map(({ text, advice }) => plain(joined(text, advice))) },
+  ]
 }
 
 function briefReview({ risks = [], steps, late, denied, refused }: CheckResult, width: number): readonly Section[] {
@@ -127,10 +110,12 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
       const at = kind === 'broker' && address !== undefined ? ` (${address})` : ''
       return `${capitalize(name)}${at}: ${text}`
     })
-  const topics = broken.map(({ topic, partitions, text }) => `${topic} ${partitions}: ${text}`)
+  const topics = inSameState(broken.slice(0, maxItems)).map(
+    (same) => `${same.map(({ topic, partitions }) => `${topic} ${partitions}`).join('; ')}: ${same[0]?.text ?? ''}`,
+  )
   return [
     { title: 'Servers that are not up', items: limited(troubled, 'server') },
-    { title: 'Partitions', items: limited(topics, 'topic', moreBrokenTopics) },
+    { title: 'Partitions', items: limited(topics, 'topic', moreBrokenTopics + broken.slice(maxItems).length) },
   ]
 }
 

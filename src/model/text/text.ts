@@ -54,6 +54,8 @@ export function brokers(ids: readonly number[], conjunction: 'and' | 'or' = 'and
   return `broker${ids.length === 1 || conjunction === 'or' ? '' : 's'} ${list(ids.map(String), conjunction)}`
 }
 
+export const wordCount = (text: string): number => text.match(/\S+/g)?.length ?? 0
+
 export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }

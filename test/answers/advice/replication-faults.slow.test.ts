@@ -10,7 +10,6 @@ import { findingsOfAlert } from '../../../src/outputs/alerts/alert-text.ts'
 import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { decideStop } from '../../../src/answers/may-stop/answers.ts'
-import { verdictLine } from '../../../src/answers/status/text.ts'
 import {
   dead,
   described,
@@ -23,7 +22,7 @@ import {
 } from '../../../testbed/scenes/coordinators.ts'
 import { withSymptoms, type Symptoms } from '../../support/degraded.ts'
 import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { rf3, running } from '../../support/outages.ts'
+import { rf3, running, wholeVerdict } from '../../support/outages.ts'
 import { cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'
 import { wordingOf } from '../../support/wording.ts'
 
@@ -351,7 +350,7 @@ describe('brokers that respond but do not work', () => {
   it('wording', async () => {
     const texts = cases.map(([why, build]): [string, string] => {
       const answers = [3, 1].map((id) => `may-stop ${id}: ${answerOf(build(), `broker=${id}`)?.text ?? ''}`)
-      return [why, [verdictLine(headlineOf(build())), ...answers].join('\n')]
+      return [why, [wholeVerdict(headlineOf(build())), ...answers].join('\n')]
     })
     await expect(wordingOf(texts)).toMatchFileSnapshot('__snapshots__/replication-faults.txt')
   })

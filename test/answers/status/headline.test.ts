@@ -3,7 +3,6 @@ import { noDataLoss } from '../../../src/model/records/data-loss.ts'
 import type { Turn } from '../../../src/model/records/turns.ts'
 import { findingsOfAlert } from '../../../src/outputs/alerts/alert-text.ts'
 import { headlineOf } from '../../../src/answers/status/findings.ts'
-import { verdictLine } from '../../../src/answers/status/text.ts'
 import {
   dead,
   described,
@@ -25,11 +24,12 @@ import {
   running,
   statusIn,
   stepsIn,
+  wholeVerdict,
 } from '../../support/outages.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { turnFor } from '../../../testbed/scenes/turns.ts'
 
-const lineOf = (store: TestStore): string => verdictLine(statusIn(store))
+const lineOf = (store: TestStore): string => wholeVerdict(statusIn(store))
 
 describe('maintenance', () => {
   function stopped(t: readonly PartitionSpec[], turn: Partial<Turn> = {}, ids = [2, 3]): TestStore {

@@ -49,4 +49,15 @@ export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'k
   return hasShownStart || outage.cause !== undefined ? undefined : situation.at.mono - outage.since
 }
 
+/** An election and the brokers' new sessions take a few seconds after a server's return. This leaves room for load. */
+const settlingMs = 15_000
+
+/** Whether a server of this kind returned so recently that what is still wrong may pass by itself. */
+export function hasJustReturned({ at, history }: Situation, kind: Life['kind']): boolean {
+  // A ZooKeeper server that responds without serving is `unknown`.
+  return [...history.lives.values()]
+    .filter((life) => life.kind === kind && (life.state === 'running' || life.state === 'unknown'))
+    .some(({ silentUntil = -Infinity }) => at.mono - silentUntil < settlingMs)
+}
+
 export const mayBeCleanStop = ({ stop }: Outage): boolean => stop === 'clean' || stop === 'presumed_clean'

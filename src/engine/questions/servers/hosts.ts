@@ -1,4 +1,6 @@
 /** Decides which hosts are unreachable as a whole, so that outputs can name a host instead of each of its servers. */
+import type { TargetState } from '../../../model/facts/liveness.ts'
+import { parseAddressText } from '../../../model/helpers/address.ts'
 import type { LogOrigin } from '../../../model/facts/logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -33,7 +35,11 @@ export const unreachableHosts = memoize((situation: Situation): readonly Unreach
     const sidecars = sidecarsOn(situation, host)
     if (!sidecars.every(({ failure }) => failure?.isSilent === true)) return []
     const processes = listeners.filter(({ kind, id }) => kind !== 'controller' || !isCombinedController(situation, id))
-    if (processes.length + sidecars.length < 2) return []
+    const probes = kafkaProbesOn(situation, host)
+    if (!probes.every((probe) => !probe.up && isSilence(probe.failure))) return []
+    // A run that begins in the outage may know the broker of this host only as a bootstrap server.
+    const hasUnnamedBroker = probes.length > 0 && listeners.every(({ kind }) => kind === 'zookeeper')
+    if (processes.length + sidecars.length + (hasUnnamedBroker ? 1 : 0) < 2) return []
     const servers = listeners.map(({ kind, id }) => ({ kind, id }))
     return [{ host, servers, sidecars: sidecars.map(({ name }) => name) }]
   })
@@ -58,7 +64,7 @@ function listenersOf(situation: Situation): readonly Listener[] {
 }
 
 /** A host that refuses or accepts a connection is up. A name that does not resolve says nothing about its host. */
-function isSilence(failure: Failure | undefined): boolean {
+export function isSilence(failure: Failure | undefined): boolean {
   return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && failure.sign !== 'unresolved'
 }
 
@@ -66,6 +72,12 @@ function isSilence(failure: Failure | undefined): boolean {
 function isSharedAddress(onHost: readonly Listener[], all: readonly Listener[]): boolean {
   return [...groupBy(onHost, ({ kind }) => kind)].some(
     ([kind, { length }]) => length > 1 && length === all.filter((listener) => listener.kind === kind).length,
+  )
+}
+
+function kafkaProbesOn({ history }: Situation, host: string): readonly TargetState[] {
+  return [...(history.liveness?.targets ?? [])].flatMap(([address, probe]) =>
+    parseAddressText(address).host.toLowerCase() === host ? [probe] : [],
   )
 }
 

@@ -34,6 +34,8 @@ export interface Life extends Pick<Server, 'kind' | 'id'> {
   readonly returnedAt?: number | undefined
   /** The errors that have taken log directories offline since then. */
   readonly dirErrors: readonly ServerExit[]
+  /** `mono` ms at which the server's last silence ended, whether or not it had exited. */
+  readonly silentUntil?: number | undefined
   readonly outage?: Outage | undefined
 }
 
@@ -115,7 +117,9 @@ export interface Silence extends Pick<Life, 'kind'> {
 export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: Instant): Life {
   const { kind, id, nodeId, dirErrors } = evidence
   const hasResponded = before?.hasResponded === true || evidence.probe === 'responds'
-  const same = { kind, id, nodeId, hasResponded, dirErrors, returnedAt: before?.returnedAt }
+  const wasSilent = before?.outage !== undefined && before.state !== 'unknown'
+  const silentUntil = wasSilent && evidence.probe !== 'silent' ? now.mono : before?.silentUntil
+  const same = { kind, id, nodeId, hasResponded, dirErrors, silentUntil, returnedAt: before?.returnedAt }
   if (evidence.probe === 'unknown') return { state: 'unknown', outage: before?.outage, ...same }
   if (evidence.probe === 'silent') {
     const outage = nextOutage(evidence, now)

@@ -3,8 +3,7 @@ import { markup, type Html, type HtmlValue } from '../../../../model/text/html.t
 import { durationText } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { diagnosisLabels } from '../../../../answers/status/group-diagnosis.ts'
-import type { Finding } from '../../../../answers/status/finding.ts'
-import { ageText, groupAlertsTitle } from '../../../../answers/status/sections.ts'
+import { ageText, groupAlertsTitle, stalledRunbook } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { groupLink } from '../groups/cells.ts'
 import { runbookLink, symbolOf, type Links } from '../layout.ts'
@@ -12,11 +11,6 @@ import { card, foldOut } from './parts.ts'
 
 /** A diagnosis takes several lines, and this card can be above the verdict. */
 const maxOpenRows = 3
-
-const stalledRunbook = 'KafkaConsumerGroupsStalled'
-
-/** A finding that only names the stalled groups. One with advice says more than this card. */
-export const isInGroupsCard = ({ runbook, advice }: Finding): boolean => runbook === stalledRunbook && advice === ''
 
 /** undefined if the status names no group. */
 export function groupsCard(status: Status, links: Links): Html | undefined {

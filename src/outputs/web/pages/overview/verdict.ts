@@ -1,18 +1,16 @@
 /** The overview's first card: the verdict, every next step with its reason, and the other problems. */
-import { textOf } from '../../../../answers/advice/sentences.ts'
 import { elapsedText } from '../../../../model/text/elapsed.ts'
-import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import type { Incident } from '../../../../model/records/incident.ts'
-import { count, fullList } from '../../../../model/text/text.ts'
+import { count } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { categories } from '../../../report/summary.ts'
 import { timeSince, utc } from '../../../report/time.ts'
-import { advisesStart, type Finding } from '../../../../answers/status/finding.ts'
-import { partsOfWhy, type Status, type StepStatus } from '../../../../answers/status/status-json.ts'
+import type { Finding } from '../../../../answers/status/finding.ts'
+import { otherProblems } from '../../../../answers/status/sections.ts'
+import type { Brief, Status } from '../../../../answers/status/status-json.ts'
 import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, runbookLink, symbolOf, type Level, type Links } from '../layout.ts'
-import { isInGroupsCard } from './groups.ts'
 import { foldOut, thousands } from './parts.ts'
 
 /** An outage has many consequences, and each is a finding. More of them would push the nodes off the first screen. */
@@ -23,8 +21,8 @@ const maxShortSummary = 120
 
 export function verdictCard(status: Status, ongoing: Incident | undefined, links: Links): Html {
   const { summary, advice, adviceBesideSteps = advice, nextSteps, findings, highRisk, turns = [] } = status
-  const [main, ...rest] = findings.filter(({ severity }) => severity !== 'note')
-  const others = rest.filter((finding) => !isInGroupsCard(finding))
+  const main = findings.find(({ severity }) => severity !== 'note')
+  const others = otherProblems(status)
   const { service } = status.cluster
   const level = shownLevel(status)
   const isAtHighRisk = highRisk !== undefined
@@ -33,7 +31,7 @@ export function verdictCard(status: Status, ongoing: Incident | undefined, links
   return markup`<section class="card verdict ${level}${isAtHighRisk && ' at-risk'}" id="verdict" aria-label="Verdict">
 <p class="verdict-head">${badge(level)} ${isAtHighRisk && highRiskBadge(links)}${ongoing && incidentLine(ongoing, Date.parse(status.time), links)}<span class="verdict-links">${runbookLink(main?.runbook, links)}</span></p>
 <div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${sentence(summary)}</h1></div>
-${stepList(nextSteps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
+${stepList(status.brief?.steps ?? nextSteps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
 ${
   turns.length > 0 &&
   lines(
@@ -46,7 +44,7 @@ ${
   others.length > 0 &&
   lines(
     'also',
-    others.map((finding) => findingItem(finding, nextSteps, links)),
+    others.map((finding) => findingItem(finding, links)),
     'problem',
   )
 }${service && markup`<p class="quiet" id="service">${service.text}</p>`}
@@ -78,39 +76,14 @@ function aboutCluster({ cluster: { mode }, partitions: { total }, migration }: S
   return mode && markup`<p class="quiet">A cluster in ${modeNames[mode]} mode${size}.</p>`
 }
 
-/** A caution that ends several steps is said once below the list. */
-function stepList(steps: readonly StepStatus[]): HtmlValue {
-  if (steps.length === 0) return undefined
-  const split = steps.map(({ text, why, [partsOfWhy]: parts }, index) => {
-    return {
-      number: index + 1,
-      text,
-      why,
-      reason: textOf(parts?.explanations ?? []),
-      caution: textOf(parts?.precautions ?? []),
-    }
-  })
-  const shared = [...groupBy(split, ({ caution }) => caution)].filter(
-    ([caution, same]) => caution !== '' && same.length > 1,
-  )
-  const items = split.map(({ text, why, reason, caution }) => {
-    const isShared = shared.some(([sharedCaution]) => sharedCaution === caution)
-    return markup`<li><strong>${sentence(text)}</strong> ${sentence(isShared ? reason : why)}</li>`
-  })
-  const cautions = shared.map(
-    ([caution, same]) => markup`<p>Steps ${fullList(same.map(({ number }) => number))}: ${sentence(caution)}</p>`,
-  )
-  return markup`<ol id="steps" aria-label="Next steps">${items}</ol>${cautions}`
+function stepList(steps: Brief['steps']): HtmlValue {
+  const items = steps.map(({ text, why }) => markup`<li><strong>${sentence(text)}</strong> ${sentence(why)}</li>`)
+  return items.length > 0 && markup`<ol id="steps" aria-label="Next steps">${items}</ol>`
 }
 
-function findingItem(finding: Finding, steps: readonly StepStatus[], links: Links): Html {
-  const { severity, text, advice, runbook } = finding
-  // The steps give the order in which to start servers. A finding's own "Start brokers 2 and 3" would blur it.
-  const isRepeated = steps.some(
-    ({ text: step, action }) => step === advice || (action === 'start' && finding[advisesStart] === true),
-  )
+function findingItem({ severity, text, advice, runbook }: Finding, links: Links): Html {
   const symbol = symbolOf(severity === 'note' ? 'unknown' : severity)
-  return markup`<li>${symbol}<span class="unseen">${severity}:</span> ${sentence(text)} ${!isRepeated && markup`<span class="quiet">${sentence(advice)}</span>`}${runbookLink(runbook, links)}</li>`
+  return markup`<li>${symbol}<span class="unseen">${severity}:</span> ${sentence(text)} ${advice !== '' && markup`<span class="quiet">${sentence(advice)}</span>`}${runbookLink(runbook, links)}</li>`
 }
 
 function lines(id: string, items: readonly Html[], noun: string): HtmlValue {

@@ -1,0 +1,101 @@
+import { describe, expect, it } from 'vitest'
+import { statusText, verdictLine } from '../../../src/answers/status/text.ts'
+import type { FailureReason } from '../../../src/model/helpers/result.ts'
+import { wordCount } from '../../../src/model/text/text.ts'
+import { dead, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
+import { scenes } from '../../../testbed/scenes/scenes.ts'
+import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { all, answering, onBrokerHosts, statusIn, stepsIn } from '../../support/outages.ts'
+import { wordingOf } from '../../support/wording.ts'
+
+it.each(Object.entries(scenes))('the first line has at most 45 words in the scene %s', (_, scene) => {
+  expect(wordCount(verdictLine(statusIn(scene())))).toBeLessThanOrEqual(45)
+})
+
+it.each(Object.entries(pageScenes))('the first line has at most 45 words in the page scene %s', (_, play) => {
+  const cluster = new SimulatedCluster({ brokers: 3 }).run(4)
+  play(cluster)
+  expect(wordCount(verdictLine(statusIn(cluster.store)))).toBeLessThanOrEqual(45)
+})
+
+/** The metadata once Kafka lists only these brokers. */
+function metadata(brokers: readonly number[]) {
+  const on = (...replicas: number[]) => {
+    const isr = replicas.filter((id) => brokers.includes(id))
+    return { replicas, leader: isr[0] ?? -1, isr: isr.length > 0 ? isr : replicas.slice(-1) }
+  }
+  const offsets = Array.from({ length: 50 }, (_, i) => on((i % 3) + 1))
+  const topics = { __consumer_offsets: offsets, 'test-topic': [on(2, 3), on(3, 1), on(1, 2)] }
+  return topology({ brokers, controllerId: 3, topics })
+}
+
+const healthy = () =>
+  new TestStore()
+    .receives('liveness', answering(all))
+    .receives('topology', metadata(all))
+    .receives('configs', configs({ __consumer_offsets: 1, 'test-topic': 1 }))
+    .receives('reassignments', { access: 'granted', partitions: [] })
+    .receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
+
+const survivor = up({ controllerId: 3, brokerIds: [2, 3] })
+
+const oneLost = (reason: FailureReason) =>
+  healthy()
+    .pass(1_000)
+    .receives('liveness', liveness({ 1: down(reason), 2: survivor, 3: survivor }))
+    .receives('zookeeper', onBrokerHosts(dead(reason), follows(), leads(1)))
+    .pass(500)
+    .receives('topology', metadata([2, 3]))
+
+const twoLost = (reason: FailureReason, third = survivor) =>
+  oneLost(reason)
+    .pass(1_000)
+    .receives('liveness', liveness({ 1: down(reason), 2: down(reason), 3: third }))
+    .receives('zookeeper', onBrokerHosts(dead(reason), dead(reason), notServing))
+    .pass(500)
+    .receives('topology', metadata([2, 3]))
+
+const textIn = (store: TestStore): string => statusText(statusIn(store))
+
+describe('three hosts, each with a broker and a ZooKeeper server', () => {
+  it('can be read at a glance', async () => {
+    const texts = [
+      ['one node killed', textIn(oneLost('refused'))],
+      ['two nodes killed', textIn(twoLost('refused'))],
+      ['one host cut off', textIn(oneLost('timeout'))],
+      ['two hosts cut off', textIn(twoLost('timeout'))],
+      ['the last broker hangs', textIn(twoLost('timeout', down('hung')))],
+    ] as const
+    for (const [, text] of texts) expect(wordCount(text)).toBeLessThan(280)
+    await expect(wordingOf(texts)).toMatchFileSnapshot('__snapshots__/lost-nodes.txt')
+  })
+
+  it("keeps its words when a probe's error code changes", () => {
+    const [timedOut, unrouted] = [statusIn(twoLost('timeout')), statusIn(twoLost('no_route'))]
+    expect(unrouted).toMatchObject({ summary: timedOut.summary, advice: timedOut.advice, brief: timedOut.brief })
+  })
+
+  const electing = onBrokerHosts(notServing, notServing, notServing)
+  const probes = liveness({ 1: up(), 2: up(), 3: down('hung') })
+  const healed = () =>
+    twoLost('timeout', down('hung')).pass(500).receives('liveness', probes).receives('zookeeper', electing)
+
+  it('only waits in the seconds after the repair', () => {
+    const elected = healed()
+      .pass(500)
+      .receives('zookeeper', onBrokerHosts(follows(6), follows(6), leads(2, 6)))
+    for (const store of [healed(), elected]) {
+      expect(stepsIn(store).filter((step) => !step.startsWith('wait'))).toEqual([])
+      expect(textIn(store)).not.toMatch(/restart it|Check the network/)
+    }
+  })
+
+  it('suspects the network if the election does not end', () => {
+    const store = healed()
+    for (let i = 0; i < 16; i++) store.pass(1_000).receives('liveness', probes).receives('zookeeper', electing)
+    expect(stepsIn(store)[0]).toMatch(/^check_network .*no_majority/)
+  })
+})
