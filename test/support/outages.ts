@@ -94,7 +94,8 @@ export function statusIn({ state }: TestStore): Status {
 }
 
 /** The verdict with all of its advice, as a fleet's list shows it. */
-export const wholeVerdict = ({ level, summary, advice }: Status): string => verdictLine({ level, summary, advice })
+export const wholeVerdict = ({ level, summary, advice }: Pick<Status, 'level' | 'summary' | 'advice'>): string =>
+  verdictLine({ level, summary, advice })
 
 /** The next steps in short form. `start 2|3 (awaited)` means either broker, and `2&3` means both. */
 export function stepsIn({ state }: TestStore): readonly string[] {

@@ -58,7 +58,7 @@ async function sampleUntilExit(exporter: Exporter, samples: Sample[]): Promise<v
     const status = await readStatus(exporter.url).catch(() => undefined)
     if (status !== undefined) {
       const { level, summary, advice, nextSteps } = status
-      const headline = `${level.toUpperCase()}: ${summary} ${advice}`.trim()
+      const headline = `${level.toUpperCase()}: ${summary} ${status.brief?.action ?? advice}`.trim()
       samples.push({ at: Date.now(), level, headline, firstStep: nextSteps[0]?.text ?? '(none)' })
     }
     await sleep(SAMPLE_EVERY_MS)

@@ -52,22 +52,19 @@ export function stepsOf(
       lead: action === ownAdvice ? '' : ownAdvice,
       steps: withEachThingOnce(worded),
       remark,
-      also: problems.flatMap((finding): readonly Finding[] => {
-        const { text, rest = text, steps: own = [] } = finding
-        // The list has the order in which to start servers. A finding's own "Start brokers 2 and 3" would blur it.
-        const further = unlisted(own, [...listed, ...omitted]).filter(
-          (step) => !isRecovery(step) && step.action !== 'wait',
-        )
-        const todo = own.length === 0 ? finding.advice : adviceOf(further, state, option)
-        // In `check`, a doubt can displace the headline, which then has to be shown here.
-        const isCovered = headline?.rest !== undefined && todo === ''
-        const shown =
-          finding === headline
-            ? { text: finding.rest ?? '', advice: '' }
-            : { text: isCovered ? rest : text, advice: todo }
-        return shown.text === '' ? [] : [{ ...publicFinding(finding), ...shown }]
-      }),
+      also: problems.map(unsaidOf).filter(({ text }) => text !== ''),
     },
+  }
+
+  function unsaidOf(finding: TypedFinding): Finding {
+    const { text, rest, steps: own = [] } = finding
+    if (finding === headline) return publicFinding({ ...finding, text: rest ?? '', advice: '' })
+    // The list has the order in which to start servers. A finding's own "Start brokers 2 and 3" would blur it.
+    const further = unlisted(own, [...listed, ...omitted]).filter((step) => !isRecovery(step) && step.action !== 'wait')
+    const todo = own.length === 0 ? finding.advice : adviceOf(further, state, option)
+    // In `check`, a doubt can displace the headline that covered this finding.
+    const isCovered = rest !== undefined && headline?.rest !== undefined && todo === ''
+    return publicFinding({ ...finding, text: isCovered ? rest : text, advice: todo })
   }
 }
 
@@ -88,12 +85,11 @@ function firstActions(state: State, { step, instruction, precautions }: Worded):
   const action = isForHosts
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
     : instruction
-  // A look at a host replaces no disk, but it may start a broker.
-  const ofData = cautionsBeside(state, []).filter(
-    ({ against }) => against === 'start' || (against === 'change' && !isForHosts),
-  )
   const canDoHarm = justifiedBy[step.action] !== 'any'
-  const cautions = unsaid(withEachCautionOnce([...(canDoHarm ? precautions : []), ...ofData]), [instruction])
+  // A look at a host replaces no disk, but it may start a broker.
+  const own = isForHosts ? [] : precautions.filter((each) => canDoHarm || isCaution(each))
+  const againstStarts = cautionsBeside(state, []).filter(({ against }) => against === 'start')
+  const cautions = unsaid(withEachCautionOnce([...own, ...againstStarts]), [instruction])
   return [textOf([action, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]
 }
 

@@ -23,10 +23,11 @@ export function withWholeImpact(state: State, findings: readonly TypedFinding[])
   const impact = outages.includes(first) ? impactSentence(state, outages) : undefined
   const counted = impact === undefined ? [] : outages
   const headline = headlineSentences(state, first, findings, impact)
+  const lostQuorum = findings.slice(1).find(({ kind }) => kind === 'quorum_lost')
   const said = new Set(headline)
   return findings.map((finding) => {
     const { kind, parts: { causes = [], figures = [] } = {} } = finding
-    const isNamed = kind === 'quorum_lost' || (kind === 'broker_down' && finding.serves !== true)
+    const isNamed = finding === lostQuorum || kind === 'broker_down'
     if (finding !== first && !isNamed && !counted.includes(finding)) return finding
     const rest = [...causes, ...figures].filter((each) => !said.has(each))
     for (const each of rest) said.add(each)

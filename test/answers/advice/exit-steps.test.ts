@@ -273,8 +273,8 @@ describe('a connection that times out may lead to a paused process', () => {
     ['broker', withBroker],
     ['ZooKeeper', withZookeeper],
   ])('%s', (_, scene) => {
-    expect(adviceIn(scene('timeout'))).toContain('if the process is paused, resume it; otherwise check the host')
-    expect(nodesIn(scene('timeout'))).toContain('the process may be paused, or the host or the network may be down')
+    expect(adviceIn(scene('timeout'))).toContain('If the process is paused, resume it; otherwise check the host')
+    expect(nodesIn(scene('timeout'))).toContain('unreachable')
     expect(`${adviceIn(scene('no_route'))} ${nodesIn(scene('no_route'))}`).not.toContain('paused')
   })
 })

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { statusText, verdictLine } from '../../../src/answers/status/text.ts'
+import type { TargetState } from '../../../src/model/facts/liveness.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import { wordCount } from '../../../src/model/text/text.ts'
 import { dead, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
@@ -50,7 +51,7 @@ const oneLost = (reason: FailureReason) =>
     .pass(500)
     .receives('topology', metadata([2, 3]))
 
-const twoLost = (reason: FailureReason, third = survivor) =>
+const twoLost = (reason: FailureReason, third: TargetState = survivor) =>
   oneLost(reason)
     .pass(1_000)
     .receives('liveness', liveness({ 1: down(reason), 2: down(reason), 3: third }))

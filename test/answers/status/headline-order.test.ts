@@ -23,18 +23,22 @@ function afterTheCrash(orders: number, testReplicas: readonly number[], tests = 
 describe('the headline of several outages', () => {
   it('goes to 18 partitions that reject writes, not to a topic with one replica', () => {
     const { summary, findings, broken } = afterTheCrash(18, [3])
-    expect(summary).toMatch(/rejected by 18 partitions of orders/)
+    expect(summary).toMatch(/^19 partitions of 2 topics take no writes/)
+    expect(findings[0]?.runbook).toBe('KafkaPartitionsUnderMinIsr')
     expect(findings[1]?.text).toBe('Partition test-0 has no leader.')
     expect(broken.map(({ topic }) => topic)).toEqual(['orders', 'test'])
   })
 
-  it('stays with a replicated partition that is offline, and names the larger outage', () => {
-    expect(afterTheCrash(18, [3, 1]).summary).toMatch(/^Partition test-0 has no leader\. 18 partitions of orders/)
+  it('stays with a replicated partition that is offline, and counts the larger outage', () => {
+    const { summary, findings } = afterTheCrash(18, [3, 1])
+    expect(summary).toMatch(/^19 partitions of 2 topics take no writes/)
+    expect(findings[0]?.runbook).toBe('KafkaPartitionsLeaderless')
   })
 
   it('stays with the offline partitions if they are more', () => {
-    expect(afterTheCrash(2, [3], 5).summary).toBe(
-      '5 partitions of test have no leader. Writes with acks=all fail or wait on all 7 partitions. Broker 3 does not answer.',
-    )
+    expect(afterTheCrash(2, [3], 5).findings[0]).toMatchObject({
+      text: '7 partitions of 2 topics take no writes with acks=all. Broker 3 does not answer.',
+      runbook: 'KafkaPartitionsLeaderless',
+    })
   })
 })

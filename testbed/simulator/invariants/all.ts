@@ -17,6 +17,7 @@ import {
 import {
   alertsAgreeWithStatus,
   checkAgreesWithStatus,
+  firstLineIsShort,
   levelAgreesWithCounts,
   seriesAgreeWithStatus,
 } from './one-verdict.ts'
@@ -47,6 +48,7 @@ export const invariants: readonly Invariant[] = [
   { number: 2, check: stepsAgreeOnFailover, graceMs: bounds.recoveryMs },
   { number: 3, check: seriesAgreeWithStatus },
   { number: 3, check: levelAgreesWithCounts, isCheap: true },
+  { number: 3, check: firstLineIsShort, isCheap: true },
   { number: 3, check: checkAgreesWithStatus },
   { number: 3, check: alertsAgreeWithStatus },
   { number: 4, check: noCriticalWhileServed, isCheap: true },

@@ -41,6 +41,12 @@ export function* levelAgreesWithCounts({ outputs }: Moment): Iterable<Objection>
     yield ['the level is ok without a quorum', summary]
 }
 
+export function* firstLineIsShort({ outputs }: Moment): Iterable<Objection> {
+  const { level, summary, advice, brief } = outputs.status
+  const line = `${level}: ${summary} ${brief?.action ?? advice}`.trim()
+  if (line.split(' ').length > 45) yield ['the first line has over 45 words', line]
+}
+
 /** `check` adds risks and its own doubts, so it may be stricter. It is never milder, and has the same outages. */
 export function* checkAgreesWithStatus({ outputs }: Moment): Iterable<Objection> {
   const { level, summary } = outputs.status

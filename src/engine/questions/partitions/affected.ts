@@ -97,7 +97,7 @@ function entriesOf({ layout }: PartitionHealth, ranks: Uint8Array): TopicFault[]
 function byUrgency(partitions: PartitionTable): (a: TopicFault, b: TopicFault) => number {
   const severity = ({ fault }: TopicFault): number => faults.indexOf(fault)
   const audience = ({ topic }: TopicFault): number => (isCanary(partitions, topic.first) ? 2 : Number(topic.internal))
-  return (a, b) => severity(a) - severity(b) || audience(a) - audience(b) || b.count - a.count
+  return (a, b) => audience(a) - audience(b) || severity(a) - severity(b) || b.count - a.count
 }
 
 export function totalsByFault(entries: readonly TopicFault[]): readonly FaultTotal[] {

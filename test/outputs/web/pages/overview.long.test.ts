@@ -1,7 +1,7 @@
 /** What the overview says in each state of a cluster. test/suites/browser checks how it looks. */
 import request from 'supertest'
 import { describe, expect, it } from 'vitest'
-import { partsOfWhy, type Status } from '../../../../src/answers/status/status-json.ts'
+import { type Status } from '../../../../src/answers/status/status-json.ts'
 import type { WebDeps } from '../../../../src/outputs/web/contract.ts'
 import { routes } from '../../../../src/outputs/web/routes.ts'
 import { depsOf, hugeOutage, pageScenes, played } from '../../../../testbed/scenes/page-scenes.ts'
@@ -62,28 +62,14 @@ describe('the verdict', () => {
     expect(/(?:Incident|Maintenance) since \d\d:\d\d:\d\d UTC/.test(verdict)).toBe(level !== 'ok')
   })
 
-  it('lists the steps in order, and says a caution that several share once', async () => {
-    const start = (id: string, why: string) =>
-      ({
-        action: 'start',
-        kind: 'broker',
-        targets: [id],
-        needed: 1,
-        reason: 'down',
-        text: `Start broker ${id}.`,
-        why,
-        [partsOfWhy]: {
-          explanations: [{ text: why.replace(' Keep its disk.', '') }],
-          precautions: why.endsWith('Keep its disk.') ? [{ text: 'Keep its disk.' }] : [],
-        },
-      }) as const
-    const nextSteps = [
-      start('2', 'It leads. Keep its disk.'),
-      start('1', 'It is down.'),
-      start('3', 'It follows. Keep its disk.'),
+  it('lists the steps in order', async () => {
+    const steps = [
+      { text: 'Start broker 2.', why: 'It leads. Keep its disk.' },
+      { text: 'Start broker 1.', why: 'It is down.' },
     ]
-    expect(cardOf(await withStatus({ nextSteps }), 'verdict')).toContain(
-      'Start broker 2. It leads. Start broker 1. It is down. Start broker 3. It follows. Steps 1 and 3: Keep its disk.',
+    const brief = { action: '', lead: '', steps, remark: '', also: [] }
+    expect(cardOf(await withStatus({ brief }), 'verdict')).toContain(
+      'Start broker 2. It leads. Keep its disk. Start broker 1. It is down.',
     )
   })
 
