@@ -8,6 +8,7 @@ import { directoryText, plainAction, targetsText, type Words } from './step-word
 export function loggedErrorText(step: Step): string | undefined {
   const { error, hasStartFailed } = step
   const quote = error === undefined ? '' : `: "${error}"`
+  if (step.reason === 'start_interrupted') return `A signal ended the last start of ${targetsText(step)}.`
   if (hasStartFailed === true && step.reason !== 'pod_waiting')
     return `The last start of ${targetsText(step)} failed${quote}.`
   return error === undefined ? undefined : `The log of ${targetsText(step)} says${quote}.`

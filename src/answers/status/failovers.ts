@@ -188,6 +188,7 @@ function lastCauseText(state: Situation, broker: number): string | undefined {
   if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))
     return undefined
   if (isDisprovedByStart(reason, startError) && outageOf(state, 'broker', broker) === undefined) return undefined
+  if (reason === 'start_interrupted') return 'Check whether a liveness probe or a start timeout stops it too early.'
   // The finding's own sentence has the cause.
   if (cannotStart(state, broker)) return 'Fix the cause before the next start.'
   return `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
