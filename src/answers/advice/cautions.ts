@@ -9,7 +9,6 @@ import type { Problem } from './next-steps.ts'
 import { idsOf, type Step } from './recovery.ts'
 import { degradedAdvice, type DegradedAdvice } from './replication-faults.ts'
 import { caution, type Caution } from './sentences.ts'
-import { runningBrokersText } from './shared-cautions.ts'
 import { registryName } from './step-words.ts'
 
 export type Cautions = (situation: Situation, problem: Problem) => readonly Caution[]
@@ -49,9 +48,7 @@ export const ofLostQuorum: Cautions = (situation) => {
     ({ kind, member }) => kind === 'controller' && isCombinedController(situation, member),
   )
   const mayRun = situation.judgement.reachable === true || situation.judgement.brokers.size === 0
-  return mayRun && !needsRestart
-    ? [caution('stop', `Do not restart ${runningBrokersText(situation)}.`, 'running_brokers')]
-    : []
+  return mayRun && !needsRestart ? [caution('stop', 'Do not restart running brokers.', 'running_brokers')] : []
 }
 
 /** The warnings against stopping the degraded brokers that these steps are about. */

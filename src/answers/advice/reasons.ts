@@ -170,14 +170,14 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   new_disk: { why: 'A controller with a new directory id is only an observer.', words: newVoterWords },
   catching_up: {
     why: 'Replicas are catching up.',
-    words: (step, situation) =>
+    words: (step) =>
       step.kind === 'controller'
         ? {
             instruction: `Wait for ${targetsText(step)} to catch up with the metadata log.`,
             details: ['If the lag does not shrink, check the disk and the network there.'],
             cautions: [],
           }
-        : isrRecoveryWords(step, situation),
+        : isrRecoveryWords(step),
   },
   out_of_sync: { why: 'Replicas are out of sync.', words: isrRecoveryWords },
   not_catching_up: {
@@ -238,11 +238,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
               `If the stall lasts longer, check the log of ${targetsText(step)}.`,
             ],
       cautions: [
-        caution(
-          'stop',
-          `Do not restart ${sparedBrokers(step, situation)} until the cause is known.`,
-          'brokers_until_fixed',
-        ),
+        caution('stop', `Do not restart ${sparedBrokers(step)} until the cause is known.`, 'brokers_until_fixed'),
       ],
     }),
   },
@@ -293,7 +289,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       details: [
         "If it works, look in the brokers' logs for failed authentication, or for a quorum that has lost its data.",
       ],
-      cautions: [caution('stop', `Do not restart ${sparedBrokers(step, situation, 'any broker')}.`, 'running_brokers')],
+      cautions: [caution('stop', `Do not restart ${sparedBrokers(step, 'any broker')}.`, 'running_brokers')],
     }),
   },
   znodes_lost: { why: "ZooKeeper has lost the cluster's data.", words: znodesLostWords },
@@ -304,7 +300,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   not_electing: {
     why: 'The controller is not electing leaders.',
-    words: (step, situation) =>
+    words: (step) =>
       step.action === 'restart'
         ? { ...plainAction(step), because: 'another controller then takes over' }
         : {
@@ -313,7 +309,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
             cautions: [
               caution(
                 'stop',
-                `Do not restart ${sparedBrokers(step, situation, 'any broker')} until a new controller is elected.`,
+                `Do not restart ${sparedBrokers(step, 'any broker')} until a new controller is elected.`,
                 'brokers_until_fixed',
               ),
             ],

@@ -60,10 +60,10 @@ export const unlessRequestIsStuck =
     return { instruction: `Check the disks of ${brokers(stuck)}, and take a thread dump (jstack).`, cautions: [] }
   }
 
-export function isrRecoveryWords(step: Step, situation: Situation): StepWords {
+export function isrRecoveryWords(step: Step): StepWords {
   const noRestart = caution(
     'stop',
-    `Do not restart ${sparedBrokers(step, situation)} until the ISR has recovered.`,
+    `Do not restart ${sparedBrokers(step)} until the ISR has recovered.`,
     'brokers_until_in_sync',
   )
   return { instruction: noRestart, cautions: [noRestart] }

@@ -66,15 +66,8 @@ export function possiblyRunning(situation: Situation): readonly number[] {
   )
 }
 
-/** Names the broker if only one runs. One that does not answer is not named, because a step may bring it back. */
-export function runningBrokersText(situation: Situation, plural = 'running brokers'): string {
-  const running = possiblyRunning(situation)
-  const areUp = running.every((id) => situation.judgement.brokers.get(id)?.state === 'up')
-  return running.length === 1 && areUp ? brokers(running) : plural
-}
-
-/** The brokers that a step's "Do not restart" is about. */
-export function sparedBrokers({ beside }: Step, situation: Situation, otherwise = 'brokers'): string {
+/** The brokers that a step's "Do not restart" is about. It names none, so that it stays true in an old alert. */
+export function sparedBrokers({ beside }: Step, otherwise = 'brokers'): string {
   if (beside === 'restart') return 'other brokers'
-  return runningBrokersText(situation, beside === 'start' ? 'running brokers' : otherwise)
+  return beside === 'start' ? 'running brokers' : otherwise
 }

@@ -46,12 +46,21 @@ export function subjectOf(
   }
 }
 
+/** `2 partitions of orders and 33 internal partitions`: one sum would hide the users' topic. */
+function withUsersFirst(health: PartitionHealth, matches: (row: number) => boolean): PartitionSubject {
+  const { topics, topicOf } = health.layout
+  const all = subjectOf(health, matches)
+  const ofUsers = subjectOf(health, (row) => matches(row) && topics[topicOf[row] ?? -1]?.internal !== true)
+  if (ofUsers.count === 0 || ofUsers.count === all.count) return all
+  return { ...all, text: `${ofUsers.text} and ${count(all.count - ofUsers.count, 'internal partition')}` }
+}
+
 const subjectsByState = memoize<PartitionHealth, Map<number, PartitionSubject>>(() => new Map())
 
 /** Names the partitions that are in a health state. */
 export function subjectIn(health: PartitionHealth, state: number): PartitionSubject {
   const subjects = subjectsByState(health)
-  const subject = subjects.get(state) ?? subjectOf(health, (row) => health.state[row] === state)
+  const subject = subjects.get(state) ?? withUsersFirst(health, (row) => health.state[row] === state)
   subjects.set(state, subject)
   return subject
 }

@@ -73,12 +73,17 @@ function afterSummary(alert: Alert, text: string, state: State): string {
   return repeatsSummary ? `${capitalize(titleOf(alert))}${text.slice(summary.length)}` : text
 }
 
+/** A stall's own text names its groups. A lost quorum pages first, with the clients of the pages that follow from it. */
+function areClientsNamed({ name }: Alert, { judgement }: State): boolean {
+  const mayFollowQuorum = name === 'KafkaControllerUnableToAct' || name === 'KafkaPartitionLeadersUnreachable'
+  return name === 'KafkaConsumerGroupsStalled' || (mayFollowQuorum && judgement.lostQuorums.size > 0)
+}
+
 export function briefOf(alert: Alert, { text, advice }: AlertText, state: State): Brief {
   const { name, holds } = alert
   const isOfCluster = holds === true && isFixedByNextSteps(name)
   const steps = isOfCluster ? firstStepsOf(state) : ''
-  const namesItsClients = name === 'KafkaConsumerGroupsStalled'
-  const clients = isOfCluster && !namesItsClients ? affectedOf(state) : ''
+  const clients = isOfCluster && !areClientsNamed(alert, state) ? affectedOf(state) : ''
   const affected = clients && `Affected: ${clients}`
   if (steps === '')
     return {

@@ -888,7 +888,7 @@ describe('what explains the verdict', () => {
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
     expect(`${findings[2]?.text} -> ${findings[2]?.advice}`).toMatchInlineSnapshot(
-      `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart broker 1."`,
+      `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart running brokers."`,
     )
     expect(headlineIn(combined({ 3: down() }).repeatsMetadata())).toMatchInlineSnapshot(
       `"critical: Partition t-2 is led by broker 3, which does not answer. 2 partitions of t also accept no writes with acks=all. -> Other brokers take over in 9 s."`,

@@ -25,14 +25,18 @@ interface Kind {
   readonly isTrue: (found: Found, moment: Moment) => boolean
 }
 
-const PARTITIONS = String.raw`(?:(?<count>\d+) partitions?(?: of (?:\d+ topics?|\S+))?|partition (?<name>\S+-\d+))`
+const PARTITIONS = String.raw`(?:(?<count>\d+) partitions?(?: of (?:\d+ topics?|\S+))?|partition (?<name>\S+-\d+))(?: and (?<internal>\d+) internal partitions?)?`
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, min: 60_000, h: 3_600_000 }
 
 /** Whether one of the sets has the stated size, or the stated partition. Without a broker that answers, nothing refutes it. */
-function isOneOf({ count, name }: Found, moment: Moment, ...sets: readonly (readonly Partition[])[]): boolean {
+function isOneOf(
+  { count, name, internal = '0' }: Found,
+  moment: Moment,
+  ...sets: readonly (readonly Partition[])[]
+): boolean {
   const fits = (set: readonly Partition[]): boolean =>
     name === undefined
-      ? set.length === Number(count)
+      ? set.length === Number(count) + Number(internal)
       : set.some(({ topic, partition }) => `${topic}-${partition}` === name)
   return moment.partitions.length === 0 || sets.some(fits)
 }
