@@ -70,7 +70,7 @@ it('names the broker to start first when partitions are offline', async () => {
   await kafka.send({ do: 'kill', broker: 2, elect: true })
   await expect.poll(() => value('kafka_ha_leaderless_partitions')).toBe(2)
   await expect.poll(async () => (await status()).nextSteps[0]).toMatchObject({ action: 'start', targets: ['2'] })
-  expect(await printedStatus()).toMatch(/^2 CRITICAL: 2 partitions/)
+  expect(await printedStatus()).toMatch(/^2 CRITICAL: 2 (of \d+ )?partitions/)
   expect(await exporter.text('/')).toContain('Start broker 2')
 })
 

@@ -290,6 +290,7 @@ it('escapes all external text, and replaces invisible and bidirectional characte
       ...deps.status(),
       summary: evil,
       adviceBesideSteps: evil,
+      brief: undefined,
       version: evil,
       findings: [0, 1].map(() => ({ severity: 'critical', text: evil, advice: evil, runbook: evil })),
       cluster: { name: evil, id: evil },
