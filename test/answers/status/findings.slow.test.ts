@@ -597,7 +597,7 @@ describe('a killed broker in ZooKeeper mode', () => {
   it('gets no warning against an early start when its host is unreachable', () => {
     const servers = statusIn(killed(8_000, 'timeout')).nodes.flatMap((node) => node.servers)
     expect(servers.find(({ name }) => name === 'broker 2')?.text).toMatchInlineSnapshot(
-      `"unreachable (connection timed out): the process may be paused, or the host or the network may be down. Its ZooKeeper session expires in 10 s"`,
+      `"unreachable. Its ZooKeeper session expires in 10 s"`,
     )
   })
 
@@ -883,7 +883,7 @@ describe('what explains the verdict', () => {
   it('knows immediately that failover is impossible when most combined nodes have died', () => {
     const { summary, advice, findings } = statusIn(combined({ 2: down(), 3: down('closed') }).repeatsMetadata())
     expect(summary).toMatchInlineSnapshot(
-      `"2 partitions of t are led by brokers 2 and 3, which do not answer. Writes with acks=all fail or wait on all 3 partitions. Failover is impossible: Kafka's controllers have no quorum."`,
+      `"All 3 partitions of t take no writes with acks=all. Brokers 2 and 3 do not answer. Kafka's controllers have no quorum."`,
     )
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
@@ -891,7 +891,7 @@ describe('what explains the verdict', () => {
       `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart running brokers."`,
     )
     expect(headlineIn(combined({ 3: down() }).repeatsMetadata())).toMatchInlineSnapshot(
-      `"critical: Partition t-2 is led by broker 3, which does not answer. 2 partitions of t also accept no writes with acks=all. -> Other brokers take over in 9 s."`,
+      `"critical: All 3 partitions of t take no writes with acks=all. Broker 3 does not answer. -> Other brokers take over in 9 s."`,
     )
   })
 
