@@ -98,6 +98,12 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   if (awaited.some(({ kind, id }) => currentAttempt(situation, kind, id)?.shownBy === 'log'))
     return ['If the log has gone quiet, check that the process still runs.']
   const servers = steps.filter(({ action }) => action === 'start').flatMap(serversOf)
+  const isOnceInterrupted = ({ kind, id }: ServerName): boolean => {
+    const life = lifeOf(situation, kind, id)
+    return life?.state === 'down' && life.outage?.phase === 'interrupted'
+  }
+  if (servers.some(isOnceInterrupted))
+    return ['A signal ended the last start: check for a liveness probe or a start timeout.']
   const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
   const isPromised = ({ kind, id }: ServerName): boolean =>
     promised.some((each) => lifeOf(situation, each.kind, each.id) === lifeOf(situation, kind, id))

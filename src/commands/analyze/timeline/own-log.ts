@@ -15,7 +15,7 @@ export interface Downtime {
   readonly until: number | undefined
   /** The lines that log a shutdown request, a completed shutdown or a fatal error. */
   readonly exitLines: readonly TimedEvent[]
-  /** The last fatal error of a start that failed in this period. */
+  /** The last fatal error or signal that ended a start in this period. */
   readonly failedStart?: TimedEvent | undefined
   readonly lastLine: Proof | undefined
   readonly start: TimedEvent | undefined
@@ -176,6 +176,8 @@ class LifeCycleTracker {
   #open: MutableDowntime | undefined
   /** The time at which the restarting process first took part in an election. */
   #electingSince: number | undefined
+  /** The downtime in which a broker has logged its start. A separate controller or ZooKeeper is up once it votes. */
+  #withBrokerStart: MutableDowntime | undefined
 
   constructor(files: readonly LogFileFacts[], initialStart: TimedEvent | undefined, isStarting: boolean) {
     this.#files = files
@@ -186,7 +188,8 @@ class LifeCycleTracker {
   add(event: TimedEvent, pause: Pause | undefined, previous: TimedEvent | undefined): void {
     const name = event.event
     this.#inferMissingStart(event)
-    if (this.#open !== undefined && this.#isRestarting && isFatalEvent(event)) {
+    const endsStart = isFatalEvent(event) || (name === 'kafka_signal' && this.#withBrokerStart === this.#open)
+    if (this.#open !== undefined && this.#isRestarting && endsStart) {
       this.#open.failedStart = event
       // The controller of a combined node joins the quorum before the broker fails. The node was never back.
       this.#electingSince = undefined
@@ -256,6 +259,7 @@ class LifeCycleTracker {
       this.#open = this.#begin(lastLine?.at ?? previous?.at ?? event.at, lastLine)
     }
     this.#open.start ??= event
+    if (event.event === 'kafka_starting') this.#withBrokerStart = this.#open
   }
 
   #onPossibleExit(event: TimedEvent): void {
