@@ -10,7 +10,7 @@ import { crash, fault, noWrites, told } from '../../answers/incidents/records.ts
 import { onBrokerHosts, rf3, running } from '../../support/outages.ts'
 
 function twoHostsCut() {
-  const partitions = [rf3(1), rf3(2), rf3(3)]
+  const partitions = [rf3(1), rf3(2), rf3(3), { leader: 1, replicas: [1], isr: [1] }]
   const store = running(partitions).receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
   for (let second = 0; second < 12; second++)
     store
@@ -31,6 +31,7 @@ it('each alert names the hosts, and no running broker in its caution', async () 
   for (const text of texts)
     expect(text.match(/hosts? kafka\d (is|and kafka2 are) unreachable/gi) ?? [], text).toHaveLength(1)
   expect(texts.join('')).not.toMatch(/broker 3/i)
+  for (const text of texts) expect(text).toMatch(/Keep .*disk/)
   await expect(texts.join('')).toMatchFileSnapshot('__snapshots__/two-hosts.txt')
 })
 
