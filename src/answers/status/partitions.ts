@@ -38,8 +38,10 @@ export function subjectOf(
   }
   const { name = '', count: total = 0 } = layout.topics[layout.topicOf[first] ?? -1] ?? {}
   if (number === 1) return { text: `partition ${name}-${layout.partition[first] ?? 0}`, count: 1 }
-  if (withTotal && topics === 1)
-    return { text: `${number === total ? 'all' : `${number} of`} ${total} partitions of ${name}`, count: number }
+  if (withTotal && topics === 1) {
+    const whole = total === 2 ? 'both' : `all ${total}`
+    return { text: `${number === total ? whole : `${number} of ${total}`} partitions of ${name}`, count: number }
+  }
   return {
     text: `${count(number, 'partition')} of ${topics === 1 ? name : `${topics} topics`}`,
     count: number,

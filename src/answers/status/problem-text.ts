@@ -173,8 +173,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const { text } = partitionsIn(situation, states.underMinIsr)
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
     const causes = causeSentences(situation)
-    const why = causes.length > 0 ? causes : catchUpSentences(situation, steps)
-    return { text: [refused, ...why], figures: [...replicaLagSentences(situation), ...unreadable(situation)] }
+    const catchUp = causes.length > 0 ? [] : catchUpSentences(situation, steps)
+    return {
+      text: [refused, ...causes],
+      figures: [...catchUp, ...replicaLagSentences(situation), ...unreadable(situation)],
+    }
   },
   unreachable_isr: (situation, { brokers: ids }) => {
     const refusing = soonUnderMinIsr(situation)
@@ -206,9 +209,9 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     if (found.leads === 0 || found.leaderWrites === 'succeed') {
       return { text: serves ? `Serving, but ${text}` : capitalize(text) }
     }
-    const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that it leads`
+    const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that broker ${found.broker} leads`
     return found.leaderWrites === 'fail'
-      ? { text: [capitalize(text), `Writes with acks=all fail on partitions that it leads.`] }
+      ? { text: [capitalize(text), `Writes with acks=all fail on partitions that broker ${found.broker} leads.`] }
       : { text: [capitalize(text), `Not known whether writes to ${led} succeed.`] }
   },
   link_broken: (situation, { brokers: followers, serves }) => {

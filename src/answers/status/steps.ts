@@ -80,7 +80,7 @@ function stepStatus({ step, instruction, explanations, precautions }: Worded): S
 }
 
 /** The best first. Nagios shows only the first line, so an action never goes without the cautions that protect data. */
-function firstActions(state: State, { step, instruction, precautions }: Worded): readonly string[] {
+function firstActions(state: State, { step, instruction, explanations, precautions }: Worded): readonly string[] {
   const isForHosts = hostsOf(step).length > 0 && step.reason !== 'newest_records'
   const action = isForHosts
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
@@ -90,7 +90,9 @@ function firstActions(state: State, { step, instruction, precautions }: Worded):
   const own = isForHosts ? [] : precautions.filter((each) => canDoHarm || isCaution(each))
   const againstStarts = cautionsBeside(state, []).filter(({ against }) => against === 'start')
   const cautions = unsaid(withEachCautionOnce([...own, ...againstStarts]), [instruction])
-  return [textOf([action, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]
+  // A bare "Wait for broker 2" would leave the reader to guess why.
+  const why = step.reason === 'starting' ? explanations.slice(0, 1) : []
+  return [textOf([action, ...why, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]
 }
 
 /** The steps for the servers of one host become one, and a caution stays only with the first step that has it. */

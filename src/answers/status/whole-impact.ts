@@ -26,8 +26,8 @@ export function withWholeImpact(state: State, findings: readonly TypedFinding[])
   const lostQuorum = findings.slice(1).find(({ kind }) => kind === 'quorum_lost')
   const said = new Set(headline)
   return findings.map((finding) => {
-    const { kind, parts: { causes = [], figures = [] } = {} } = finding
-    const isNamed = finding === lostQuorum || kind === 'broker_down'
+    const { kind, parts: { claim = finding.text, causes = [], figures = [] } = {} } = finding
+    const isNamed = finding === lostQuorum || kind === 'broker_down' || said.has(claim)
     if (finding !== first && !isNamed && !counted.includes(finding)) return finding
     const rest = [...causes, ...figures].filter((each) => !said.has(each))
     for (const each of rest) said.add(each)
@@ -88,5 +88,6 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   if (areAll('leaderless', 'unreachable_leader')) return `${subject} ${has} no reachable leader${end}`
   if (areAll('under_min_isr')) return `Writes with acks=all are rejected by ${text} (under min ISR)${end}`
   if (areAll('writes_stalled', 'unreachable_isr')) return `Writes with acks=all to ${text} are stalled${end}`
-  return `${subject} ${takes} no writes with acks=all${end}`
+  const reads = areAll('under_min_isr', 'writes_stalled', 'unreachable_isr') ? '' : ', and some cannot be read'
+  return `${subject} ${takes} no writes with acks=all${reads}${end}`
 }

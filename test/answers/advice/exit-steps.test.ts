@@ -275,7 +275,8 @@ describe('a connection that times out may lead to a paused process', () => {
   ])('%s', (_, scene) => {
     expect(adviceIn(scene('timeout'))).toContain('If the process is paused, resume it; otherwise check the host')
     expect(nodesIn(scene('timeout'))).toContain('unreachable')
-    expect(`${adviceIn(scene('no_route'))} ${nodesIn(scene('no_route'))}`).not.toContain('paused')
+    // The probes of a host that is down alternate between the two errors.
+    expect(adviceIn(scene('no_route'))).toBe(adviceIn(scene('timeout')))
   })
 })
 

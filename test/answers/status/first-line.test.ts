@@ -79,6 +79,15 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     expect(unrouted).toMatchObject({ summary: timedOut.summary, advice: timedOut.advice, brief: timedOut.brief })
   })
 
+  it('asks for no start log of a host that is cut off', () => {
+    const store = oneLost('no_route')
+    for (let i = 0; i < 35; i++) {
+      store.pass(2_000).receives('liveness', liveness({ 1: down('no_route'), 2: survivor, 3: survivor }))
+      store.receives('zookeeper', onBrokerHosts(dead('no_route'), follows(), leads(1)))
+    }
+    expect(textIn(store)).not.toContain('shows no start')
+  })
+
   const electing = onBrokerHosts(notServing, notServing, notServing)
   const probes = liveness({ 1: up(), 2: up(), 3: down('hung') })
   const healed = () =>

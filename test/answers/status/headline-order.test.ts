@@ -37,7 +37,7 @@ describe('the headline of several outages', () => {
 
   it('stays with the offline partitions if they are more', () => {
     expect(afterTheCrash(2, [3], 5).findings[0]).toMatchObject({
-      text: '7 partitions of 2 topics take no writes with acks=all. Broker 3 does not answer.',
+      text: '7 partitions of 2 topics take no writes with acks=all, and some cannot be read. Broker 3 does not answer.',
       runbook: 'KafkaPartitionsLeaderless',
     })
   })

@@ -51,6 +51,13 @@ it.each([
   expect(hostsIn(store)).toEqual(hosts)
 })
 
+it('counts a bootstrap server if no broker is known', () => {
+  const store = new TestStore()
+    .receives('liveness', liveness({ 1: down('timeout'), 2: down('refused') }))
+    .receives('zookeeper', onBrokerHosts(dead('timeout'), dead('timeout'), dead('timeout')))
+  expect(hostsIn(store)).toEqual(['kafka1'])
+})
+
 it('concludes nothing from an address that all brokers share', () => {
   const brokers = all.map((id) => ({ id, host: 'proxy', port: 9_090 + id }))
   const store = new TestStore()
