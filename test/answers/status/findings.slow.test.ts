@@ -883,7 +883,7 @@ describe('what explains the verdict', () => {
   it('knows immediately that failover is impossible when most combined nodes have died', () => {
     const { summary, advice, findings } = statusIn(combined({ 2: down(), 3: down('closed') }).repeatsMetadata())
     expect(summary).toMatchInlineSnapshot(
-      `"All 3 partitions of t take no writes with acks=all. Brokers 2 and 3 do not answer. Kafka's controllers have no quorum."`,
+      `"All 3 partitions of t take no writes with acks=all, and some cannot be read. Brokers 2 and 3 do not answer. Kafka's controllers have no quorum."`,
     )
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
@@ -891,7 +891,7 @@ describe('what explains the verdict', () => {
       `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart running brokers."`,
     )
     expect(headlineIn(combined({ 3: down() }).repeatsMetadata())).toMatchInlineSnapshot(
-      `"critical: All 3 partitions of t take no writes with acks=all. Broker 3 does not answer. -> Other brokers take over in 9 s."`,
+      `"critical: All 3 partitions of t take no writes with acks=all, and some cannot be read. Broker 3 does not answer. -> Other brokers take over in 9 s."`,
     )
   })
 

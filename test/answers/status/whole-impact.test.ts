@@ -11,14 +11,14 @@ describe('the headline', () => {
   it('has all partitions, the lost quorum and every server after the loss of two nodes', () => {
     const store = onlyAnswering(onlyAnswering(healthy(), [2, 3], without1), [3], without1, [2, 3])
     expect(statusIn(store.receives('zookeeper', ensemble(dead(), dead(), notServing))).summary).toMatchInlineSnapshot(
-      `"All 3 partitions of t take no writes with acks=all. Brokers 1 and 2 and ZooKeeper servers zk1:2181 and zk2:2181 do not answer, so ZooKeeper has no quorum."`,
+      `"All 3 partitions of t take no writes with acks=all, and some cannot be read. Brokers 1 and 2 and ZooKeeper servers zk1:2181 and zk2:2181 do not answer, so ZooKeeper has no quorum."`,
     )
   })
 
   it('has the same with KRaft', () => {
     const { store } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
     expect(statusIn(store).summary).toMatchInlineSnapshot(
-      `"48 partitions of 5 topics take no writes with acks=all. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
+      `"48 partitions of 5 topics take no writes with acks=all, and some cannot be read. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
     )
   })
 

@@ -218,8 +218,9 @@ describe('a state file that cannot be used', () => {
     const status = await statusWith(healthy())
     const file = join(directory, 'absent', 'state.json')
     expect(statusText(status)).toContain(
-      `WARNING: Serving, but the exporter's state file ${file} cannot be written: ENOENT: no such file or directory. Check that`,
+      `WARNING: Serving, but the exporter's state file ${file} cannot be written: ENOENT: no such file or directory.`,
     )
+    expect(statusText(status)).toContain('1. Check that its directory exists')
     expect(verdictCard(status, undefined, { root: './', hasRunbook: true }).toString()).toContain(
       '#kafkahastatefileunusable',
     )
