@@ -15,6 +15,7 @@ import {
 } from '../../../../testbed/scenes/coordinators.ts'
 import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
+import { alertTextOf } from '../../../../src/outputs/alerts/alert-text.ts'
 
 /** Without an epoch there is no leader. `stopped` is the index of a voter. */
 interface Moment {
@@ -81,6 +82,13 @@ describe.each([
   it('alerts once if the leader is lost every 30 s, and resolves when that ends', () => {
     const seen = play(600, (s) => (s < 180 && s % 30 >= 22 ? {} : { epoch: 1 + Math.min(6, Math.floor(s / 30)) }))
     expect(seen).toEqual({ pages: ['KafkaControllerUnstable'], firing: [], wasShown: true })
+  })
+
+  it('names the instability in a page that arrives between two losses', () => {
+    const store = new TestStore()
+    for (let second = 0; second < 60; second++) poll(store, kraft, { epoch: 1 + Math.floor(second / 10) })
+    const alert = { name: 'KafkaQuorumLost', labels: {}, holds: false } as Parameters<typeof alertTextOf>[0]
+    expect(alertTextOf(alert, store.state).text).toContain('the quorum keeps losing its leader')
   })
 
   it('pages once for the repeated losses of an unstable quorum', () => {
