@@ -67,9 +67,10 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   const isCanary = canaryRows(state)
   const isOfUsers = (row: number): boolean => topics[topicOf[row] ?? -1]?.internal !== true && !isCanary(row)
   const rowsIn = (kinds: readonly TypedFinding['kind'][]) => {
-    const tests = outages.flatMap(
-      ({ kind, problem }) => (problem && kinds.includes(kind) && affectedRows(state, problem.kind)) || [],
-    )
+    const tests = outages
+      .flatMap(({ problem }) => problem?.kind ?? [])
+      .filter((kind) => kinds.includes(kind))
+      .flatMap((kind) => affectedRows(state, kind) ?? [])
     return (row: number): boolean => tests.some((matches) => matches(row))
   }
   const isAffected = rowsIn(outages.map(({ kind }) => kind))

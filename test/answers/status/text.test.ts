@@ -19,6 +19,14 @@ it('the terminal lists five changes, and an older one that names a cause', () =>
   expect(text).toContain(`(UTC)\n${'  routine\n'.repeat(5)}  disk full\n  and 20 more on the status page`)
 })
 
+it('the terminal gives the same advice for two consumer groups once', () => {
+  const group = { diagnosis: 'stuck', label: 'stuck', text: '', advice: 'Check the consumer.' } as const
+  const groupsInTrouble = { count: 2, worst: ['a', 'b'].map((id) => ({ id, ...group })) }
+  expect(statusText({ ...statusIn(new TestStore()), groupsInTrouble })).toMatch(
+    /consumer\.\n {2}b stuck: +See the advice for a\./,
+  )
+})
+
 describe('a high risk', () => {
   const single = { leader: 1, replicas: [1] }
   const sentence = 'High risk: one broker failure would take partitions offline.'

@@ -148,7 +148,7 @@ describe('the figures', () => {
     const rejecting = String(underMinIsr - unavailable)
     expect(unavailable).toBeGreaterThan(0)
     expect(counts(html)['more under min ISR']).toBe(rejecting)
-    expect(cardOf(html, 'verdict')).toContain(`rejected by ${rejecting} partitions`)
+    expect(JSON.stringify(deps.status().findings)).toContain(`rejected by ${rejecting} partitions`)
     expect(figures(html)['Under min ISR, unavailable ones included']).toBe(String(underMinIsr))
   })
 
