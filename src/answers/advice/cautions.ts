@@ -47,7 +47,9 @@ export const ofLostQuorum: Cautions = (situation) => {
   const needsRestart = rejectedCertificates(situation).some(
     ({ kind, member }) => kind === 'controller' && isCombinedController(situation, member),
   )
-  const mayRun = situation.judgement.reachable === true || situation.judgement.brokers.size === 0
+  const { reachable, brokers: all } = situation.judgement
+  const hangs = [...all.values()].some((broker) => broker.state === 'down' && broker.reason === 'hung')
+  const mayRun = reachable === true || hangs || all.size === 0
   return mayRun && !needsRestart ? [caution('stop', 'Do not restart running brokers.', 'running_brokers')] : []
 }
 

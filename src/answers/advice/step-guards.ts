@@ -7,7 +7,8 @@ import { list, truncate } from '../../model/text/text.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
-import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
+import { settlingMs } from '../../engine/questions/servers/exits.ts'
+import { timeToReactMs } from '../../engine/questions/brokers/failover-timing.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { brokerStep, idsOf, isRecovery, recoverBrokers, startsBrokers, type Step } from './recovery.ts'
 import { mayVote } from '../../engine/questions/what-if/processes.ts'
@@ -84,7 +85,7 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
  * combined node is still resumed, because the quorum may be waiting for its vote.
  */
 export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]): readonly Step[] {
-  const isSettling = hasJustReturned(situation, 'zookeeper') || hasJustReturned(situation, 'controller')
+  const isSettling = timeToReactMs(situation) < settlingMs
   if (lostQuorum(situation) === undefined && !isSettling) return steps
   return steps.flatMap((step) => {
     if (step.kind !== 'broker' || step.action !== 'resume') return [step]

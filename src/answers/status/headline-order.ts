@@ -3,7 +3,6 @@
  * come first, but one offline test topic must not hide that production rejects writes.
  */
 import { listLength } from '../../model/helpers/int-lists.ts'
-import { capitalize } from '../../model/text/text.ts'
 import { affectedRows } from '../../engine/tracking/faults/faults.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -19,7 +18,7 @@ interface Outage {
 
 /**
  * An outage of expendable partitions yields to a larger outage. Any other outage keeps the headline, because its steps
- * come first, and the headline then also names the larger outage.
+ * come first.
  */
 export function largestOutageFirst(situation: Situation, all: readonly TypedFinding[]): readonly TypedFinding[] {
   const { partitions } = situation.judgement
@@ -36,11 +35,5 @@ export function largestOutageFirst(situation: Situation, all: readonly TypedFind
   const [largest] = outages.toSorted((a, b) => b.subject.count - a.subject.count)
   const first = outages.find((outage) => !outage.isExpendable || outage === largest)
   if (largest === undefined || first === undefined) return all
-  const also = first !== largest && { text: `${first.finding.text} ${alsoText(largest)}` }
-  return [{ ...first.finding, ...also }, ...all.filter((finding) => finding !== first.finding)]
-}
-
-function alsoText({ finding: { kind }, subject }: Outage): string {
-  const isUnavailable = kind === 'leaderless' || kind === 'unreachable_leader'
-  return `${capitalize(subject.text)} ${isUnavailable ? 'are also unavailable' : 'also accept no writes with acks=all'}.`
+  return [first.finding, ...all.filter((finding) => finding !== first.finding)]
 }

@@ -21,7 +21,9 @@ export function withWholeImpact(state: State, findings: readonly TypedFinding[])
   if (first === undefined || first.severity === 'note') return findings
   const outages = findings.filter((finding) => isCountable(state, finding))
   const impact = outages.includes(first) ? impactSentence(state, outages) : undefined
-  const counted = impact === undefined ? [] : outages
+  // The count leaves out internal topics, so an outage of those alone keeps its own sentence.
+  const ofUsers = outages.filter((outage) => affectsUsers(state, outage))
+  const counted = impact === undefined ? [] : ofUsers.length > 0 ? ofUsers : outages
   const headline = headlineSentences(state, first, findings, impact)
   const lostQuorum = findings.slice(1).find(({ kind }) => kind === 'quorum_lost')
   const said = new Set(headline)
@@ -29,7 +31,8 @@ export function withWholeImpact(state: State, findings: readonly TypedFinding[])
     const { kind, parts: { claim = finding.text, causes = [], figures = [] } = {} } = finding
     const isNamed = finding === lostQuorum || kind === 'broker_down' || said.has(claim)
     if (finding !== first && !isNamed && !counted.includes(finding)) return finding
-    const rest = [...causes, ...figures].filter((each) => !said.has(each))
+    const isDisplaced = finding === first && impact !== undefined && !counted.includes(first)
+    const rest = [...(isDisplaced ? [claim] : []), ...causes, ...figures].filter((each) => !said.has(each))
     for (const each of rest) said.add(each)
     return { ...finding, text: finding === first ? textOf(headline) : finding.text, rest: textOf(rest) }
   })
@@ -59,13 +62,23 @@ function isCountable(state: State, { problem, severity }: TypedFinding): boolean
   return problem.kind !== 'unreachable_leader' || misrouted.length + refusing.length === 0
 }
 
+function userRows(state: State): (row: number) => boolean {
+  const { layout } = state.judgement.health ?? {}
+  const isCanary = canaryRows(state)
+  return (row) => layout?.topics[layout.topicOf[row] ?? -1]?.internal !== true && !isCanary(row)
+}
+
+function affectsUsers(state: State, { problem }: TypedFinding): boolean {
+  const [matches, isOfUsers] = [problem && affectedRows(state, problem.kind), userRows(state)]
+  return state.judgement.health?.layout.topicOf.some((_, row) => matches?.(row) === true && isOfUsers(row)) === true
+}
+
 /** Counts the partitions of internal topics only if no other topic is affected. */
 function impactSentence(state: State, outages: readonly TypedFinding[]): string | undefined {
   const { health, stalledGroups = [] } = state.judgement
   if (health === undefined) return undefined
-  const { topics, topicOf } = health.layout
-  const isCanary = canaryRows(state)
-  const isOfUsers = (row: number): boolean => topics[topicOf[row] ?? -1]?.internal !== true && !isCanary(row)
+  const { topicOf } = health.layout
+  const isOfUsers = userRows(state)
   const rowsIn = (kinds: readonly TypedFinding['kind'][]) => {
     const tests = outages
       .flatMap(({ problem }) => problem?.kind ?? [])
@@ -74,8 +87,8 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
     return (row: number): boolean => tests.some((matches) => matches(row))
   }
   const isAffected = rowsIn(outages.map(({ kind }) => kind))
-  const affectsUsers = topicOf.some((_, row) => isAffected(row) && isOfUsers(row))
-  const isCounted = (row: number): boolean => isAffected(row) && (isOfUsers(row) || !affectsUsers)
+  const isInternal = !outages.some((outage) => affectsUsers(state, outage))
+  const isCounted = (row: number): boolean => isAffected(row) && (isOfUsers(row) || isInternal)
   const areAll = (...kinds: TypedFinding['kind'][]): boolean => {
     const matches = rowsIn(kinds)
     return topicOf.every((_, row) => !isCounted(row) || matches(row))
@@ -84,7 +97,7 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   if (count === 0) return undefined
   const [subject, has, takes] = count === 1 ? [capitalize(text), 'has', 'takes'] : [capitalize(text), 'have', 'take']
   const end =
-    !affectsUsers && stalledGroups.some(({ cause }) => cause === 'unwritable') ? ', which stalls consumer groups.' : '.'
+    isInternal && stalledGroups.some(({ cause }) => cause === 'unwritable') ? ', which stalls consumer groups.' : '.'
   if (areAll('leaderless')) return `${subject} ${has} no leader${end}`
   if (areAll('leaderless', 'unreachable_leader')) return `${subject} ${has} no reachable leader${end}`
   if (areAll('under_min_isr')) return `Writes with acks=all are rejected by ${text} (under min ISR)${end}`

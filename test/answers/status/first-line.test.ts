@@ -9,7 +9,7 @@ import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
-import { all, answering, onBrokerHosts, statusIn, stepsIn } from '../../support/outages.ts'
+import { all, answering, onBrokerHosts, running, statusIn, stepsIn } from '../../support/outages.ts'
 import { wordingOf } from '../../support/wording.ts'
 
 it.each(Object.entries(scenes))('the first line has at most 45 words in the scene %s', (_, scene) => {
@@ -86,6 +86,31 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
       store.receives('zookeeper', onBrokerHosts(dead('no_route'), follows(), leads(1)))
     }
     expect(textIn(store)).not.toContain('shows no start')
+  })
+
+  function needsBroker2(unclean: boolean): string {
+    const partition = { replicas: [1, 2], isr: [2] }
+    const store = running([{ ...partition, leader: 2 }], { unclean })
+    const third = up({ controllerId: 3, brokerIds: [3] })
+    store.receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
+    for (let i = 0; i < 12; i++) {
+      store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: third }))
+      store.receives('zookeeper', onBrokerHosts(dead('timeout'), dead('timeout'), notServing))
+      store.receives(
+        'topology',
+        topology({ topics: { t: [{ ...partition, leader: -1 }] }, brokers: [3], controllerId: 3 }),
+      )
+    }
+    return textIn(store)
+  }
+
+  it('names the one host that an offline partition needs', () => {
+    expect(needsBroker2(false)).toContain('2. Bring back host kafka2.')
+  })
+
+  it('brings back no whole host while its broker would win an unclean election', () => {
+    expect(needsBroker2(true)).toContain('Do not start broker 1 until broker 2 answers')
+    expect(needsBroker2(true)).not.toMatch(/bring back host|power and network/i)
   })
 
   const electing = onBrokerHosts(notServing, notServing, notServing)

@@ -93,11 +93,12 @@ function entriesOf({ layout }: PartitionHealth, ranks: Uint8Array): TopicFault[]
   return entries
 }
 
-/** Users look for their own topics first. The stalled groups show what the outage of an internal topic means. */
+/** Among outages, users look for their own topics first. The stalled groups show what the outage of an internal topic means. */
 function byUrgency(partitions: PartitionTable): (a: TopicFault, b: TopicFault) => number {
   const severity = ({ fault }: TopicFault): number => faults.indexOf(fault)
   const audience = ({ topic }: TopicFault): number => (isCanary(partitions, topic.first) ? 2 : Number(topic.internal))
-  return (a, b) => audience(a) - audience(b) || severity(a) - severity(b) || b.count - a.count
+  const serves = ({ fault }: TopicFault): number => Number(fault === 'under_replicated')
+  return (a, b) => serves(a) - serves(b) || audience(a) - audience(b) || severity(a) - severity(b) || b.count - a.count
 }
 
 export function totalsByFault(entries: readonly TopicFault[]): readonly FaultTotal[] {

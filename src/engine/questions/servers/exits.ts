@@ -50,7 +50,7 @@ export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'k
 }
 
 /** An election and the brokers' new sessions take a few seconds after a server's return. This leaves room for load. */
-const settlingMs = 15_000
+export const settlingMs = 15_000
 
 /** Whether a server of this kind returned so recently that what is still wrong may pass by itself. */
 export function hasJustReturned({ at, history }: Situation, kind: Life['kind']): boolean {

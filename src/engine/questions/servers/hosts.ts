@@ -37,8 +37,8 @@ export const unreachableHosts = memoize((situation: Situation): readonly Unreach
     const processes = listeners.filter(({ kind, id }) => kind !== 'controller' || !isCombinedController(situation, id))
     const probes = kafkaProbesOn(situation, host)
     if (!probes.every((probe) => !probe.up && isSilence(probe.failure))) return []
-    // A run that begins in the outage may know the broker of this host only as a bootstrap server.
-    const hasUnnamedBroker = probes.length > 0 && listeners.every(({ kind }) => kind === 'zookeeper')
+    // A run that begins in the outage may know the broker of this host only as a bootstrap server. Several are a proxy's.
+    const hasUnnamedBroker = probes.length === 1 && listeners.every(({ kind }) => kind === 'zookeeper')
     if (processes.length + sidecars.length + (hasUnnamedBroker ? 1 : 0) < 2) return []
     const servers = listeners.map(({ kind, id }) => ({ kind, id }))
     return [{ host, servers, sidecars: sidecars.map(({ name }) => name) }]
