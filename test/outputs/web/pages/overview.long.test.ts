@@ -148,7 +148,9 @@ describe('the figures', () => {
     const rejecting = String(underMinIsr - unavailable)
     expect(unavailable).toBeGreaterThan(0)
     expect(counts(html)['more under min ISR']).toBe(rejecting)
-    expect(JSON.stringify(deps.status().findings)).toContain(`rejected by ${rejecting} partitions`)
+    const sentence = deps.status().findings[1]?.text ?? ''
+    const [, ofUsers, internal] = /rejected by (\d+) partitions .* and (\d+) internal/.exec(sentence) ?? []
+    expect(String(Number(ofUsers) + Number(internal))).toBe(rejecting)
     expect(figures(html)['Under min ISR, unavailable ones included']).toBe(String(underMinIsr))
   })
 
