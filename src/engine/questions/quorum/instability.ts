@@ -19,14 +19,21 @@ export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
 const mayHaveExited = ({ hasEnded, lastReason }: LostMember): boolean =>
   hasEnded || lastReason === 'no_route' || lastReason === 'timeout'
 
-/** Counts the voters whose process may have exited recently, and those that the exporter does not probe. */
+/** Counts the voters whose process may have exited recently. A ZooKeeper server that is not listed always may. */
 function possibleRestarts(situation: Situation, kind: QuorumKind, voters: number): number {
-  const { view, failovers, at } = situation
+  const { view, history, failovers, at } = situation
   const asBrokers = kind === 'kraft' ? combinedVoters(situation) : undefined
   const probed = asBrokers?.map(String) ?? serversOf(view, kind).map(({ id }) => id)
   const exits = (failovers?.records ?? [])
     .flatMap(({ members }) => members)
     .filter((loss) => mayHaveExited(loss) && at.wall - (loss.backAt ?? loss.lostAt) < electionWindowMs)
   const exited = probed.filter((id) => exits.some((exit) => exit.id === id))
-  return exited.length + Math.max(0, voters - probed.length)
+  const unprobed = Math.max(0, voters - probed.length)
+  // The leader of a KRaft quorum reports the voters that have stopped fetching.
+  const missed = [...history.lives.values()].filter(
+    (life) =>
+      life.kind === 'controller' &&
+      (life.outage !== undefined || at.mono - (life.silentUntil ?? -Infinity) < electionWindowMs),
+  )
+  return exited.length + (kind === 'kraft' ? Math.min(unprobed, missed.length) : unprobed)
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { wallOf } from '../../../model/time/instant.ts'
 import { controllerReach, kraftVoters } from '../../questions/servers/controllers.ts'
-import { podReportsOf } from '../../questions/servers/pod-causes.ts'
+import { podOfServer, podReportsOf } from '../../questions/servers/pod-causes.ts'
 import { ownLogOf, allProcesses, lossesOf, type Process } from '../../questions/servers/processes.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
@@ -78,7 +78,9 @@ function follow(process: Process, situation: Situation): Followed {
   const { since = situation.at.mono, isDated = true } = outage ?? {}
   const answeredAt = outage && lastResponseOf(process, situation)
   const hasContainerExited =
-    outage !== undefined && podReportOf(process, outage, situation)?.failedStartAt !== undefined
+    outage !== undefined &&
+    (podOfServer(situation, id)?.isRunning === false ||
+      podReportOf(process, outage, situation)?.failedStartAt !== undefined)
   return {
     kind,
     id,
