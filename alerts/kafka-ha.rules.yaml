@@ -525,11 +525,11 @@ groups:
         annotations:
           summary: One more voter failure could lose the quorum.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. While a voter is missing, do not restart another.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
-          caution: Do not restart another voter until the missing one is back.
+          caution: While a voter is missing, do not restart another.
           affected: *affected
           steps: *steps
           steps_at: *steps_at

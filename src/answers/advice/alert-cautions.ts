@@ -100,7 +100,7 @@ const spareConsumers: Row = {
 }
 
 const untilVoterIsBack = (voter: string): Caution =>
-  caution('stop', `Do not restart another ${voter} until the missing one is back.`, 'voters')
+  caution('stop', `While a ${voter} is missing, do not restart another.`, 'voters')
 
 const spareVoters: Row = {
   fixed: [untilVoterIsBack('voter')],

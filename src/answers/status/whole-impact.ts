@@ -45,14 +45,16 @@ function headlineSentences(
   impact: string | undefined,
 ): readonly string[] {
   const { claim = first.text, causes = [] } = first.parts ?? {}
-  // Its own claim would name only the broker of a node that is down as a whole.
-  const whole = first.kind === 'broker_down' && first.serves === true ? downClause(state, findings) : ''
+  // These claims would name only the broker of a node that is down as a whole, or only count the voters.
+  const isAboutServers = first.kind === 'broker_down' || first.kind === 'voters_missing'
+  const whole = isAboutServers && first.serves === true ? downClause(state, findings) : ''
   const opening = whole === '' ? (impact ?? claim) : `Serving, but ${whole}.`
   const down = whole === '' ? downSentences(state, findings, impact === undefined ? first : undefined) : []
   const fitting = causes.filter(
     (_, i) => wordCount(textOf([opening, ...causes.slice(0, i + 1), ...down])) <= maxSummaryWords,
   )
-  return [opening, ...fitting, ...down]
+  const voters = whole !== '' && first.kind === 'voters_missing' ? [claim] : []
+  return [opening, ...voters, ...fitting, ...down]
 }
 
 /** A leader that runs and does not serve its partitions needs the words of its own finding. */

@@ -552,11 +552,11 @@ groups:
             component: quorum
           annotations:
             summary: One more voter failure could lose the quorum.
-            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. While a voter is missing, do not restart another.{{ end }}'
             problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            caution: Do not restart another voter until the missing one is back.
+            caution: While a voter is missing, do not restart another.
             affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
@@ -1777,7 +1777,7 @@ groups:
             component: quorum
           annotations:
             summary: One more voter failure could lose the quorum.
-            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. While a voter is missing, do not restart another.{{ end }}'
             problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'

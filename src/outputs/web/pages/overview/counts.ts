@@ -6,7 +6,10 @@ import type { QuorumStatus, Status } from '../../../../answers/status/status-jso
 import type { Level } from '../layout.ts'
 import { foldOut, thousands } from './parts.ts'
 
-export interface Tallies extends Pick<AffectedPartitions, 'unwritable' | 'unwritableBy' | 'availableUnderMinIsr'> {
+export interface Tallies extends Pick<
+  AffectedPartitions,
+  'listed' | 'unwritable' | 'unwritableBy' | 'availableUnderMinIsr'
+> {
   readonly brokers: BrokerTally
   /** How many more brokers may fail. */
   readonly tolerated: number | undefined
@@ -37,7 +40,11 @@ export function countsCard(status: Status, tallies: Tallies): Html {
   ]
   const lacksTile = unwritableBy.some(({ cause }) => cause === 'stalled' || cause === 'failed_replica')
   const causes = lacksTile && markup`<p class="quiet">Not writable: ${causesText(unwritableBy)}.</p>`
-  return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${causes}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
+  // The headline counts only users' topics if any is affected.
+  const outages = tallies.listed.filter(({ fault }) => fault !== 'under_replicated')
+  const isMixed = new Set(outages.map(({ isInternal }) => isInternal)).size > 1
+  const scope = isMixed && markup`<p class="quiet">These counts include internal topics.</p>`
+  return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${scope}${causes}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
 }
 
 const causeTexts: Readonly<Record<UnwritableCause, string>> = {

@@ -35,6 +35,7 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
   const incidents = deps.incidents()
   const ongoing = incidents.find(({ until }) => until === undefined)
   const tallies: Tallies = {
+    listed: partitions.listed,
     unwritable: partitions.unwritable,
     unwritableBy: partitions.unwritableBy,
     availableUnderMinIsr: partitions.availableUnderMinIsr,
