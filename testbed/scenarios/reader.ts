@@ -11,7 +11,7 @@ import { flagsOf } from '../exporter/exporter-flags.ts'
 import { commandOf, Exporter, mainOf } from '../exporter/exporter.ts'
 import { MissingTool } from '../helpers/missing-tool.ts'
 import { freePorts } from '../helpers/ports.ts'
-import { run } from '../helpers/run.ts'
+import { withDeadline } from '../helpers/wait.ts'
 import { startMonitoring } from '../monitoring/monitoring.ts'
 import { messageOf, type Message } from '../monitoring/transcripts/message.ts'
 import { redirected, startReceivers, type AlertmanagerFile } from '../monitoring/transcripts/receivers.ts'
@@ -70,6 +70,7 @@ export async function startReader(cluster: Cluster, { name, checkout }: Build, o
   mkdirSync(directory, { recursive: true })
   const [port = 0] = await freePorts(1)
   const origin = `http://127.0.0.1:${port}`
+  const command = commandOf(mainOf(checkout))
   const servers = flagsOf(cluster, { withoutLogs: true })
   const exporter = await Exporter.launch(
     [
@@ -78,7 +79,7 @@ export async function startReader(cluster: Cluster, { name, checkout }: Build, o
       '--kafka.labels=kafka_cluster=shop',
       `--web.external-url=${origin}`,
     ],
-    { command: commandOf(mainOf(checkout)), port, output: join(directory, 'exporter.log'), ledger: cluster.directory },
+    { command, port, output: join(directory, 'exporter.log'), ledger: cluster.directory },
   )
   await exporter.waitUntilReady(() => exporter.text('/-/ready'), DEADLINE_MS)
   const chat = await startReceivers()
@@ -96,9 +97,11 @@ export async function startReader(cluster: Cluster, { name, checkout }: Build, o
 
   const save = (file: string, text: string): void => writeFileSync(join(directory, file), text)
   const saveCommand = async (file: string, args: readonly string[]): Promise<string> => {
-    const { stdout, stderr } = await run(process.execPath, [mainOf(checkout), ...args], { deadlineMs: DEADLINE_MS })
-    save(file, stdout + stderr)
-    return stdout
+    const output = join(directory, file)
+    save(file, '')
+    const { exited } = await Exporter.launch(args, { command, hasListenFlag: false, output })
+    await withDeadline(file, exited, DEADLINE_MS)
+    return readFileSync(output, 'utf8')
   }
   return {
     name,
