@@ -438,7 +438,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   container_exit: { why: 'The container exited, and its log shows no cause.', words: lookAtPod('exited') },
   pod_waiting: { why: 'Kubernetes cannot start the container.', words: lookAtPod('is waiting') },
   start_interrupted: {
-    why: 'A signal ended the last start.',
+    why: 'Log recovery can take many minutes.',
     words: (step) => ({
       clause: `check whether a liveness probe or a start timeout stops ${targetsText(step)} too early`,
       cautions: [],

@@ -8,7 +8,7 @@ import type { Group } from './groups.ts'
 import type { How, Failover, Loss, Order, Phase, PhaseName } from './types.ts'
 import { fullList } from '../../../model/text/text.ts'
 import { duration, named } from '../wording.ts'
-import { exitCauseIn, isFailedStart } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { exitCauseIn, isFailedStart, startupCauses } from '../../../engine/subjects/brokers/exit-causes.ts'
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
 import { clockSkewMs, openEnd, sameEventMs } from './timing.ts'
@@ -67,7 +67,8 @@ function fatalTextOf(
   const { actor, from, ownLog } = absence
   const last = fatalErrors.at(-1)
   const known = absence.outage && recordedExitCause(absence.outage)
-  if (last === undefined) return known && `exited: ${known}`
+  const isOfLaterStart = startupCauses.some((cause) => cause === absence.outage?.record['reason'])
+  if (last === undefined) return known && `${isOfLaterStart ? 'went down, then failed to start' : 'exited'}: ${known}`
   const isFromActor = (event: TimedEvent): boolean =>
     (event.component === 'zookeeper') === (actor.role === 'zookeeper') &&
     (actor.id === undefined ? event.file === actor.name : actors.writerOf(event) === actor.id)

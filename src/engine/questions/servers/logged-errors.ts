@@ -11,6 +11,7 @@ import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
 import { logWritersOf, processOf, type LogWriter } from './log-writers.ts'
 import { allProcesses, mayLogOn, lossesOf, processesOn, type Process } from './processes.ts'
+import { outageOf } from './exits.ts'
 
 export interface QuotedError {
   readonly error: LoggedError & { readonly level: 'error' | 'fatal' }
@@ -112,11 +113,15 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const wasAskedToStop = signalAt > startedAt && signalAt >= exitAt - beforeExitMs
   const failedStartAt = Math.max(...writer.errors.filter(endsStart).map(({ lastAt }) => lastAt))
   const isUp = possible.length > 0 && possible.every(({ state }) => state === 'up')
+  const phase = own && outageOf(situation, own.kind, own.id)?.phase
+  const interruptedAt = phase === 'interrupted' || phase === 'starting' ? signalAt : Infinity
 
   return writer.errors.filter(isError).flatMap((error): QuotedError[] => {
     const isOfLastAttempt = Math.abs(error.lastAt - failedStartAt) <= attemptMs
     if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return []
     const isFatal = error.level === 'fatal'
+    // These lines only follow from the signal that ended a start.
+    if (isFatal && error.lastAt >= interruptedAt && error.lastAt - interruptedAt <= attemptMs) return []
     const isCurrent = situation.at.wall - error.lastAt <= maxPauseMs(error)
     const isCritical = isFatal && (error.rule === undefined || error.rule.severity === 'critical')
     const mayExplainExit = isFatal || !(error.isRoutine || isBackground(error) || wasAskedToStop)

@@ -33,7 +33,7 @@ export interface ServerExit {
 }
 
 /** The causes that can only end a start. The other causes can also end a running broker. */
-const startupCauses: readonly ExitCause[] = [
+export const startupCauses: readonly ExitCause[] = [
   'port_taken',
   'wrong_disk',
   'no_rights',
