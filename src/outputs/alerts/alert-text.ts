@@ -155,7 +155,7 @@ function wordsOf(alert: Alert, state: State): AlertText {
   if (holds === false) {
     // This alert fires on between the losses of an unstable quorum, and its only notification may be sent then.
     const [unstable] = name === 'KafkaQuorumLost' ? findingsOfAlert(state, 'KafkaControllerUnstable', {}) : []
-    if (unstable !== undefined) return { text: unstable.text, advice: unstable.advice ?? '' }
+    if (unstable !== undefined) return { text: unstable.text, advice: unstable.advice }
     // No all-clear: if the fault returns while its alert still fires, Alertmanager sends nothing.
     const outlook = alert.endsAt === undefined ? ' The alert resolves soon, unless the fault returns.' : ''
     return { text: `No longer seen: ${titleOf(alert)}.${outlook}`, advice: '' }
