@@ -103,7 +103,7 @@ async function fillBrokerDisk(): Promise<void> {
   await second.restart()
   console.log(`  after a restart of the exporter: ${await second.shows(STATUS, /exited: disk full/)}`)
   await cluster.act('cut', 'node1')
-  await first.shows(STATUS, /sidecar cannot be read \(no response|EHOSTUNREACH/)
+  await first.shows(STATUS, /[Hh]ost [\d.]+ is unreachable/)
   await sleep(70_000)
   console.log(`  while its host is cut off: ${await first.shows(STATUS, /exited: disk full/)}`)
   await cluster.act('heal', 'node1')
