@@ -78,7 +78,9 @@ export function inferredStarts(servers: readonly Followed[], situation: Situatio
     const [writer, ...others] = down.filter((server) => mayHaveWritten(server, log, situation))
     if (writer === undefined || others.length > 0) continue
     const { phase } = evidenceSince(log, writer.returnedAt, writer.respondedAt)
-    if (phase === 'starting' || phase === 'interrupted') starts.set(writer, log)
+    // ZooKeeper opens its port a moment after the last line of its start.
+    const hasLoaded = phase === 'started' && writer.outage?.attempt !== undefined
+    if (phase === 'starting' || phase === 'interrupted' || hasLoaded) starts.set(writer, log)
   }
   return starts
 }

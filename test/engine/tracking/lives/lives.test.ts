@@ -333,3 +333,26 @@ describe('in a turn', () => {
 it.each([undefined, 'kafka1'])('a start without an id, from %s, is that of the only silent broker', (host) => {
   expect(stateOf(logs(crashes(running()), ['INFO starting (kafka.server.KafkaServer)'], { host }))).toBe('starting')
 })
+
+it('a ZooKeeper server of unknown myid is still starting once it has loaded its database', () => {
+  const cluster = running().receives('zookeeper', ensemble(follows(), leads(2), follows()))
+  cluster
+    .pass(500)
+    .receives('zookeeper', ensemble(dead(), leads(1), follows()))
+    .pass(1_000)
+  const line = {
+    at: cluster.now.wall,
+    component: 'zookeeper',
+    level: 'info',
+    class: 'lifecycle',
+    severity: 'info',
+    fields: {},
+    file: 'zk.log',
+    line: 1,
+    text: '',
+  } as const
+  for (const events of [['zk_started'], ['zk_started', 'zk_snapshot']]) {
+    cluster.receives('logs', logsOf({ newest: events.map((event) => ({ ...line, event })) }))
+    expect(lifeOf(cluster.state, 'zookeeper', 'zk1:2181')?.state, events.join()).toBe('starting')
+  }
+})
