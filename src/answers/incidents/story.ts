@@ -85,21 +85,21 @@ export function tellStory(facts: StoryFacts): Story {
   }
 }
 
-/** Servers that were lost with their host are told as that host, at the time of the first of them. */
+/** Servers that were lost with their host are reported as that host, at the time of the first of them. */
 function withEachHostOnce(causes: readonly Cause[]): readonly Cause[] {
-  const told: Cause[] = []
+  const reported: Cause[] = []
   for (const cause of causes) {
     const { hosts = [], at, servers } = cause
     const mentionOf = (host: string) =>
-      told.find((each) => each.hosts?.includes(host) && at - each.at < hostLostWithinMs)
-    const untold = hosts.filter((host) => mentionOf(host) === undefined)
+      reported.find((each) => each.hosts?.includes(host) && at - each.at < hostLostWithinMs)
+    const unreported = hosts.filter((host) => mentionOf(host) === undefined)
     const mention = hosts.map(mentionOf).at(-1)
-    const text = `${untold.length === 1 ? 'host' : 'hosts'} ${list(untold)} became unreachable`
-    if (untold.length > 0) told.push({ ...cause, text })
-    else if (mention === undefined) told.push(cause)
-    else told[told.indexOf(mention)] = { ...mention, servers: [...mention.servers, ...servers] }
+    const text = `${unreported.length === 1 ? 'host' : 'hosts'} ${list(unreported)} became unreachable`
+    if (unreported.length > 0) reported.push({ ...cause, text })
+    else if (mention === undefined) reported.push(cause)
+    else reported[reported.indexOf(mention)] = { ...mention, servers: [...mention.servers, ...servers] }
   }
-  return told
+  return reported
 }
 
 /** Ascending, and without overlap. */
