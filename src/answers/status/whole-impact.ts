@@ -46,14 +46,15 @@ function headlineSentences(
 ): readonly string[] {
   const { claim = first.text, causes = [] } = first.parts ?? {}
   // These claims would name only the broker of a node that is down as a whole, or only count the voters.
-  const isAboutServers = first.kind === 'broker_down' || first.kind === 'voters_missing'
-  const whole = isAboutServers && first.serves === true ? downClause(state, findings) : ''
+  const isAboutVoters = first.kind === 'voters_missing'
+  const isReplaced = (first.kind === 'broker_down' || isAboutVoters) && first.serves === true
+  const whole = isReplaced ? downClause(state, findings, isAboutVoters ? first : undefined) : ''
   const opening = whole === '' ? (impact ?? claim) : `Serving, but ${whole}.`
   const down = whole === '' ? downSentences(state, findings, impact === undefined ? first : undefined) : []
   const fitting = causes.filter(
     (_, i) => wordCount(textOf([opening, ...causes.slice(0, i + 1), ...down])) <= maxSummaryWords,
   )
-  const voters = whole !== '' && first.kind === 'voters_missing' ? [claim] : []
+  const voters = whole !== '' && isAboutVoters ? [claim] : []
   return [opening, ...voters, ...fitting, ...down]
 }
 
