@@ -140,18 +140,23 @@ describe('a decision', () => {
   })
 
   it.each([
-    ['an election every 15 s', 15, 2],
-    ['a rolling restart of five controllers, with two elections each', 31, 0],
-  ])('on KafkaControllerUnstable, for %s', (_, everySeconds, state) => {
+    ['an election every 15 s', 15, false, 2],
+    ['ten elections while every controller keeps fetching', 31, false, 2],
+    ['a rolling restart of five controllers, with two elections each', 31, true, 0],
+  ])('on KafkaControllerUnstable, for %s', (_, everySeconds, restarts, state) => {
     const exporter = new Exporter()
     let second = 0
-    const voters = [101, 102, 103, 104, 105].map((id) => replica(id, 5_000, 0))
-    exporter.pass(310, () =>
+    exporter.pass(310, () => {
+      const elections = Math.floor(second / everySeconds)
+      const stopped = restarts && elections % 2 === 1 ? 101 + (elections - 1) / 2 : undefined
+      const running = [101, 102, 103, 104, 105].filter((id) => id !== stopped).map((id) => replica(id, 5_000, 0))
+      const missing = stopped === undefined ? [] : [replica(stopped, 5_000, (second % everySeconds) * 1_000)]
+      second++
       exporter.store
         .receives('liveness', liveness({ 1: up({ kraft: true }), 2: up({ kraft: true }), 3: up({ kraft: true }) }))
         .receives('topology', topology())
-        .receives('quorum', kraftQuorum([], described(voters, 7 + Math.floor(second++ / everySeconds)))),
-    )
+        .receives('quorum', kraftQuorum([], described([...running, ...missing], 7 + elections)))
+    })
     expect(exporter.stateOf('KafkaControllerUnstable')).toBe(state)
   })
 })
