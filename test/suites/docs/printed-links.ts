@@ -1,6 +1,6 @@
 /**
  * The links into the manual that a release prints in its help, messages, rules, dashboards, chart or unit files.
- * Installed copies keep printing them, so the list only grows. test/suites/promises lists the runbook's sections.
+ * Installed copies keep printing them, so the list only grows. test/suites/compatibility lists the runbook's sections.
  */
 
 /** The rules of 7b0b74a and 3a07be0 link these alerts to docs/alerts.md, which was the runbook then. */
