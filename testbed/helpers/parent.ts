@@ -17,7 +17,10 @@ export function exitWithNpm(): void {
   if (process.env['npm_lifecycle_event'] === undefined) return
   const parent = process.ppid
   const grandparent = parentOf(parent)
-  every(() => process.ppid === parent && parentOf(parent) === grandparent)
+  // An unknown parent is no reason to exit: `ps` can fail.
+  const hasSameGrandparent = (): boolean =>
+    grandparent === undefined || (parentOf(parent) ?? grandparent) === grandparent
+  every(() => process.ppid === parent && hasSameGrandparent())
 }
 
 function every(isAsBefore: () => boolean): void {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { releaseDisks } from '../faults/disks.ts'
 import { removeServerDirectory } from '../helpers/evidence.ts'
-import { identify, isStillRunning, killNow, type ProcessIdentity } from '../helpers/process-identity.ts'
+import { hasExited, identify, killNow, type ProcessIdentity } from '../helpers/process-identity.ts'
 
 const PREFIX = 'kafka-ha-testbed-'
 const OWNER = 'owner.json'
@@ -54,7 +54,7 @@ export function clearLeftovers(root = tmpdir()): string[] {
 function isLeftover(directory: string): boolean {
   try {
     const owner = JSON.parse(readFileSync(join(directory, OWNER), 'utf8')) as ProcessIdentity
-    return owner.startTime !== undefined && !isStillRunning(owner)
+    return hasExited(owner)
   } catch {
     return false
   }

@@ -14,7 +14,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(root, { recursive: true }))
 
-describe.skipIf(!existsSync('/proc/self/stat'))('leftovers', () => {
+describe('leftovers', () => {
   const DEAD = { pid: 999_999_999, startTime: '1' }
 
   function leftover(owner: unknown, processes: unknown[]): string {
