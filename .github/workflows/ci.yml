@@ -26,10 +26,11 @@ jobs:
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
         with: { distribution: temurin, java-version: 17 }
-      # promtool and amtool check the rules. RUNLEVEL=1: the packages start no service.
-      - run: sudo apt-get update -q && sudo RUNLEVEL=1 apt-get install -y -q --no-install-recommends prometheus prometheus-alertmanager
+      # promtool and amtool check the rules.
+      - run: sudo scripts/apt-install.sh prometheus prometheus-alertmanager
       - run: npm ci
       - run: npm test
+        env: { REQUIRE_KAFKA: '1' }
       - run: npm run suite -- slow
       - run: npm run suite -- long
 

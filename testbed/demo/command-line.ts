@@ -9,13 +9,16 @@ import { HELP as COMMANDS } from './session.ts'
 
 export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers), a producer,
 three consumer groups and the exporter.
-Without Java or Maven, it starts a fake Kafka with fewer faults, unless a flag asks for real Kafka.
+If Java is missing or Maven cannot download Kafka, it says why and starts a fake Kafka with fewer faults,
+unless a flag asks for real Kafka.
 You break the cluster with the commands below, and the demo prints every change on /metrics.
 Without a terminal, it runs the commands on its input and exits. If none arrives within 5 s, it runs the tour.
 
 npm run demo -- [--kafka VERSION] [--kraft | --separate-controllers] [--with-monitoring] [--webhook URL]
                 [--canary] [--freezable-disks] [--namespaces] [--script "COMMAND; COMMAND; ..."]
+npm run demo -- --fake [--with-monitoring] [--webhook URL] [--script "COMMAND; COMMAND; ..."]
 
+  --fake                  Use the fake Kafka, which needs neither Java nor a download.
   --kafka VERSION         For example 2.6.0, 3.9.1 or 4.4.0. Default: the version in KAFKA_HOME,
                           otherwise ${DEFAULT_VERSIONS.zookeeper}, or ${DEFAULT_VERSIONS.kraft} with KRaft.
   --kraft                 Use KRaft with combined brokers and controllers. This is the default on Kafka 4.
@@ -37,10 +40,13 @@ ${COMMANDS}
 
   npm run demo -- --script "kill kafka1; wait 20; start kafka1; wait 5"`
 
+/** These flags ask for something that the fake Kafka does not have. */
+const REAL_ONLY = ['kafka', 'kraft', 'separate-controllers', 'canary', 'namespaces', 'freezable-disks'] as const
+
 export interface DemoOptions {
   readonly cluster: Pick<ClusterOptions, 'kafka' | 'mode' | 'controllers' | 'plan' | 'freezableDisks'>
-  /** A flag asks for something that the fake Kafka does not have. */
-  readonly needsRealKafka: boolean
+  /** `any`: real Kafka if it is available, otherwise the fake. */
+  readonly kind: 'real' | 'fake' | 'any'
   /** Undefined: read commands from the prompt. */
   readonly script: readonly Command[] | undefined
   readonly exporter: string
@@ -55,6 +61,7 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
   const { values } = parseArgs({
     args: [...args],
     options: {
+      fake: { type: 'boolean', default: false },
       kafka: text,
       kraft: { type: 'boolean' },
       'separate-controllers': { type: 'boolean', default: false },
@@ -73,6 +80,9 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
   // The exporter would reject it too, but only after the cluster has started.
   if (webhook !== undefined && !/^https?:\/\/\S/.test(webhook))
     throw new Error('the webhook must be an http or https URL')
+  const realOnly = REAL_ONLY.find((flag) => values[flag] !== undefined && values[flag] !== false)
+  if (values.fake && realOnly !== undefined) throw new Error(`--${realOnly} needs real Kafka: remove it, or --fake`)
+  const kind = realOnly === undefined ? 'any' : 'real'
   const isSeparate = values['separate-controllers']
   const isKraft = values.kraft === true || isSeparate
   const kafka = values.kafka ?? defaultVersion(isKraft ? 'kraft' : 'zookeeper')
@@ -84,11 +94,11 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
     ...(values.namespaces ? { plan: 'namespaces' } : {}),
     ...(values['freezable-disks'] ? { freezableDisks: [1, 2, 3] } : {}),
   }
-  const script = values.script === undefined ? undefined : parseScript(values.script, rolesOf(mode, isSeparate))
+  const roles = values.fake ? (['kafka'] as const) : rolesOf(mode, isSeparate)
+  const script = values.script === undefined ? undefined : parseScript(values.script, roles)
   return {
     cluster,
-    needsRealKafka:
-      values.kafka !== undefined || isKraft || values.canary || values.namespaces || values['freezable-disks'],
+    kind: values.fake ? 'fake' : kind,
     script,
     exporter: values.exporter,
     withMonitoring: values['with-monitoring'],

@@ -1,12 +1,12 @@
 /**
  * `npm run demo`: starts a cluster and the exporter, lets the user break the cluster, and prints what the exporter
- * reports. The cluster is real Kafka, or the fake if this machine cannot run Kafka.
+ * reports. The cluster is real Kafka, or the fake with --fake or if real Kafka is not available.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { startCluster } from '../cluster.ts'
-import { getDistribution, missingTools } from '../servers/distribution.ts'
+import { getDistribution, whyUnavailable } from '../servers/distribution.ts'
 import { BUILT, type Exporter } from '../exporter/exporter.ts'
 import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
@@ -82,12 +82,15 @@ async function main(): Promise<number> {
   }
 }
 
-async function startKafka({ cluster, needsRealKafka }: DemoOptions): Promise<Cluster | FakeKafka> {
-  const missing = needsRealKafka ? undefined : await missingTools(cluster.kafka)
-  if (missing !== undefined) {
-    console.log(
-      `This machine cannot run Kafka, so the demo uses a fake Kafka. The exporter is the real one.\n${missing}`,
-    )
+async function startKafka({ cluster, kind }: DemoOptions): Promise<Cluster | FakeKafka> {
+  if (kind === 'fake') {
+    console.log('The demo uses a fake Kafka. The exporter is the real one.')
+    return startFakeKafka()
+  }
+  const reason = kind === 'any' ? await whyUnavailable(cluster.kafka) : undefined
+  if (reason !== undefined) {
+    console.log(`Real Kafka is not available, so the demo uses a fake Kafka. The exporter is the real one.\n${reason}`)
+    console.log('To start the fake at once: npm run demo -- --fake')
     return startFakeKafka()
   }
   await getDistribution(cluster.kafka)

@@ -1,4 +1,4 @@
-/** A program that the user has to install. Every command reports it in one line, without a stack trace. */
+/** A program that the user has to install, or that cannot be downloaded. Every command reports it without a stack trace. */
 import { inspect } from 'node:util'
 
 export class MissingTool extends Error {

@@ -4,12 +4,14 @@ import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { atExit } from '../helpers/at-exit.ts'
 import { findProgram } from '../monitoring/programs.ts'
-import { run } from '../helpers/run.ts'
+import { MissingTool } from '../helpers/missing-tool.ts'
 import { isAlive } from '../helpers/process-identity.ts'
 import { waitUntil } from '../helpers/wait.ts'
+import { MAVEN_DEADLINES, runMaven } from './maven.ts'
 
 const POM = fileURLToPath(new URL('../distribution/pom.xml', import.meta.url))
-const DOWNLOAD_DEADLINE_MS = 10 * 60_000
+/** With only the prefix `dependency`, Maven reports an unreachable repository as an unknown plugin. */
+const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin'
 const PROGRESS_MS = 10_000
 
 /**
@@ -21,7 +23,7 @@ export async function fetchWithMaven(version: string, libs: string, artifact?: s
   mkdirSync(dirname(libs), { recursive: true })
   const lock = `${libs}.lock`
   if (existsSync(lock)) console.error(`testbed: waiting for another download of Kafka ${version} (${lock})`)
-  await waitUntil(`another download of Kafka ${version} (${lock})`, () => takeLock(lock), DOWNLOAD_DEADLINE_MS, 500)
+  await waitUntil(`another download of Kafka ${version} (${lock})`, () => takeLock(lock), MAVEN_DEADLINES.totalMs, 500)
   const unlock = atExit(() => rmSync(lock, { force: true }))
   try {
     if (!existsSync(libs)) await download(version, libs, artifact)
@@ -58,16 +60,16 @@ async function download(version: string, libs: string, artifact: string | undefi
   }, PROGRESS_MS)
   try {
     const profile = `kafka-${version.slice(0, 1)}`
-    const what =
-      artifact === undefined ? ['dependency:copy-dependencies'] : ['dependency:copy', `-Dartifact=${artifact}`]
+    const what = artifact === undefined ? [`${PLUGIN}:copy-dependencies`] : [`${PLUGIN}:copy`, `-Dartifact=${artifact}`]
     const goal = [...what, `-DoutputDirectory=${unfinished}`]
     console.error(`testbed: downloading Kafka ${version} with Maven, once, into ${libs}`)
-    const { code, stdout, stderr } = await run(
-      'mvn',
-      ['-B', '-q', '-f', POM, '-P', profile, `-Dkafka.version=${version}`, ...goal],
-      { deadlineMs: DOWNLOAD_DEADLINE_MS },
-    )
-    if (code !== 0) throw new Error(`Maven could not download Kafka ${version}:\n${(stdout + stderr).slice(0, 2_000)}`)
+    const cause = await runMaven(['-f', POM, '-P', profile, `-Dkafka.version=${version}`, ...goal])
+    if (cause !== undefined) {
+      const instead = artifact === undefined ? `, or set KAFKA_HOME to an unpacked Kafka ${version}` : ''
+      throw new MissingTool(
+        `Maven could not download Kafka ${version}: ${cause}\nCheck the network and the proxy or mirror in ~/.m2/settings.xml${instead}.`,
+      )
+    }
     renameSync(unfinished, libs)
   } finally {
     clearInterval(progress)

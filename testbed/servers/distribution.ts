@@ -2,7 +2,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { fetchWithMaven, hasMaven } from './distribution-fetch.ts'
 import { javaCommand, javaVersion } from '../helpers/java.ts'
 import { MissingTool } from '../helpers/missing-tool.ts'
@@ -33,14 +32,27 @@ export async function getDistribution(version: string): Promise<Distribution> {
   if (!/^[234]\.\d+\.\d+$/.test(version)) {
     throw new Error(`Kafka ${version}: this testbed runs versions 2.x.y to 4.x.y, such as 2.6.0, 3.9.1 or 4.4.0`)
   }
+  const installed = kafkaHome()
+  const home = process.env['KAFKA_HOME'] ?? ''
+  if (home !== '' && installed === undefined)
+    throw new MissingTool(`KAFKA_HOME=${home} is not a Kafka distribution: no libs/kafka_2.x-VERSION.jar there`)
   const missing = await missingTools(version)
   if (missing !== undefined) throw new MissingTool(missing)
-  const installed = kafkaHome()
   if (installed?.version === version) return installed
   const libs = join(cacheRoot(), version)
   if (!existsSync(libs)) await fetchWithMaven(version, libs)
   if (versionOf(readdirSync(libs)) !== version) throw new Error(`${libs} holds no kafka_2.x-${version}.jar: remove it`)
   return { version, libs }
+}
+
+/** Why this machine cannot run the version, or undefined if it can. Downloads the jars, because only that shows it. */
+export async function whyUnavailable(version: string): Promise<string | undefined> {
+  try {
+    await getDistribution(version)
+    return undefined
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
+  }
 }
 
 export function cacheRoot(): string {
@@ -53,9 +65,7 @@ function kafkaHome(): Distribution | undefined {
   if (directory === undefined || directory === '') return undefined
   const libs = join(directory, 'libs')
   const version = versionOf(existsSync(libs) ? readdirSync(libs) : [])
-  if (version === undefined)
-    throw new Error(`KAFKA_HOME=${directory} is not a Kafka distribution: no libs/kafka_2.x-VERSION.jar there`)
-  return { version, libs }
+  return version === undefined ? undefined : { version, libs }
 }
 
 /** The extra jars that ZooKeeper's AdminServer needs. Kafka 2.x from Maven lacks Jetty, so a later version supplies it. */
@@ -92,11 +102,11 @@ export function loggingOf(
   logsBySize?: LogsBySize,
 ): string[] {
   const suffix = logsBySize === undefined ? '' : '-by-size'
-  const file = (name: string): string => fileURLToPath(new URL(`log4j/${name}${suffix}.properties`, import.meta.url))
+  const url = (name: string): string => new URL(`log4j/${name}${suffix}.properties`, import.meta.url).href
   const limits = logsBySize === undefined ? [] : bySize(logsBySize)
   return supportsZookeeper(version)
-    ? [`-Dlog4j.configuration=file:${file(role)}`, ...limits]
-    : [`-Dlog4j2.configurationFile=file:${file(`${role}4`)}`, ...limits]
+    ? [`-Dlog4j.configuration=${url(role)}`, ...limits]
+    : [`-Dlog4j2.configurationFile=${url(`${role}4`)}`, ...limits]
 }
 
 /** The system properties that the `*-by-size` log4j files refer to. */
@@ -115,7 +125,7 @@ function minJavaVersion(version: string): number {
 }
 
 /** One line on what to install to run this version, or undefined if nothing is missing. Downloads nothing. */
-export async function missingTools(version = defaultVersion()): Promise<string | undefined> {
+async function missingTools(version: string): Promise<string | undefined> {
   const [java, oldest] = [await javaVersion(), minJavaVersion(version)]
   const hasJars = kafkaHome()?.version === version || existsSync(join(cacheRoot(), version))
   const found = `found ${java ?? 'none'}${javaCommand() === 'java' ? '' : ' in JAVA_HOME'}`

@@ -1,13 +1,27 @@
-/** The demo on a machine without Java. */
+/** The demo on a machine that cannot run real Kafka. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { run } from '../../../testbed/helpers/run.ts'
 
 const MAIN = join(import.meta.dirname, '../../../testbed/demo/main.ts')
-const WITHOUT_JAVA = ['JAVA_HOME=/no/java', 'KAFKA_HA_ALERT_WEBHOOK=']
+const WITHOUT_JAVA = ['JAVA_HOME=/no/java', 'KAFKA_HOME=', 'KAFKA_HA_ALERT_WEBHOOK=']
 
-const demo = (...flags: string[]) =>
-  run('env', [...WITHOUT_JAVA, process.execPath, '--import', 'tsx', MAIN, ...flags], { deadlineMs: 110_000 })
+const demoWith = (env: readonly string[], ...flags: string[]) =>
+  run('env', [...WITHOUT_JAVA, ...env, process.execPath, '--import', 'tsx', MAIN, ...flags], { deadlineMs: 110_000 })
+const demo = (...flags: string[]) => demoWith([], ...flags)
+
+/** The variables of a machine with Java, an empty cache, and a Maven that cannot download. */
+function offline(): string[] {
+  const home = mkdtempSync(join(tmpdir(), 'offline-'))
+  onTestFinished(() => rmSync(home, { recursive: true }))
+  mkdirSync(join(home, 'bin'))
+  const scripts = { java: `echo 'openjdk version "17.0.15"'`, mvn: 'echo "[ERROR] Connection refused"; exit 1' }
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(home, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  return [`JAVA_HOME=${home}`, `XDG_CACHE_HOME=${home}`, `PATH=${join(home, 'bin')}:${process.env['PATH']}`]
+}
 
 it('uses the fake Kafka, says so, and offers only its faults', async () => {
   const { code, stdout } = await demo('--script', 'help')
@@ -20,4 +34,19 @@ it('does not use the fake if a flag asks for real Kafka', async () => {
   const { code, stderr } = await demo('--kraft')
   expect(stderr).toContain('install Java')
   expect(code).toBe(1)
+})
+
+it('uses the fake Kafka if Maven cannot download, and says why', async () => {
+  const { code, stdout } = await demoWith(offline(), '--script', 'quit')
+  expect(stdout).toMatch(
+    /uses a fake Kafka.*Maven could not download Kafka 3\.9\.1: Connection refused.*OK: Serving\./s,
+  )
+  expect(code).toBe(0)
+})
+
+it('does not try to download with --fake', async () => {
+  const { code, stdout, stderr } = await demoWith(offline(), '--fake', '--script', 'quit')
+  expect(stdout).toMatch(/uses a fake Kafka.*OK: Serving\./s)
+  expect(stdout + stderr).not.toContain('Maven')
+  expect(code).toBe(0)
 })

@@ -1,7 +1,12 @@
-/** The part of `npm test` that needs Java and Maven. .ci/run installs them, and fails if a test is skipped. */
+/** The part of `npm test` that needs Java and Kafka's jars. In .ci/run, and with REQUIRE_KAFKA=1, a skip is a failure. */
 import { describe } from 'vitest'
-import { missingTools } from '../../../testbed/servers/distribution.ts'
+import { whyUnavailable } from '../../../testbed/servers/distribution.ts'
+import { writeSkipNote } from '../../tooling/skip-note.ts'
 import { QUICK } from '../../tooling/testbed/drills/plan.ts'
 import { drillsHold } from '../../tooling/testbed/drills/suite.ts'
 
-describe.skipIf((await missingTools(QUICK.kafka)) !== undefined)('a real cluster', () => drillsHold(QUICK))
+const reason = await whyUnavailable(QUICK.kafka)
+if (reason !== undefined && process.env['REQUIRE_KAFKA'] === '1') throw new Error(reason)
+writeSkipNote(reason)
+
+describe.skipIf(reason !== undefined)('a real cluster', () => drillsHold(QUICK))

@@ -1,6 +1,7 @@
-/** The story that the demo's fake Kafka tells, on a stepped clock, and the tour's reading of the advice. */
+/** The story that the demo's fake Kafka tells, on a stepped clock, the tour's reading of the advice, and the flags. */
 import { expect, it, onTestFinished } from 'vitest'
 import { advisedStarts } from '../../../testbed/demo/advised-starts.ts'
+import { parseCommandLine } from '../../../testbed/demo/command-line.ts'
 import { CATCH_UP_MS, SESSION_MS } from '../../../testbed/demo/fake/brokers.ts'
 import { startSimulation } from '../../../testbed/demo/fake/kafka.ts'
 import { TICK_MS } from '../../../testbed/demo/fake/traffic.ts'
@@ -68,3 +69,18 @@ it.each([
 ] as const)('the tour %s', (_, steps, expected) => {
   expect(advisedStarts(steps, [1, 2])).toEqual(expected)
 })
+
+it.each([
+  [[], 'any'],
+  [['--fake', '--with-monitoring'], 'fake'],
+  [['--kraft'], 'real'],
+])('the flags %j select the kind %s', (flags, kind) => {
+  expect(parseCommandLine(flags, 'main.js')?.kind).toBe(kind)
+})
+
+it.each(['--kafka=3.9.1', '--kraft', '--separate-controllers', '--canary', '--namespaces', '--freezable-disks'])(
+  '--fake conflicts with %s',
+  (flag) => {
+    expect(() => parseCommandLine(['--fake', flag], 'main.js')).toThrow(`${flag.split('=')[0]} needs real Kafka`)
+  },
+)

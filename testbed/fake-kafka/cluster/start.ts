@@ -2,10 +2,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { withDeadline } from '../../helpers/wait.ts'
 import type { Command } from './commands.ts'
 
-const main = new URL('main.ts', import.meta.url).pathname
+const main = fileURLToPath(new URL('main.ts', import.meta.url))
 const responseTimeoutMs = 60_000
 
 /** A fake cluster in a child process, which exits with this process. */
