@@ -11,6 +11,10 @@ COPY src ./src
 ARG REVISION=""
 ENV REVISION=${REVISION}
 RUN npm run build && node scripts/sbom.mjs manifests /bundled && mkdir /state
+# COPY keeps the modes of the checkout, which the image's user cannot read after a clone with umask 027. COPY --chmod=644
+# is no remedy, because BuildKit also gives that mode to the directories that it creates.
+COPY LICENSE docs/runbooks.md ./
+RUN chmod 644 package.json LICENSE runbooks.md && chmod -R a+rX dist /bundled
 
 # Kerberos support: the npm package, compiled for the target platform, and MIT's kinit and kvno with their libraries.
 FROM node:24-trixie-slim AS kerberos
@@ -60,10 +64,10 @@ COPY --from=build /app/package.json ./package.json
 COPY --from=build /app/dist ./dist
 # Only a package.json for each package of dist/sbom.cdx.json, because Syft ignores an SBOM in an image by default.
 COPY --from=build /bundled ./bundled
-COPY LICENSE ./
+COPY --from=build /app/LICENSE ./
 COPY --from=kerberos /files /
 # Served as /runbook.
-COPY docs/runbooks.md ./docs/runbooks.md
+COPY --from=build /app/runbooks.md ./docs/runbooks.md
 # Strimzi's operator starts its exporter with this path.
 COPY --chmod=755 deploy/strimzi/kafka_exporter_run.js /opt/kafka-exporter/kafka_exporter_run.sh
 # Checks the exporter process, not Kafka: restarting the exporter does not fix a Kafka outage.

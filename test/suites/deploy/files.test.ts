@@ -33,6 +33,15 @@ describe('the chart', () => {
   })
 })
 
+describe('the Dockerfile', () => {
+  it("gives no file of an image the mode that it has in the checkout, which depends on the clone's umask", () => {
+    const [, images = ''] = read('Dockerfile').split(/ AS runtime$/m)
+    const copies = images.split('\n').filter((line) => line.startsWith('COPY '))
+    expect(copies).not.toEqual([])
+    expect(copies.filter((line) => !/--from=|--chmod=/.test(line))).toEqual([])
+  })
+})
+
 describe('compose.yaml', () => {
   const { services } = parse(read('deploy/compose/compose.yaml'), { merge: true }) as {
     readonly services: Readonly<Record<string, Service>>
