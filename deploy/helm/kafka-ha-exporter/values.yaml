@@ -82,6 +82,8 @@ persistence:
 
 # The CPU request is enough for 1,000 partitions, and the memory limit for 10,000 (see docs/install.md). There is no CPU
 # limit, because a throttled exporter can mistake healthy brokers for unresponsive ones.
+# If you leave these unchanged, mode sidecar uses 500m and 256Mi as both requests and limits, so that a Guaranteed Kafka pod
+# stays Guaranteed.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 256Mi }

@@ -199,6 +199,26 @@ describe('the notes', () => {
     expect(notesOf(valueSets['a sidecar'])).not.toContain('args: [sidecar,')
   })
 
+  const guaranteed = (cpu: string, memory: string) => ({ requests: { cpu, memory }, limits: { cpu, memory } })
+  it.each([
+    ['keep a pod Guaranteed with the log sidecar', 'logSidecar', { config: { kafka } }, guaranteed('200m', '192Mi')],
+    [
+      'keep a pod Guaranteed in mode sidecar',
+      'sidecar',
+      { config: { kafka }, mode: 'sidecar' },
+      guaranteed('500m', '256Mi'),
+    ],
+    [
+      "keep the user's resources in mode sidecar",
+      'sidecar',
+      { config: { kafka }, mode: 'sidecar', resources: { limits: { memory: '1Gi' } } },
+      { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '1Gi' } },
+    ],
+  ])('%s', (_, name, values, resources) => {
+    const spec: unknown = parse(evaluate(`include "exporter.${name}" .`, values, '1.28.0'))
+    expect(spec).toHaveProperty('containers.0.resources', resources)
+  })
+
   it.each([
     ['1.28.0', { containers: [expect.not.objectContaining({ restartPolicy: 'Always' })] }],
     ['1.29.0-eks-1', { initContainers: [expect.objectContaining({ restartPolicy: 'Always' })] }],

@@ -202,7 +202,7 @@ httpGet: { path: {{ .path }}, port: metrics }
       {{- end }}
   {{- end }}
   resources:
-    {{- toYaml .Values.resources | nindent 4 }}
+    {{- include "exporter.resources" . | nindent 4 }}
   securityContext:
     {{- /* podSecurityContext does not reach a sidecar. In a Deployment, a default here would override the pod's profile. */}}
     {{- $context := ternary (pick (.Values.podSecurityContext | default dict) "seccompProfile") dict (eq .Values.mode "sidecar") }}
@@ -217,6 +217,20 @@ httpGet: { path: {{ .path }}, port: metrics }
     {{- with .Values.volumeMounts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- end }}
+
+{{/*
+The defaults of values.yaml would turn a Guaranteed Kafka pod into a Burstable one, which the kubelet evicts earlier and which
+loses its pinned CPUs. A sidecar therefore has other defaults. 500m is the lowest CPU limit that docs/install.md allows.
+*/}}
+{{- define "exporter.resources" -}}
+{{- $defaults := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "memory" "256Mi") }}
+{{- if and (eq .Values.mode "sidecar") (eq (toJson .Values.resources) (toJson $defaults)) }}
+{{- $amounts := dict "cpu" "500m" "memory" "256Mi" }}
+{{- toYaml (dict "requests" $amounts "limits" $amounts) }}
+{{- else }}
+{{- toYaml .Values.resources }}
+{{- end }}
 {{- end }}
 
 {{- define "exporter.volumes" -}}

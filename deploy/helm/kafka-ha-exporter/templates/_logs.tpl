@@ -12,7 +12,8 @@ healthy broker from its Service. A native sidecar stops after Kafka, so it also 
     image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
     args: [sidecar, '--logs.kafka=/var/log/kafka/{server,controller,state-change,log-cleaner}.log', --logs.from-start]
     ports: [{ name: kafka-ha-logs, containerPort: 10310 }]
-    resources: { requests: { cpu: 10m, memory: 96Mi }, limits: { memory: 192Mi } }
+    # Requests equal limits, so that a pod of the QoS class Guaranteed keeps that class.
+    resources: { requests: { cpu: 200m, memory: 192Mi }, limits: { cpu: 200m, memory: 192Mi } }
     securityContext:
       {{- merge (deepCopy (.Values.securityContext | default dict)) (pick (.Values.podSecurityContext | default dict) "seccompProfile") | toYaml | nindent 6 }}
     volumeMounts: [{ name: kafka-logs, mountPath: /var/log/kafka, readOnly: true }]
