@@ -12,7 +12,7 @@ import { normalize } from '../../src/config/input/settings.ts'
 import { isMapping } from '../../src/config/values/values.ts'
 import { parseYaml } from '../../src/config/input/yaml.ts'
 import { runs } from '../support/property-runs.ts'
-import { fileOptions, limitShapes } from './schema.ts'
+import { fileOptions, limitShapes } from '../../scripts/docs/config-schema.ts'
 
 const compile = (path: string) =>
   new Ajv({ inlineRefs: false }).compile(JSON.parse(readFileSync(path, 'utf8')) as object)

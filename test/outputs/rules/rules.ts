@@ -2,16 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse } from 'yaml'
-import { runRules } from '../../../src/commands/cli/rules.ts'
+import { printedRules, withDefaultSeverity, type Rule } from '../../../scripts/docs/printed-rules.ts'
 
-export interface Rule {
-  readonly alert: string
-  readonly expr: string
-  readonly for?: string
-  readonly keep_firing_for?: string
-  readonly labels: Readonly<Record<string, string>>
-  readonly annotations: Readonly<Record<string, string>>
-}
+export { printedRules, withDefaultSeverity, type Rule }
 
 /** One test of a promtool test file. */
 export interface RuleTest {
@@ -36,14 +29,6 @@ export interface Recording {
   readonly expr: string
 }
 
-/** The output of the `rules` command. Throws its error message. */
-export function printedRules(...flags: readonly string[]): string {
-  let [output, error] = ['', '']
-  const code = runRules(flags, { write: (text) => (output += text), warn: (text) => (error += text) })
-  if (code !== 0) throw new Error(`exit ${code}, output ${JSON.stringify(output)}: ${error}`)
-  return output
-}
-
 interface Group {
   readonly name: string
   readonly rules: readonly (Rule | Recording)[]
@@ -58,12 +43,6 @@ export function rulesIn(file: string, name?: string): readonly (Rule | Recording
   return groupsIn(file)
     .filter((group) => name === undefined || group.name === name)
     .flatMap((group) => group.rules)
-}
-
-/** A rule whose severity can come from `group.limits` has its default in the expression. */
-export function withDefaultSeverity(rule: Rule): Rule {
-  const severity = /, "severity", "(\w+)", "severity", ""\)/.exec(rule.expr)?.[1]
-  return severity === undefined ? rule : { ...rule, labels: { ...rule.labels, severity } }
 }
 
 /** The alerting rules, without the recording rules. */

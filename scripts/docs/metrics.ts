@@ -1,11 +1,9 @@
-/** Keeps the tables of docs/reference/metrics.md equal to the catalogue and the table of sources. */
-import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
-import { catalogue } from '../../../src/outputs/metrics/catalogue.ts'
-import { fleetFamilies, reloadFamilies } from '../../../src/outputs/metrics/exporter.ts'
-import type { Family } from '../../../src/outputs/metrics/family.ts'
-import { factNames, sources, type FactName } from '../../../src/model/sources.ts'
-import { expectParts, pathOfPage, table } from '../../suites/docs/generated.ts'
+/** Generates the tables of docs/reference/metrics.md from the catalogue and the table of sources. */
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
+import { fleetFamilies, reloadFamilies } from '../../src/outputs/metrics/exporter.ts'
+import type { Family } from '../../src/outputs/metrics/family.ts'
+import { factNames, sources, type FactName } from '../../src/model/sources.ts'
+import { table, withParts } from './markdown.ts'
 
 const ofCluster = catalogue({
   wantsTopic: () => true,
@@ -13,7 +11,7 @@ const ofCluster = catalogue({
   build: { version: '', revision: '', node: '' },
 })
 const ofProcess = [...reloadFamilies({ isSuccessful: true, succeededAt: 0 }), ...fleetFamilies(() => [])]
-const families = new Map([...ofCluster, ...ofProcess].map((family) => [family.name, family]))
+export const families = new Map([...ofCluster, ...ofProcess].map((family) => [family.name, family]))
 /** The rows of each table of families. A new family needs no more than its name in the first column. */
 const tables = /(?<=^\| family .*\n\| ---.*\n)(?:\|.*\n)+/gm
 const namesIn = (rows: string): string[] => [...rows.matchAll(/^\| `?(\w+)/gm)].map(([, name = '']) => name)
@@ -89,27 +87,25 @@ function sourceRow(name: FactName): readonly string[] {
   return [`\`${name}\``, polls, interval, seconds(maxAgeMs) + stale]
 }
 
-it('the type of a family follows from its name, as docs/reference/metrics.md says', () => {
-  for (const { name, type } of families.values()) {
-    expect(name.endsWith('_total') ? ['counter'] : ['gauge', 'histogram'], name).toContain(type)
-  }
-})
+/** The page chooses the section and the order of the families, and must list each exactly once. */
+function checkListed(listed: readonly string[]): void {
+  const problems = [
+    ...[...families.keys()].filter((name) => !listed.includes(name)).map((name) => `add a row for ${name}`),
+    ...listed.filter((name) => !families.has(name)).map((name) => `${name} is not a metric family`),
+    ...listed.filter((name, index) => listed.indexOf(name) !== index).map((name) => `${name} is listed twice`),
+  ]
+  if (problems.length > 0) throw new Error(problems.join('; '))
+}
 
-it('docs/reference/metrics.md has the type, labels and help text of every family', async () => {
-  const text = readFileSync(pathOfPage('reference/metrics.md'), 'utf8')
-  const named = [...text.matchAll(tables)].flatMap(([rows]) => namesIn(rows))
-  expect([...named].sort()).toEqual([...families.keys()].sort())
-  const written = text.replaceAll(tables, (rows) =>
+export function metricsPage(current: string): string {
+  checkListed([...current.matchAll(tables)].flatMap(([rows]) => namesIn(rows)))
+  const written = current.replaceAll(tables, (rows) =>
     namesIn(rows)
       .flatMap((name) => families.get(name) ?? [])
       .map((family) => `${row(family)}\n`)
       .join(''),
   )
-  await expectParts(
-    'reference/metrics.md',
-    {
-      sources: table(['source', 'polls', 'interval (calm / after a change)', 'stale after'], factNames.map(sourceRow)),
-    },
-    written,
-  )
-})
+  return withParts(written, {
+    sources: table(['source', 'polls', 'interval (calm / after a change)', 'stale after'], factNames.map(sourceRow)),
+  })
+}

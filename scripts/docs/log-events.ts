@@ -1,9 +1,7 @@
-import { expect, it } from 'vitest'
-import { eventClasses } from '../../../src/model/facts/log-event.ts'
-import type { Rule } from '../../../src/collect/logs/rules/rule.ts'
-import { allRules } from '../../../src/collect/logs/rules/all.ts'
-
-const page = new URL('../../../docs/reference/log-events.md', import.meta.url).pathname
+/** Generates docs/reference/log-events.md from the tables of log rules. */
+import { eventClasses } from '../../src/model/facts/log-event.ts'
+import type { Rule } from '../../src/collect/logs/rules/rule.ts'
+import { allRules } from '../../src/collect/logs/rules/all.ts'
 
 const head = `# Log events
 
@@ -12,7 +10,7 @@ of \`kafka_ha_log_events_total\`. An event has the same name in all versions, an
 rates a single line; alerts and \`analyze\` judge lines in context. Events of severity \`noise\` are read by \`analyze\` but not counted.
 
 \`test/fixtures/logs/known-lines.txt\` has the tested lines of each version.
-This page is generated from \`src/collect/logs/rules/\` by \`npx vitest run test/collect/logs/log-events-doc.test.ts -u\`.
+This page is generated from \`src/collect/logs/rules/\` by \`npm run docs\`.
 `
 
 function row({ component, event, severity, meaning }: Rule): string {
@@ -23,10 +21,10 @@ function table(rules: readonly Rule[]): string {
   return ['| event | component | severity | meaning |', '| --- | --- | --- | --- |', ...rules.map(row)].join('\n')
 }
 
-it('docs/reference/log-events.md matches the rule tables', async () => {
+export function logEventsPage(): string {
   const sections = eventClasses.map(
     (name) => `## ${name}\n\n${table(allRules.filter((rule) => rule.class === name && rule.severity !== 'noise'))}\n`,
   )
   const noise = `## Not counted\n\n${table(allRules.filter(({ severity }) => severity === 'noise'))}\n`
-  await expect([head, ...sections, noise].join('\n')).toMatchFileSnapshot(page)
-})
+  return [head, ...sections, noise].join('\n')
+}

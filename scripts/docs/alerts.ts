@@ -1,12 +1,22 @@
-/** Generates the manual's lists of alerts from the Prometheus rules and the table of faults. */
-import { expect, it } from 'vitest'
-import { parseDuration } from '../../../src/model/time/instant.ts'
-import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
-import { waitOf, waitText } from '../../../src/outputs/rules/waits.ts'
-import { optionalRules, rules, type Rule } from '../../outputs/rules/rules.ts'
-import { expectParts, table } from './generated.ts'
+/** Generates the tables of docs/reference/alerts.md from the Prometheus rules and the table of faults. */
+import { parse } from 'yaml'
+import { parseDuration } from '../../src/model/time/instant.ts'
+import { alertNames } from '../../src/engine/tracking/faults/alerts.ts'
+import { waitOf, waitText } from '../../src/outputs/rules/waits.ts'
+import { table, withParts } from './markdown.ts'
+import { printedRules, withDefaultSeverity, type Rule } from './printed-rules.ts'
 
-const all = [...rules, ...optionalRules]
+/** Does not read alerts/, whose files may be stale until this run has ended. */
+function alertsOf(...flags: readonly string[]): readonly Rule[] {
+  const { groups } = parse(printedRules(...flags), { merge: true }) as {
+    groups: { rules: (Rule | { record: string })[] }[]
+  }
+  return groups
+    .flatMap(({ rules }) => rules)
+    .filter((rule) => 'alert' in rule)
+    .map(withDefaultSeverity)
+}
+
 /** Outages that clients see, lost records, and the loss of failover or of monitoring. */
 const pageFirst = new Set([
   'KafkaHaClusterUnreachable',
@@ -20,11 +30,11 @@ const pageFirst = new Set([
 ])
 
 /** The rule of an alert that the exporter decides has no `for`, because the exporter has done the waiting. */
-function ruleWait(rule: Rule): string | undefined {
+export function ruleWait(rule: Rule): string | undefined {
   return rule.for === undefined ? directWait(rule) : waitText((parseDuration(rule.for) ?? Number.NaN) / 1_000)
 }
 
-function directWait({ alert }: Rule): string | undefined {
+export function directWait({ alert }: Rule): string | undefined {
   const name = alertNames.find((each) => each === alert)
   return name && waitOf(name).replace('longer', '[longer](#thresholds-and-exceptions)')
 }
@@ -42,17 +52,15 @@ function tableOf(listed: readonly Rule[]): string {
   return table(['alert', 'meaning', 'severity', 'wait', 'direct'], rows)
 }
 
-it('a direct alert waits as long as its rule', () => {
-  for (const rule of all) expect([undefined, ruleWait(rule)], rule.alert).toContain(directWait(rule))
-})
-
-it('docs/reference/alerts.md has the meaning, severity and wait of every alert', async () => {
+export function alertsPage(current: string): string {
+  const all = [...alertsOf(), ...alertsOf('--canary-slo')]
   const critical = all.filter(({ labels }) => labels['severity'] === 'critical')
   const first = critical.filter(({ alert }) => pageFirst.has(alert))
-  expect(first).toHaveLength(pageFirst.size)
-  await expectParts('reference/alerts.md', {
+  const missing = [...pageFirst].filter((name) => !first.some(({ alert }) => alert === name))
+  if (missing.length > 0) throw new Error(`these are not critical alerts: ${missing.join(', ')}`)
+  return withParts(current, {
     first: tableOf(first),
     critical: tableOf(critical.filter((rule) => !first.includes(rule))),
     warning: tableOf(all.filter((rule) => !critical.includes(rule))),
   })
-})
+}
