@@ -78,7 +78,7 @@ async function inChildProcess(partitions: string, scenario: string): Promise<Row
   const flags = Object.entries({ partitions, scenario, brokers, versions, rounds }).map(
     ([name, value]) => `--${name}=${value}`,
   )
-  const args = [...process.execArgv, new URL(import.meta.url).pathname, '--row', ...flags]
+  const args = [...process.execArgv, import.meta.filename, '--row', ...flags]
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 300_000 })
   return JSON.parse(stdout) as Row
 }

@@ -65,7 +65,7 @@ async function measure(groups: number): Promise<PollCost> {
 export async function compareGrowth(groups: number): Promise<void> {
   const rows: PollCost[] = []
   for (const count of [groups, 10 * groups]) {
-    const args = [...process.execArgv, new URL(import.meta.url).pathname, String(count)]
+    const args = [...process.execArgv, import.meta.filename, String(count)]
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 300_000 })
     const row = JSON.parse(stdout) as PollCost
     if (row.commits !== count * groupCommits) throw new Error(`${row.commits} commits of ${count} groups have a lag`)
@@ -81,7 +81,7 @@ export async function compareGrowth(groups: number): Promise<void> {
   if (!(growth <= 10)) throw new Error('the cost grows faster than the groups')
 }
 
-if (process.argv[1] === new URL(import.meta.url).pathname) {
+if (process.argv[1] === import.meta.filename) {
   console.log(JSON.stringify(await measure(Number(process.argv[2]))))
   process.exit()
 }

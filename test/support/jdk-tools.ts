@@ -1,5 +1,6 @@
 /** keytool and the Java compiler, for integration tests. */
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
 import { getDistribution } from '../../testbed/servers/distribution.ts'
 import { javaCommand } from '../../testbed/helpers/java.ts'
@@ -15,7 +16,7 @@ export async function keytool(args: readonly string[], jvm: readonly string[] = 
 /** Compiles with the `jdk.compiler` module, which exists even where `javac` does not. */
 export async function compile(name: string, kafka: string, directory: string): Promise<void> {
   const { libs } = await getDistribution(kafka)
-  const source = new URL(`../fixtures/java/${name}.java`, import.meta.url).pathname
+  const source = fileURLToPath(new URL(`../fixtures/java/${name}.java`, import.meta.url))
   const compiler = [
     '-m',
     'jdk.compiler/com.sun.tools.javac.Main',

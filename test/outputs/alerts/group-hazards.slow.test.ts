@@ -1,4 +1,5 @@
 /** The alerts on a group's hazards, from the facts to the direct alert and to Prometheus' alert. */
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
@@ -14,7 +15,7 @@ import { groupsIn, ruleFile } from '../rules/rules.ts'
 import { find } from './watched.ts'
 
 const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`
-const rulesOf110 = new URL('../../fixtures/rules/1.1.0.yaml', import.meta.url).pathname
+const rulesOf110 = fileURLToPath(new URL('../../fixtures/rules/1.1.0.yaml', import.meta.url))
 const assignment = new Map([['orders', [0, 1]]])
 
 /** Partition 0 keeps up. Partition 1 retains 10,000 records. */

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
 
 type Texts = Readonly<Record<string, string>>
@@ -20,7 +21,7 @@ interface Receiver {
   readonly slack_configs: readonly [Record<'title' | 'text' | 'fallback' | 'color', string>]
 }
 
-export const alertmanagerFile = new URL('../../../alerts/alertmanager.yaml', import.meta.url).pathname
+export const alertmanagerFile = fileURLToPath(new URL('../../../alerts/alertmanager.yaml', import.meta.url))
 
 function receiverIn(file: string, wanted: string): Receiver {
   const { receivers } = parse(readFileSync(file, 'utf8')) as { receivers: readonly Receiver[] }

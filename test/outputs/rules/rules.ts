@@ -1,6 +1,7 @@
 /** Reads the shipped rule files and their promtool tests. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
 import { printedRules, withDefaultSeverity, type Rule } from '../../../scripts/docs/printed-rules.ts'
 
@@ -13,14 +14,14 @@ export interface RuleTest {
 }
 
 const alerts = new URL('../../../alerts/', import.meta.url)
-export const ruleFile = new URL('kafka-ha.rules.yaml', alerts).pathname
-export const plainRuleFile = new URL('plain/kafka-ha.rules.yaml', alerts).pathname
-export const lagExportersFile = new URL('lag-exporters.rules.yaml', alerts).pathname
-export const canarySloFile = new URL('canary-slo.rules.yaml', alerts).pathname
+export const ruleFile = fileURLToPath(new URL('kafka-ha.rules.yaml', alerts))
+export const plainRuleFile = fileURLToPath(new URL('plain/kafka-ha.rules.yaml', alerts))
+export const lagExportersFile = fileURLToPath(new URL('lag-exporters.rules.yaml', alerts))
+export const canarySloFile = fileURLToPath(new URL('canary-slo.rules.yaml', alerts))
 export const releasedRuleFiles = Object.fromEntries(
   ['32626c8', '9b366c2', '1.2.0'].map((commit) => [
     commit,
-    new URL(`../../fixtures/rules/${commit}.yaml`, import.meta.url).pathname,
+    fileURLToPath(new URL(`../../fixtures/rules/${commit}.yaml`, import.meta.url)),
   ]),
 )
 
@@ -66,7 +67,7 @@ interface TestFile {
 export const testFiles = readdirSync(new URL('tests/', alerts))
   .filter((name) => name.endsWith('.yaml'))
   .map((name) => {
-    const path = new URL(`tests/${name}`, alerts).pathname
+    const path = fileURLToPath(new URL(`tests/${name}`, alerts))
     const content = parse(readFileSync(path, 'utf8')) as TestFile
     const ruleFiles = content.rule_files.map((file) => resolve(dirname(path), file))
     return { name, path, ruleFiles, groupOrder: content.group_eval_order, tests: content.tests }

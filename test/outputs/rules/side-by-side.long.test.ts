@@ -3,6 +3,7 @@
  * tables in __snapshots__/side-by-side show each difference. RECORDINGS=all compares every recording.
  */
 import { readdirSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { RECORDINGS } from '../../../testbed/recordings/recording.ts'
 import { evaluate, faultsOf, ruleMessagesOf } from './rendered-messages.ts'
@@ -67,7 +68,7 @@ function comparePlain(full: Firings | undefined, plain: Firings): readonly strin
   })
 }
 
-const fixture = (name: string): string => new URL(`../../fixtures/rules/${name}.yaml`, import.meta.url).pathname
+const fixture = (name: string): string => fileURLToPath(new URL(`../../fixtures/rules/${name}.yaml`, import.meta.url))
 
 /** Today's and the released rules, each with today's and the released templates. */
 async function expectMessages(recording: string, scrapes: Scrapes, hasAlerts: boolean): Promise<void> {

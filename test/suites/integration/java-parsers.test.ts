@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { parseJaas } from '../../../src/config/command-config/jaas.ts'
@@ -32,7 +33,7 @@ async function expectAsJava(kind: string, texts: readonly string[], ours: (text:
   const file = join(directory, kind)
   writeFileSync(file, texts.map((text) => `${Buffer.from(text, 'latin1').toString('base64')}\n`).join(''))
   const { libs } = await getDistribution('3.9.1')
-  const source = new URL('../../fixtures/java/Parse.java', import.meta.url).pathname
+  const source = fileURLToPath(new URL('../../fixtures/java/Parse.java', import.meta.url))
   const { stdout, stderr } = await run(javaCommand(), ['-cp', join(libs, '*'), source, kind, file], {
     deadlineMs: 120_000,
   })

@@ -1,4 +1,5 @@
 import { buffer } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
 import { pack } from 'tar-stream'
 import { describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
@@ -6,7 +7,7 @@ import { fixtures, recorded } from '../../../collect/logs/lines.ts'
 import { run, analyzeFiles, type AnalyzeJson } from '../../../../testbed/exporter/analyze.ts'
 
 const { written } = scratch('log-file')
-const archive = (name: string): string => new URL(`packed/${name}`, fixtures).pathname
+const archive = (name: string): string => fileURLToPath(new URL(`packed/${name}`, fixtures))
 
 interface Line {
   readonly node: string
