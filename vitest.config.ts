@@ -28,6 +28,8 @@ const inBrowser = 'test/suites/browser/**'
 
 export default defineConfig({
   test: {
+    // Outside CI, the default writes a missing snapshot and passes. `--update` overrides this.
+    update: 'none',
     projects: [
       {
         test: {
