@@ -29,12 +29,13 @@ const WORDS: Readonly<Record<Injection['type'], readonly RegExp[]>> = {
 /** A voter's address or id ends with the number of its node: `127.0.0.12:2181`, `zk2:2181`, `102`. */
 function serversIn(clause: string): string[] {
   const lists = clause.matchAll(
-    /(broker|controller|zookeeper)s? (?:servers? |on )?((?:[\w.-]*\d[\w.:-]*(?:, | and )?)+)/g,
+    /(broker|controller|zookeeper|host)s? (?:servers? |on )?((?:[\w.-]*\d[\w.:-]*(?:, | and )?)+)/g,
   )
   return [...lists].flatMap(([, kind, names = '']) =>
     names.split(/, | and /).flatMap((name) => {
       const node = /(\d)\D*$/.exec(name.replace(/:.*/, ''))?.[1]
-      return node === undefined ? [] : [`${kind === 'broker' ? 'broker' : 'voter'} ${node}`]
+      const roles = kind === 'host' ? ['broker', 'voter'] : [kind === 'broker' ? 'broker' : 'voter']
+      return node === undefined ? [] : roles.map((role) => `${role} ${node}`)
     }),
   )
 }

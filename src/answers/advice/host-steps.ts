@@ -5,11 +5,11 @@ import { list } from '../../model/text/text.ts'
 import type { Step } from './recovery.ts'
 import { startOrderOf } from '../../engine/questions/what-if/start-order.ts'
 
-export function withHosts(situation: Situation, step: Step): Step {
+export function withHosts(situation: Situation, step: Step, all: readonly Step[]): Step {
   const { action, kind } = step
   if (action !== 'bring_back' || kind === 'topic') return step
   // A host brings its broker back with it, so a host must not be named while some brokers have to wait for others.
-  if (startOrderOf(situation) !== undefined) return step
+  if (startOrderOf(situation) !== undefined || all.some(({ reason }) => reason === 'newest_records')) return step
   const targets = step.targets.map((target) => {
     const host = unreachableHostOf(situation, { kind, id: target.id })
     return host === undefined ? target : { ...target, host }
@@ -27,15 +27,20 @@ export function hostsText(hosts: readonly string[], conjunction: 'and' | 'or' = 
   return `${hosts.length === 1 || conjunction === 'or' ? 'host' : 'hosts'} ${list(hosts, conjunction)}`
 }
 
-/** The first of `all` that names the hosts of `step`, or else `step`. An order that protects records keeps its step. */
+/** The first of `all` that also does the work of `step`, or else `step`. */
 export function firstWithHostsOf(step: Step, all: readonly Step[]): Step {
   const hosts = hostsOf(step)
-  if (hosts.length === 0 || step.reason === 'newest_records') return step
-  return all.find((other) => hosts.every((host) => hostsOf(other).includes(host))) ?? step
+  const covers = (other: Step): boolean =>
+    hosts.every((host) => hostsOf(other).includes(host)) && (!isChoice(other) || isAnyHostEnough(other, step, all))
+  if (hosts.length === 0) return step
+  return all.find((other) => other === step || (covers(other) && firstWithHostsOf(other, all) === other)) ?? step
 }
 
-/** Whether `step` offers a choice of hosts, of which one has no broker that the other steps need. */
-export function isUnevenChoice(step: Step, all: readonly Step[]): boolean {
-  const needed = all.filter((other) => other !== step).flatMap(hostsOf)
-  return step.needed === 1 && hostsOf(step).some((host) => !needed.includes(host))
+const isChoice = (step: Step): boolean => step.needed === 1 && hostsOf(step).length > 1
+
+/** Not if a partition needs this very broker, or if one of the hosts has no broker that the other steps need. */
+function isAnyHostEnough(choice: Step, step: Step, all: readonly Step[]): boolean {
+  if (step.reason === 'awaited' || step.reason === 'only_copy') return false
+  const needed = all.filter((other) => other !== choice).flatMap(hostsOf)
+  return hostsOf(choice).every((host) => needed.includes(host))
 }

@@ -249,14 +249,14 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
       return {
         kind,
         ...plan,
-        steps: withMetadataFirst(situation, steps).map((step) => withHosts(situation, withinEvidence(situation, step))),
+        steps: withMetadataFirst(situation, steps).map((step) => withinEvidence(situation, step)),
       }
     })
   })
   const all = found.flatMap(({ steps }) => steps)
   return found.map((problem) => ({
     ...problem,
-    steps: forService(situation.judgement.service, inAgreementWith(all, problem.steps)),
+    steps: forService(situation.judgement.service, inAgreementWith(all, problem.steps).map((step) => withHosts(situation, step, all))),
   }))
 })
 

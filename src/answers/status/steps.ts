@@ -5,7 +5,7 @@ import { wordCount } from '../../model/text/text.ts'
 import { obstaclesOf } from '../advice/cautions.ts'
 import { justifiedBy } from '../advice/evidence.ts'
 import { cautionsBeside } from '../advice/full-advice.ts'
-import { firstWithHostsOf, hostsOf, isUnevenChoice } from '../advice/host-steps.ts'
+import { firstWithHostsOf, hostsOf } from '../advice/host-steps.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import { isRecovery, type Step } from '../advice/recovery.ts'
 import { isCaution, textOf, unsaid, withoutReason, type Sentence } from '../advice/sentences.ts'
@@ -81,7 +81,7 @@ function stepStatus({ step, instruction, explanations, precautions }: Worded): S
 
 /** The best first. Nagios shows only the first line, so an action has its cautions, or else points at them. */
 function firstActions(state: State, { step, instruction, explanations, precautions }: Worded): readonly string[] {
-  const isForHosts = hostsOf(step).length > 0 && step.reason !== 'newest_records'
+  const isForHosts = hostsOf(step).length > 0
   const action = isForHosts
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
     : instruction
@@ -98,8 +98,7 @@ function firstActions(state: State, { step, instruction, explanations, precautio
 /** The steps for the servers of one host become one, and a caution stays only with the first step that has it. */
 function withEachThingOnce(worded: readonly Worded[]): Brief['steps'] {
   const steps = worded.map(({ step }) => step)
-  const absorbing = steps.filter((step) => !isUnevenChoice(step, steps))
-  const merged = groupBy(worded, ({ step }) => firstWithHostsOf(step, absorbing))
+  const merged = groupBy(worded, ({ step }) => firstWithHostsOf(step, steps))
   const said: Sentence[] = []
   return worded.flatMap(({ step, instruction, explanations }) => {
     const same = merged.get(step)

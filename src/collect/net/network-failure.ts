@@ -1,7 +1,7 @@
 /**
  * Maps Node's network errors to the failure reasons that the metrics and the status page use.
  */
-import { failed, type Failure, type FailureReason } from '../../model/helpers/result.ts'
+import { failed, failedWith, type Failure, type FailureReason } from '../../model/helpers/result.ts'
 import type { OverLimit } from '../../model/source-status.ts'
 
 /** Counts requests and failures for the exporter's own metrics. */
@@ -25,6 +25,9 @@ const byCode: Readonly<Record<string, FailureReason>> = {
   EPROTO: 'tls',
 }
 
+/** The exporter has run out of sockets, ports or memory, and has sent nothing. */
+const localLimits = new Set<string | undefined>(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'])
+
 /** Matches OpenSSL's error codes for certificate and handshake problems. */
 const tlsCode = /CERT|SSL|TLS|SIGNED|ISSUER|SIGNATURE|CRL|INVALID_CA|PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH|UNSPECIFIED/
 
@@ -34,6 +37,7 @@ export function networkFailure(error: unknown): ReturnType<typeof failed> {
   const detail = error instanceof Error && error.message !== '' ? error.message : (code ?? 'unknown network error')
   const reason = code === undefined ? undefined : byCode[code]
   if (reason !== undefined) return failed(reason, detail)
+  if (localLimits.has(code)) return failedWith('local_limit', 'no_route', detail)
   return failed(code !== undefined && tlsCode.test(code) ? 'tls' : 'no_route', detail)
 }
 

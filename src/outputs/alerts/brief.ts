@@ -44,7 +44,8 @@ const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
 
 const firstStepsOf = memoize((state: State): string => {
   const cautions = cautionsOfAlerts(state).filter((each) => !isAboutConsumers(each))
-  return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer: '' }).trim()
+  const pointer = 'The status page has more steps.'
+  return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer }).trim()
 })
 
 /** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */

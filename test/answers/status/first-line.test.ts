@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { statusText, verdictLine } from '../../../src/answers/status/text.ts'
 import type { TargetState } from '../../../src/model/facts/liveness.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
@@ -88,29 +89,48 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     expect(textIn(store)).not.toContain('shows no start')
   })
 
-  function needsBroker2(unclean: boolean): string {
-    const partition = { replicas: [1, 2], isr: [2] }
-    const store = running([{ ...partition, leader: 2 }], { unclean })
+  /** Hosts 1 and 2 are cut off, and each partition is offline until its only in-sync replica is back. */
+  function awaiting(lastReplicas: readonly number[], unclean = false): TestStore {
+    const led = lastReplicas.map((id) => ({ replicas: [1, 2], isr: [id], leader: id }))
+    const store = running(led, { unclean })
     const third = up({ controllerId: 3, brokerIds: [3] })
+    const offline = led.map((partition) => ({ ...partition, leader: -1 }))
     store.receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
     for (let i = 0; i < 12; i++) {
       store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: third }))
       store.receives('zookeeper', onBrokerHosts(dead('timeout'), dead('timeout'), notServing))
-      store.receives(
-        'topology',
-        topology({ topics: { t: [{ ...partition, leader: -1 }] }, brokers: [3], controllerId: 3 }),
-      )
+      store.receives('topology', topology({ topics: { t: offline }, brokers: [3], controllerId: 3 }))
     }
-    return textIn(store)
+    return store
   }
 
-  it('names the one host that an offline partition needs', () => {
-    expect(needsBroker2(false)).toContain('2. Bring back host kafka2.')
+  it('names the one host that an offline partition needs, also in an alert', () => {
+    const store = awaiting([2])
+    expect(textIn(store)).toContain('2. Bring back host kafka2.')
+    expect(briefAdviceOf(store.state)).toContain('then bring back host kafka2.')
+  })
+
+  it('does not leave the choice of one host if offline partitions need both', () => {
+    const store = awaiting([1, 2])
+    expect(textIn(store)).toMatch(/2\. Bring back host kafka1\..*\n.*3\. Bring back host kafka2\./)
+    expect(briefAdviceOf(store.state)).toContain('then bring back host kafka1, then host kafka2.')
   })
 
   it('brings back no whole host while its broker would win an unclean election', () => {
-    expect(needsBroker2(true)).toContain('Do not start broker 1 until broker 2 answers')
-    expect(needsBroker2(true)).not.toMatch(/bring back host|power and network/i)
+    const text = textIn(awaiting([2], true))
+    expect(text).toContain('Do not start broker 1 until broker 2 answers')
+    expect(text).not.toMatch(/bring back host|power and network/i)
+  })
+
+  it('brings back no whole host while one broker has the newest records', () => {
+    const store = running([{ replicas: [1, 2, 3], isr: [2], leader: 2 }])
+    store.receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
+    for (let i = 0; i < 12; i++) {
+      store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: down('refused') }))
+      store.receives('zookeeper', onBrokerHosts(dead('timeout'), dead('timeout'), notServing))
+    }
+    expect(textIn(store)).toContain('2. Bring back broker 2. Starting another broker first can lose the newest records.')
+    expect(textIn(store)).not.toMatch(/bring back host|power and network/i)
   })
 
   const electing = onBrokerHosts(notServing, notServing, notServing)

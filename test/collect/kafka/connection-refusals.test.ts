@@ -90,6 +90,10 @@ describe('every network error has a reason', () => {
   it.each(table)('%j: %s', (error, reason, detail) => {
     expect(networkFailure(error).failure).toEqual({ reason, detail })
   })
+
+  it('marks an attempt for which the exporter had no socket', () => {
+    expect(networkFailure(withCode('EMFILE')).failure).toMatchObject({ reason: 'no_route', sign: 'local_limit' })
+  })
 })
 
 it('leaves no timer or socket behind, however a connection closes', async () => {

@@ -63,9 +63,10 @@ function listenersOf(situation: Situation): readonly Listener[] {
   return [...brokers, ...others.map((server) => ({ ...server, isUnreachable: isSilence(server.failure) }))]
 }
 
-/** A host that refuses or accepts a connection is up. A name that does not resolve says nothing about its host. */
+/** A host that refuses or accepts a connection is up. An attempt that never left this host says nothing. */
 export function isSilence(failure: Failure | undefined): boolean {
-  return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && failure.sign !== 'unresolved'
+  const isUnsent = failure?.sign === 'unresolved' || failure?.sign === 'local_limit'
+  return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && !isUnsent
 }
 
 /** An address that all servers of a kind share is probably that of a proxy or a load balancer. */

@@ -29,6 +29,7 @@ it.each([
   ['ZooKeeper refuses', down('timeout'), dead('refused'), [isSilent], undefined],
   ['ZooKeeper responds', down('timeout'), follows(), [isSilent], undefined],
   ['the broker accepts connections', down('hung'), dead('timeout'), [isSilent], undefined],
+  ['the exporter has no sockets left', down('no_route', '', 'local_limit'), dead('no_route'), [], undefined],
   ['the name does not resolve', down('no_route', '', 'unresolved'), dead('no_route'), [], undefined],
 ])('a host with a broker and ZooKeeper: %s', (_, broker, zookeeper, origins, host) => {
   const { state } = running([rf3(2)])
