@@ -19,7 +19,7 @@ export interface Finding {
 /** A finding, with what code needs to know about it, so that none has to read its sentences. Not in the JSON. */
 export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
   /** Besides the faults there are remarks, errors in the logs, the exporter's state file, and the doubts of `check`. */
-  readonly kind: FaultKind | 'remark' | 'logged_error' | 'state_file' | 'doubt'
+  readonly kind: FaultKind | 'remark' | 'unlisted_zookeeper' | 'logged_error' | 'state_file' | 'doubt'
   readonly problem?: Problem
   /** The sentences of a problem's `text`. Figures change with each poll, so the headline leaves them out. */
   readonly parts?: { readonly claim: string; readonly causes: readonly string[]; readonly figures: readonly string[] }

@@ -13,6 +13,7 @@ import { marginSuffix } from './margin-text.ts'
 import { leadingKinds, noticesOf, trailingKinds } from './notice-text.ts'
 import { findingOf } from './problem-text.ts'
 import { remarksOf } from './remarks.ts'
+import { unlistedZookeeperNotes } from './unlisted-zookeeper.ts'
 import { servingText } from '../advice/replication-clauses.ts'
 
 const maxFindings = 20
@@ -25,7 +26,13 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
   const planned = faults.filter(({ kind }) => kind === 'maintenance')
   const found = [...faults.filter((each) => !planned.includes(each)), ...(isCalm ? lostMargin(state) : [])]
   const errors = errorFindingsOf(state, found)
-  return worstFirst([...found, ...errors, ...planned, ...remarksOf(state)]).slice(0, maxFindings)
+  return worstFirst([
+    ...found,
+    ...errors,
+    ...planned,
+    ...remarksOf(state),
+    ...unlistedZookeeperNotes(state, option),
+  ]).slice(0, maxFindings)
 }
 
 /** Another fault usually says why the margin is used up. None does while a broker that has just returned is unproven. */

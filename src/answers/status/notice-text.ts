@@ -10,6 +10,7 @@ import { toolsDuringFault, toolsFor } from '../advice/commands.ts'
 import type { State } from '../../engine/store.ts'
 import { shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import { runbookOf, type KindWith } from '../../engine/tracking/faults/kinds.ts'
+import type { UnprovenQuorum } from '../../engine/tracking/faults/unknowns.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { noAccessText, quorumAddressText } from './addresses.ts'
 import { canaryLossText, canarySetupText, canaryWaitingText, uncoveredTexts } from './canary.ts'
@@ -44,6 +45,9 @@ function each<Detail>(textOf: (detail: Detail, option: OptionName) => Wording) {
 }
 
 const detailsOf = <Detail>(faults: Detailed<Detail>): readonly Detail[] => faults.map(({ detail }) => detail)
+
+const unprovenQuorumTexts = (faults: Detailed<UnprovenQuorum>, state: State, option: OptionName): readonly Wording[] =>
+  detailsOf(faults).map((quorum) => unknowns.unprovenQuorumText(quorum, state, option))
 
 /** In the order of the findings, within one severity. */
 const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
@@ -108,8 +112,8 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperSilentText),
-  quorum_suspect: each(unknowns.unprovenQuorumText),
-  quorum_unwatched: each(unknowns.unprovenQuorumText),
+  quorum_suspect: unprovenQuorumTexts,
+  quorum_unwatched: unprovenQuorumTexts,
   address_wrong: (faults, _, option) =>
     reportedProblems(detailsOf(faults), option).map(({ description, addresses, todo }) => ({
       text: `${addresses}: ${description}.`,

@@ -9,6 +9,7 @@ import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tr
 import type { Wording } from './finding.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
+import { listingAdvice } from './unlisted-zookeeper.ts'
 import type { DisputedFact, SilentController } from '../../engine/tracking/faults/metadata.ts'
 
 const lastSeen: Readonly<Record<LastOutage, string>> = {
@@ -103,13 +104,17 @@ export function minIsrRestoredText(topics: number): Wording {
   }
 }
 
-export function unprovenQuorumText({ kind, cause, flag, isSuspect }: UnprovenQuorum, option: OptionName): Wording {
+export function unprovenQuorumText(
+  { kind, cause, flag, isSuspect }: UnprovenQuorum,
+  state: State,
+  option: OptionName,
+): Wording {
   const text = `Not known whether ${kind === 'zookeeper' ? 'ZooKeeper has' : 'the controllers have'} a quorum`
   const servers = kind === 'zookeeper' ? 'the ZooKeeper servers' : 'the controllers'
   const watch =
     flag === undefined
       ? []
-      : [`Set ${option(kind === 'zookeeper' ? 'zookeeper.server' : 'kafka.controller')} to watch ${servers}.`]
+      : [kind === 'zookeeper' ? listingAdvice(state, option) : `Set ${option('kafka.controller')} to watch ${servers}.`]
   if (!isSuspect) return { text: `${text}.`, advice: watch.join(' ') }
   const silence = cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
   const why = cause === 'no_leader' ? 'no leader has a majority' : silence

@@ -22,7 +22,7 @@ import {
 import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
-import { isConnectableHost, isLoopback } from '../net/host.ts'
+import { isConnectableHost, isLoopback } from '../../model/helpers/host.ts'
 import type { Poll, Triggers, Source } from './source.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'

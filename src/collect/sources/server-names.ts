@@ -8,7 +8,7 @@ import { parseServerList, type BrokerConfig, type Configs } from '../../model/fa
 import type { Clock } from '../../model/time/instant.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import type { View } from '../../model/view.ts'
-import { isConnectableHost } from '../net/host.ts'
+import { isConnectableHost } from '../../model/helpers/host.ts'
 import { addressesOf } from '../net/lookup.ts'
 
 export type Lookup = (host: string, deadlineMs: number) => Promise<Result<readonly string[]>>

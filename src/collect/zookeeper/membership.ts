@@ -3,7 +3,7 @@
  */
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { EnsembleMember, Membership } from '../../model/facts/zookeeper.ts'
-import { isConnectableHost, isLoopback } from '../net/host.ts'
+import { isConnectableHost, isLoopback } from '../../model/helpers/host.ts'
 
 /** A sanity limit, far above the size of any ensemble. */
 const maxMembers = 1_000

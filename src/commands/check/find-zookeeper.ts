@@ -7,7 +7,6 @@
  */
 import type { Config } from '../../config/config.ts'
 import { probeResponsesOf } from '../../model/facts/liveness.ts'
-import { zookeeperOf } from '../../collect/sources/configs/first-read.ts'
 import { isZookeeperQuorumLost, type State } from '../../engine/store.ts'
 
 export type FoundZookeeper = Pick<Config['zookeeper'], 'servers' | 'chroot'>
@@ -15,11 +14,6 @@ export type FoundZookeeper = Pick<Config['zookeeper'], 'servers' | 'chroot'>
 /** Whether any broker reads topic configs from ZooKeeper. During a migration, some brokers do and others do not. */
 export function usesZookeeper({ view: { liveness, service } }: State): boolean {
   return service.hasQuorum && [...probeResponsesOf(liveness?.value).values()].some(({ kraft }) => !kraft)
-}
-
-/** The servers in the brokers' zookeeper.connect, or undefined if no broker has reported a usable list. */
-export function zookeeperOfBrokers({ view: { configs, knownBrokers } }: State): FoundZookeeper | undefined {
-  return zookeeperOf(configs?.value.brokers, knownBrokers)
 }
 
 /** `assumesQuorum`: the user vouches for a ZooKeeper that `check` cannot reach. What ZooKeeper says still counts. */

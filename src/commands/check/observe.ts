@@ -13,6 +13,7 @@ import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
 import { Store, type State } from '../../engine/store.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
+import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
@@ -23,13 +24,7 @@ import {
   unreadTopics,
   type Baseline,
 } from '../../engine/questions/readiness.ts'
-import {
-  isMisleading,
-  mayBlockBroker,
-  usesZookeeper,
-  zookeeperOfBrokers,
-  type FoundZookeeper,
-} from './find-zookeeper.ts'
+import { isMisleading, mayBlockBroker, usesZookeeper, type FoundZookeeper } from './find-zookeeper.ts'
 import { Paces } from './paces.ts'
 import type { RequestSubject } from '../../model/facts/unanswered.ts'
 

@@ -8,6 +8,8 @@ import { noticesOf } from '../../answers/status/notice-text.ts'
 import type { RiskReport } from '../../answers/risks/report.ts'
 import { statusFindings, statusOf } from '../../answers/status/status.ts'
 import { stepsOf } from '../../answers/status/steps.ts'
+import { listingAdvice, unlistedText } from '../../answers/status/unlisted-zookeeper.ts'
+import { dependsOnOwnZookeeper } from '../../engine/questions/quorum/unlisted.ts'
 import { optionNamesIn } from '../../model/text/option-names.ts'
 import type { Status } from '../../answers/status/status-json.ts'
 import { deniedFacts, unreadTopics } from '../../engine/questions/readiness.ts'
@@ -23,7 +25,7 @@ export type Threshold = (typeof thresholds)[number]
 
 export interface ResultOptions {
   readonly version: string
-  readonly config: Pick<Config, 'name' | 'labels'>
+  readonly config: Pick<Config, 'name' | 'labels' | 'zookeeper'>
   /** Undefined without --fail-on. */
   readonly failOn: Threshold | undefined
   readonly plan?: PlanOutcome | undefined
@@ -41,7 +43,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
   const about = { version, name, entry: config.name, changes: [] }
   const ofStatus = statusFindings(state, about)
   const status = statusOf(state, about, ofStatus)
-  const findings = finalFindings(ofStatus, observation)
+  const findings = finalFindings(ofStatus, observation).filter(({ kind }) => kind !== 'unlisted_zookeeper')
   const risks = review.risks?.map(({ risk, severity, scope, names, title, effect, fix }): CheckedRisk => {
     return { risk, severity, scope, names, title, effect, fix }
   })
@@ -75,11 +77,18 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     risks,
     steps: review.steps,
     plan,
+    setup: setupOf(state, config),
     notKnown: [...review.unchecked, ...limitsOf(observation)],
     late: observation.late,
     refused: observation.refused,
     denied: deniedFacts(state),
   }
+}
+
+/** The status cannot say this, because a check that has found ZooKeeper by itself reads it as if it were listed. */
+function setupOf(state: State, { name, zookeeper }: ResultOptions['config']): string | undefined {
+  if (zookeeper.servers.length > 0 || !dependsOnOwnZookeeper(state)) return undefined
+  return `${unlistedText} ${listingAdvice(state, optionNamesIn(name))}`
 }
 
 /**

@@ -2,6 +2,7 @@
 import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
 import { refusedText } from './fact-text.ts'
+import { splitCommands } from './wrap.ts'
 import { inSameState, migrationSentences, stepTexts } from '../../answers/status/sections.ts'
 
 export interface Item {
@@ -43,6 +44,7 @@ export function allSections(result: CheckResult): readonly Section[] {
       isNumbered: true,
     },
     planSection(result),
+    setupSection(result),
     { title: 'Good to know', items: notes.map(({ text, advice }) => plain(joined(text, advice))) },
     { title: 'Not known', items: notKnown.map(plain) },
   ].filter(hasItems)
@@ -65,7 +67,7 @@ export function briefSections(result: CheckResult, width: number): readonly Sect
     ...adviceSections(result),
     ...migrationSections(result),
     ...affectedSections(result, maxBriefItems),
-    ...(result.level === 'critical' ? [] : briefReview(result, width)),
+    ...(result.level === 'critical' ? [] : [...briefReview(result, width), setupSection(result)]),
     planSection(result),
   ].filter(hasItems)
 }
@@ -117,6 +119,13 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
     { title: 'Servers that are not up', items: limited(troubled, 'server') },
     { title: 'Partitions', items: limited(topics, 'topic', moreBrokenTopics + broken.slice(maxItems).length) },
   ]
+}
+
+function setupSection({ setup }: CheckResult): Section {
+  const parts = splitCommands(setup ?? '')
+  const text = joined(...parts.map((part) => ('text' in part ? part.text : '')))
+  const commands = parts.flatMap((part) => ('command' in part ? part.command : []))
+  return { title: 'Set-up', items: setup === undefined ? [] : [{ text, commands }] }
 }
 
 function planSection({ plan }: CheckResult): Section {

@@ -1,7 +1,7 @@
 /** Breaks sentences and shell commands into lines of a given width. A word is never split. */
 
 /** The markup that `code` in advice/sentences.ts writes. A group's name can have backticks too. */
-const commandInText = /`((?=[^`]*kafka-[\w-]+\.sh )[^`]+)`[.,]?/g
+const commandInText = /`((?=[^`]*kafka-[\w-]+\.sh |--zookeeper\.server=)[^`]+)`[.,]?/g
 
 /** `first` begins the first line, and `indent` the others. */
 export function wrapText(text: string, width: number, first = '', indent = ' '.repeat(first.length)): string[] {

@@ -1,4 +1,5 @@
 /** Spells the options that say how to connect to a cluster, for advice that names them. */
+import { shellWord } from './shell.ts'
 
 export type OptionName = (key: `${'kafka' | 'tls' | 'sasl' | 'zookeeper'}.${string}`) => string
 
@@ -7,4 +8,9 @@ export const asFlag: OptionName = (key) => `--${key}`
 /** In a fleet these flags are refused, or apply to all clusters. So advice names the key in the cluster's entry. */
 export function optionNamesIn(entry: string | undefined): OptionName {
   return entry === undefined ? asFlag : (key) => `clusters.${entry}.${key}`
+}
+
+/** As it is typed: a flag for a shell, or a key for the YAML file. */
+export function optionWithValue(name: string, value: string): string {
+  return name.startsWith('--') ? `${name}=${shellWord(value)}` : `${name}: ${JSON.stringify(value)}`
 }

@@ -432,12 +432,22 @@ describe('--write-plan', () => {
 })
 
 describe('the output', () => {
+  const withFixedAddresses = (text: string, brokers: readonly FakeBroker[]): string =>
+    text.replaceAll(brokers[0]?.text ?? '', 'broker1:9092').replaceAll(/127\.0\.0\.1:\d+/g, 'zk:2181')
+
+  it('gives the flag for a ZooKeeper that is not listed, and stays OK', async () => {
+    const { server, ensemble } = await fakeCluster()
+    const flag = `--zookeeper.server=${ensemble.map(({ address }) => addressText(address)).join()}`
+    expect(await run(server)).toEqual({ code: 0, text: expect.stringContaining(flag) as unknown })
+    expect(await json(server, flag)).not.toHaveProperty('setup')
+  })
+
   it.each(['text', 'markdown'])('as %s', async (format) => {
     const { server, brokers } = await fakeCluster({
       topics: [topic('__consumer_offsets', [1]), topic('orders', [1, 2, 3])],
     })
     const { text } = await run(server, `--format=${format}`, '--verbose')
-    await expect(text.replaceAll(brokers[0]?.text ?? '', 'broker1:9092')).toMatchFileSnapshot(`check.${format}.txt`)
+    await expect(withFixedAddresses(text, brokers)).toMatchFileSnapshot(`check.${format}.txt`)
   })
 
   it('fits a terminal of 80 by 24, and erases its progress', async () => {
@@ -447,7 +457,7 @@ describe('the output', () => {
     await runCheck([server], { out, err, env: {} })
     expect(out.text).toMatch(/^(.{0,80}\n){1,23}$/)
     expect(err.text).toMatch(/Checking \(\d s\): reading [^\n]*\r +\r$/)
-    await expect(out.text.replaceAll(brokers[0]?.text ?? '', 'broker1:9092')).toMatchFileSnapshot('check.terminal.txt')
+    await expect(withFixedAddresses(out.text, brokers)).toMatchFileSnapshot('check.terminal.txt')
   })
 
   it.each(['text', 'markdown'])('as %s shows an outage without the risks, unless it is verbose', async (format) => {

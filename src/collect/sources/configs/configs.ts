@@ -35,7 +35,8 @@ import {
 import { ServerNames, type Lookup } from '../server-names.ts'
 import { countErrors, TopicConfigReader, type RequestLimits, type TopicConfigReaderSetup } from './topic-reader.ts'
 import { newProcessMs } from '../../kafka/gate/gates.ts'
-import { showsNoQuorum, zookeeperOf, type EnsembleAccess } from './first-read.ts'
+import { zookeeperOf } from '../../../model/facts/zookeeper-connect.ts'
+import { showsNoQuorum, type EnsembleAccess } from './first-read.ts'
 import { deadline } from '../../net/deadline.ts'
 
 /**

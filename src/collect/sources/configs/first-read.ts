@@ -3,13 +3,9 @@
  * requests, so without a quorum each start would block one more thread of a broker. It is asked again while a request is
  * unanswered, which spares the other brokers.
  */
-import { parseServerList, type Configs } from '../../../model/facts/configs.ts'
-import type { KnownBrokers } from '../../../model/facts/liveness.ts'
-import { chrootIn } from '../../../model/facts/znodes.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Result } from '../../../model/helpers/result.ts'
 import { firstAnswer } from '../../net/first-answer.ts'
-import { isConnectableHost, isLoopback } from '../../net/host.ts'
 import { replyKind, sendWord, type WordRequest } from '../../zookeeper/four-letter-words.ts'
 import { parseSrvr } from '../../zookeeper/server-report.ts'
 import type { Counters } from '../source.ts'
@@ -23,23 +19,6 @@ const deadlineMs = 1_000
 const nextServerAfterMs = 50
 /** A sanity limit, because the list may come from a broker. */
 const maxServers = 9
-
-/** The servers in the brokers' zookeeper.connect, or undefined if no broker has reported a usable list. */
-export function zookeeperOf(
-  brokers: Configs['brokers'] | undefined,
-  knownBrokers: KnownBrokers,
-): { readonly servers: readonly Address[]; readonly chroot: string } | undefined {
-  const found = [...(brokers ?? [])].flatMap(([id, { values }]) => {
-    const setting = values.get('zookeeper.connect') ?? ''
-    const servers = parseServerList(setting)
-    // A remote broker's "localhost" is not this host.
-    const isLocal = isLoopback(knownBrokers.get(id)?.address?.host ?? '')
-    const isUsable = servers.every(({ host }) => isConnectableHost(host) && (isLocal || !isLoopback(host)))
-    const chroot = chrootIn(setting)
-    return isUsable && servers.length > 0 ? [{ servers, chroot }] : []
-  })
-  return found.sort((a, b) => b.servers.length - a.servers.length)[0]
-}
 
 /**
  * Whether ZooKeeper shows that it has no quorum. A firewall can refuse connections too, and one server can be cut off from

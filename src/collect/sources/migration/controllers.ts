@@ -6,7 +6,7 @@ import { parseServerList } from '../../../model/facts/configs.ts'
 import { modeOf, probeResponsesOf } from '../../../model/facts/liveness.ts'
 import type { ControllerMigration } from '../../../model/facts/migration.ts'
 import type { View } from '../../../model/view.ts'
-import { isConnectableHost, isLoopback } from '../../net/host.ts'
+import { isConnectableHost, isLoopback } from '../../../model/helpers/host.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 
 /** `host:port` -> node id. A dynamic quorum's bootstrap servers have none. */

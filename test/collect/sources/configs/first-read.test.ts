@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { showsNoQuorum, zookeeperOf } from '../../../../src/collect/sources/configs/first-read.ts'
+import { zookeeperOf } from '../../../../src/model/facts/zookeeper-connect.ts'
+import { showsNoQuorum } from '../../../../src/collect/sources/configs/first-read.ts'
 import { addressText } from '../../../../src/model/helpers/address.ts'
 import { configs } from '../../../../testbed/scenes/facts.ts'
 import { TestCounters } from '../../../support/counters.ts'
