@@ -26,13 +26,9 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
   const planned = faults.filter(({ kind }) => kind === 'maintenance')
   const found = [...faults.filter((each) => !planned.includes(each)), ...(isCalm ? lostMargin(state) : [])]
   const errors = errorFindingsOf(state, found)
-  return worstFirst([
-    ...found,
-    ...errors,
-    ...planned,
-    ...remarksOf(state),
-    ...unlistedZookeeperNotes(state, option),
-  ]).slice(0, maxFindings)
+  const isOutage = found.some(({ severity }) => severity === 'critical')
+  const setup = isOutage ? [] : unlistedZookeeperNotes(state, option)
+  return worstFirst([...found, ...errors, ...planned, ...remarksOf(state), ...setup]).slice(0, maxFindings)
 }
 
 /** Another fault usually says why the margin is used up. None does while a broker that has just returned is unproven. */

@@ -100,6 +100,7 @@ describe('"Serving"', () => {
         "unknown",
         "Not known whether writes with acks=all work for partition t-0: replicas are missing, and min.insync.replicas has not been read. Brokers 2 and 3 do not answer.",
         "Brokers 2 and 3 do not answer.",
+        "ZooKeeper is not listed, so the exporter cannot alert on its quorum.",
       ]
     `)
   })
@@ -175,6 +176,7 @@ describe('risks in the settings of brokers', () => {
         severity: 'note',
         text: expect.stringContaining('min.insync.replicas (1 on broker 1; 2 on brokers 2 and 3)') as string,
       },
+      { severity: 'note', text: expect.stringContaining('ZooKeeper is not listed') as string },
     ])
   })
 

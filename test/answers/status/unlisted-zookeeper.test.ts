@@ -17,7 +17,10 @@ function watched({ values = {}, kraft = false, isListed = false, isQuorumLost = 
   const store = new TestStore({ sources: ['liveness', 'topology'] })
   const unanswered = isQuorumLost ? { unansweredSince: store.now.mono } : {}
   const settings = new Map(Object.entries(values))
-  const brokers = new Map([[1, { values: settings, forControllers: settings, observedAt: Infinity }]])
+  const forControllers = new Map([
+    ['zookeeper.ssl.client.enable', values['zookeeper.ssl.client.enable'] ?? 'false'] as const,
+  ])
+  const brokers = new Map([[1, { values: settings, forControllers, observedAt: Infinity }]])
   for (let i = 0; i < 10; i++) {
     store.pass(2_000).receives('liveness', liveness({ 1: up({ kraft }), 2: up({ kraft }), 3: up({ kraft }) }))
     store.receives('topology', topology({ topics: { t: [rf3(1, [1, 2, 3])] } }))
