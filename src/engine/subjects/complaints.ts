@@ -18,6 +18,8 @@ export interface Complaint {
   readonly since: number
   readonly lastFaultyAt: number
   readonly line: Line | undefined
+  /** The kind of the last `line`. It outlasts the fault, because a mistake in a setting may be made again. */
+  readonly quotedKind: string | undefined
 }
 
 export interface FaultPeriod {
@@ -26,6 +28,8 @@ export interface FaultPeriod {
   readonly until: number
   /** The other servers that are down, by node id, address or host. */
   readonly downPeers: readonly (number | string)[]
+  /** The earlier lines of this kind were logged during a fault. */
+  readonly quotedKind?: string | undefined
 }
 
 /** One failure is often logged many times at once, so the lines must also span some time. */
@@ -36,18 +40,20 @@ export const maxSilenceMs = 60_000
 /** A disk or a JVM slows down for a while before anything fails. */
 const hostLeadMs = 300_000
 /** Covers a daily job. */
-const habitMs = 25 * 3_600_000
+export const habitMs = 25 * 3_600_000
 /** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
 export const isrDetectionMs = 45_000
 
 /** `lines` are those of one server. Among equals the earliest wins, because later ones are often its consequences. */
-export function complaintIn(lines: readonly Line[], { from, until, downPeers }: FaultPeriod): Line | undefined {
+export function complaintIn(lines: readonly Line[], period: FaultPeriod): Line | undefined {
+  const { from, until, downPeers, quotedKind } = period
   const fitting = lines.filter(mayExplainFault).filter((line) => {
     const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
     const isRepeated = line.count >= minCount && Math.min(line.lastAt, until) - line.firstAt >= minSpanMs
     // Such as a scanner's bursts. Routine lines return with every failover, for different reasons.
     const isHabitual = !line.isRoutine && from - (line.earlierAt ?? -Infinity) < habitMs
-    return isNew && !isHabitual && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
+    const isOfFault = line.lastAt >= from && ((isNew && !isHabitual) || line.kind === quotedKind)
+    return isOfFault && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
   })
   return fitting.sort((a, b) => rankOf(a) - rankOf(b) || a.firstAt - b.firstAt || a.line - b.line)[0]
 }

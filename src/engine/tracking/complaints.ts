@@ -6,6 +6,7 @@ import { absentVotersOf, votersOf } from '../questions/servers/complaints.ts'
 import type { Watched } from '../situation.ts'
 import {
   complaintIn,
+  habitMs,
   isrDetectionMs,
   maxSilenceMs,
   mayExplainFault,
@@ -30,15 +31,16 @@ export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> |
   if (history.logs === undefined) return undefined
   const isCandidate = (line: Line): boolean => at.wall - line.lastAt <= maxSilenceMs && mayExplainFault(line)
   // This runs for every fact, and most logs have nothing to quote.
-  if (complaints === undefined && !linesOf(history.logs).some(isCandidate)) return undefined
+  const isOpen = ({ line, lastFaultyAt }: Complaint): boolean => line !== undefined || !isOver(lastFaultyAt, state)
+  if (![...(complaints?.values() ?? [])].some(isOpen) && !linesOf(history.logs).some(isCandidate)) return complaints
   const starts = faultStarts(state)
-  // One fault often leads to the next, as when a broker starts and then does not catch up.
-  const next = new Map([...(complaints ?? [])].filter(([, { lastFaultyAt }]) => at.mono - lastFaultyAt <= detectionMs))
+  const next = withoutPastQuotes(state)
   const writers = starts.size === 0 ? [] : logWritersOf(history.logs)
   const byServer = groupBy(writers, (writer) => serverKeyOf(state, writer))
   for (const [life, start] of starts) {
     const key = lifeKey(life)
-    const { since = start, line: quoted } = next.get(key) ?? {}
+    const { line: quoted, quotedKind, ...before } = next.get(key) ?? { since: start, lastFaultyAt: at.mono }
+    const since = isOver(before.lastFaultyAt, state) ? start : before.since
     // A server that has given up its start logs no more.
     const lastRunAt = life.outage?.cause?.at ?? at.wall
     // The error of an earlier process may have been fixed.
@@ -48,11 +50,25 @@ export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> |
       .flatMap(({ errors }) => errors)
       .filter(({ lastAt }) => lastAt >= currentFrom)
       .map((line) => withSteadyWords(line, quoted))
-    const downPeers = lines.length === 0 ? [] : downPeersOf(state, life)
-    const line = complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers })
-    next.set(key, { since, lastFaultyAt: at.mono, line })
+    const downPeers = lines.length === 0 ? [] : downPeersOf(state, life, lastRunAt - maxSilenceMs)
+    const line = complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers, quotedKind })
+    next.set(key, { since, lastFaultyAt: at.mono, line, quotedKind: line?.kind ?? quotedKind })
   }
   return next.size === 0 ? undefined : next
+}
+
+/** One fault often leads to the next, as when a broker starts and then does not catch up. */
+const isOver = (lastFaultyAt: number, { at }: Watched): boolean => at.mono - lastFaultyAt > detectionMs
+
+function withoutPastQuotes(state: Watched): Map<string, Complaint> {
+  const next = new Map<string, Complaint>()
+  for (const [key, complaint] of state.complaints ?? []) {
+    const { lastFaultyAt, quotedKind } = complaint
+    if (!isOver(lastFaultyAt, state)) next.set(key, complaint)
+    else if (quotedKind !== undefined && state.at.mono - lastFaultyAt < habitMs)
+      next.set(key, { ...complaint, line: undefined })
+  }
+  return next
 }
 
 /** The lines of a series differ in their numbers, and each new text of an alert is a new series in Prometheus. */
@@ -105,11 +121,14 @@ function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Faul
   return kind === 'voters_missing' ? absentVotersOf(state, quorum) : votersOf(state, quorum)
 }
 
-function downPeersOf({ history, judgement }: Watched, server: Life): readonly (number | string)[] {
+/** Includes those that have returned after `from` (Unix ms), because a line from their outage is still recent. */
+function downPeersOf({ at, history, judgement }: Watched, server: Life, from: number): readonly (number | string)[] {
   const all = [...history.lives.values()]
   const hostOf = ({ kind, id }: Life) =>
     (kind === 'broker' ? judgement.brokers.get(Number(id))?.address : parseAddressText(id))?.host
-  const down = all.filter((life) => life !== server && life.outage !== undefined)
+  const wasDown = ({ outage, silentUntil = -Infinity }: Life): boolean =>
+    outage !== undefined || wallOf(silentUntil, at) >= from
+  const down = all.filter((life) => life !== server && wasDown(life))
   const liveHosts = new Set(all.filter((life) => !down.includes(life)).map(hostOf))
   // The ids of Kafka and of ZooKeeper are unrelated.
   const ids = down

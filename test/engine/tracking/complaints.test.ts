@@ -6,6 +6,7 @@ import type { ParserSink } from '../../../src/collect/logs/parse/parser.ts'
 import { RecentErrors } from '../../../src/collect/logs/parse/recent-errors.ts'
 import { parsePage } from '../../../src/collect/logs/remote/page-schema.ts'
 import { Feed } from '../../../src/commands/sidecar/feed.ts'
+import { complaintOf } from '../../../src/engine/questions/servers/complaints.ts'
 import { linesOf } from '../../../src/engine/questions/servers/log-writers.ts'
 import { complaintIn, complaintQuote } from '../../../src/engine/subjects/complaints.ts'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
@@ -14,6 +15,7 @@ import { logsOf } from '../../../testbed/scenes/logs.ts'
 import { healthy, leaderless, quorumLost } from '../../../testbed/scenes/scenes.ts'
 import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
 import { ensemble, notServing } from '../../../testbed/scenes/coordinators.ts'
+import { running } from '../../support/restarts.ts'
 import { run } from '../../../testbed/exporter/analyze.ts'
 
 /** A line each second, counted from the scenes' beginning. `#` stands for that second. */
@@ -74,12 +76,41 @@ describe('the complaint of a server whose fault began at 0 s, while broker 2 and
     ['a burst that also came while healthy', repeated(unknown, -930, -900) + repeated(unknown, 1, 30)],
     ['about the qualified name of a down peer', repeated(warning('a.b.OddException: zk2.ns.svc'), 1, 30)],
     ['syncs that have long been slow', repeated(slowSync, -600, 30)],
+    ['slow syncs that ended before it', repeated(slowSync, -60, -10)],
     ['a warning without an exception', repeated(warning(''), 1, 30)],
     ['a lost connection', repeated(fetchWarning('java.io.IOException: Connection to 1 was disconnected'), 1, 30)],
     ['about the id of a down peer', repeated(fetchWarning('a.b.SslException: bad chain', 2), 1, 30)],
     ['about the host of a down peer', repeated(warning('java.net.UnknownHostException: zk2: unknown'), 1, 30)],
   ])('is not %s', (_, log) => {
     expect(quoteIn(log)).toBeUndefined()
+  })
+})
+
+describe('while broker 3 is down', () => {
+  const down = (...ids: readonly number[]) => ({
+    silent: Object.fromEntries(ids.map((id) => [id, 'refused' as const])),
+    unlisted: ids,
+  })
+  const secondOf = (store: TestStore): number => Math.ceil((store.now.wall - startedAt.wall) / 1_000)
+  const quoteOf = (store: TestStore, log: string) =>
+    complaintOf(store.receives('logs', parsed(log)).tick(100).state, { kind: 'broker', id: '3' })
+
+  it.each([120_000, 3_600_000])('the mistake of %i ms ago is quoted again', (pauseMs) => {
+    const cluster = running()
+    let log = ''
+    for (let round = 0; round < 2; round++) {
+      const from = secondOf(cluster.poll(500, down(3)))
+      log += repeated(wrongPassword, from + 1, from + 19)
+      expect(quoteOf(cluster.poll(20_000, down(3)), log)).toContain('Invalid username')
+      expect(quoteOf(cluster.poll().poll(pauseMs), log)).toBeUndefined()
+    }
+  })
+
+  it('its lines about a peer are not quoted when that peer returns', () => {
+    const cluster = running().poll(500, down(1, 3))
+    const log = repeated(wrongPassword, secondOf(cluster) + 1, secondOf(cluster) + 19)
+    expect(quoteOf(cluster.poll(20_000, down(1, 3)), log)).toBeUndefined()
+    expect(quoteOf(cluster.poll(500, down(3)).poll(2_000, down(3)), log)).toBeUndefined()
   })
 })
 

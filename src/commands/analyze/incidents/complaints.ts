@@ -49,6 +49,7 @@ function faultsOf(
   const late = (role: Actor['role'], id: number, { from, until }: Omit<Fault, 'actor'>): Fault => {
     return { actor: { role, id, name: '' }, from: from - isrDetectionMs, until }
   }
+  const hasLostZookeeper = failovers.flatMap(serverLossesOf).some(({ actor }) => isZookeeper(actor))
   const myids = [...new Set(timeline.files.flatMap(({ myid }) => myid ?? []))]
   const nodes = [...new Set(timeline.files.flatMap(({ node }) => node ?? []))]
   return [
@@ -63,7 +64,8 @@ function faultsOf(
       gap.system === 'kraft' ? nodes.map((id) => late('node', id, gap)) : myids.map((id) => late('zookeeper', id, gap)),
     ),
     ...fetchStalls.map((stall) => late('broker', stall.follower, stall)),
-    ...zookeeperGaps.flatMap((gap) => gap.brokers.map((id) => late('broker', id, gap))),
+    // A broker names ZooKeeper's servers by address, so its lines cannot be related to a server that is down.
+    ...(hasLostZookeeper ? [] : zookeeperGaps).flatMap((gap) => gap.brokers.map((id) => late('broker', id, gap))),
   ]
 }
 
@@ -97,6 +99,6 @@ function linesOf(actor: Actor, from: number, until: number, { errors, events, ti
     ...dense.filter(({ kind }) => !oldKinds.has(kind)),
     ...hostWarningsIn(between(events, from - lookBackMs, until)),
   ]
-    .filter(({ firstAt, lastAt }) => firstAt <= until && lastAt >= from)
+    .filter(({ firstAt }) => firstAt <= until)
     .filter(isOwn)
 }
