@@ -28,7 +28,7 @@ import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
 import { mayBeCleanStop, outageOf } from '../questions/servers/exits.ts'
-import { hasLeftQuorum, isDeregistered, isStopSettled } from './lives/stop.ts'
+import { hasLeftQuorum, isDeregistered } from './lives/stop.ts'
 import { controllerReach } from '../questions/servers/controllers.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -139,7 +139,7 @@ function exitOf({ kind, id, exit, seen }: TurnServer, moment: Moment): TurnServe
   if (outage.hasFailed === true) return 'unclean'
   if (mayBeCleanStop(outage)) return exit ?? 'clean'
   if (exit !== undefined) return outage.stop === 'unclean' ? 'unclean' : exit
-  return seen?.wasInSync === true && isStopSettled(Number(id), outage, moment) ? 'unclean' : undefined
+  return seen?.wasInSync === true && outage.isStopSettled === true ? 'unclean' : undefined
 }
 
 // Brokers

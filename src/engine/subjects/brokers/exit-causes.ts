@@ -82,6 +82,8 @@ export interface ExitEvidence {
   readonly wasInterrupted?: boolean
   /** The log's times of the signal to a broker that was not starting, and of the completed shutdown, if nothing has failed since. */
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
+  /** A start has followed a signal without a completed shutdown. */
+  readonly wasShutdownCut?: boolean
   /** The log's time of the broker's last start, and of the last one that followed a start without an outcome. */
   readonly begunAt?: number | undefined
   readonly retriedAt?: number | undefined
@@ -90,6 +92,9 @@ export interface ExitEvidence {
 }
 
 export const noEvidence: ExitEvidence = { dirErrors: [] }
+
+export const isShuttingDown = ({ shutdown }: ExitEvidence): boolean =>
+  shutdown !== undefined && shutdown.until === undefined
 
 /**
  * Why the log says that a server is down, given its failed probe. An OutOfMemoryError needs no fatal line, because it can
@@ -163,8 +168,11 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
 /** One start logs several of these lines, but the broker's own only once. */
 function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEvidence {
   const exit = before.exit?.isLaunchError === true ? undefined : before.exit
+  const cut = isShuttingDown(before) && { wasShutdownCut: true }
   const next: ExitEvidence =
-    before.phase === 'starting' ? before : { ...before, exit, clue: undefined, shutdown: undefined, phase: 'starting' }
+    before.phase === 'starting'
+      ? before
+      : { ...before, ...cut, exit, clue: undefined, shutdown: undefined, phase: 'starting' }
   if (event !== 'kafka_starting') return next
   return { ...next, begunAt: at, retriedAt: at > (before.begunAt ?? at) ? at : before.retriedAt }
 }
@@ -206,8 +214,8 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
     return { ...before, exit: known ?? recent ?? { cause: 'fatal_error', ...quoted } }
 
   // The start that this signal ended was not read.
-  const isAfterSignal = before.shutdown !== undefined && before.shutdown.until === undefined
-  if (isAfterSignal && known === undefined && !beforeLoggedStart.test(event.text)) return interrupted(before, at)
+  if (isShuttingDown(before) && known === undefined && !beforeLoggedStart.test(event.text))
+    return interrupted(before, at)
 
   const [transient] = transientCauses.find(([, pattern]) => pattern.test(event.fields.reason ?? '')) ?? []
   const failure = known ?? { cause: transient ?? 'start_failed', ...quoted }

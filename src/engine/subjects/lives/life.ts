@@ -19,7 +19,7 @@
  */
 import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
-import { isFailedStart, type ServerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
+import { isFailedStart, isShuttingDown, type ServerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
 import { isInProgress, nextAttempt, type Attempt } from './attempt.ts'
 import type { LogEvidence } from './server-logs.ts'
@@ -51,6 +51,8 @@ export interface Outage {
    * can witness it. That is enough for maintenance, but not for the cause of a failover.
    */
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
+  /** No proof of a clean stop can follow. */
+  readonly isStopSettled?: boolean | undefined
   readonly attempt?: Attempt | undefined
   /** A start has followed one that failed, so a supervisor may begin the next at any time. */
   readonly isRetried?: boolean
@@ -99,6 +101,7 @@ export interface Silence extends Pick<Life, 'kind'> {
   readonly ownCause: OwnCause | undefined
   readonly podReport: (PodReport & Pick<ServerExit, 'failedStartAt'>) | undefined
   readonly stop: Outage['stop']
+  readonly isStopSettled?: boolean
   readonly isPortClosed: boolean
   /** Kafka shows that the broker runs. */
   readonly isAlive?: boolean
@@ -125,8 +128,7 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
     const outage = nextOutage(evidence, now)
     return { state: silentState(outage, evidence), outage, ...same }
   }
-  const { shutdown } = evidence.log
-  const state = shutdown !== undefined && shutdown.until === undefined ? 'stopping' : 'running'
+  const state = isShuttingDown(evidence.log) ? 'stopping' : 'running'
   return before?.outage?.hasExited === true
     ? { ...same, state, dirErrors: [], returnedAt: now.mono }
     : { state, ...same }
@@ -158,6 +160,7 @@ function nextOutage(silence: Silence, now: Instant): Outage {
     isDated: before.isDated,
     hasExited: before.hasExited === true || silence.isPortClosed,
     stop: silence.stop,
+    isStopSettled: silence.isStopSettled,
     attempt: before.attempt,
     hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || isLostAgain,
     cause,

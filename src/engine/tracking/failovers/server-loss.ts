@@ -144,7 +144,7 @@ function followBroker(before: LostMember, situation: Situation): LostMember {
     backAt: member.backAt ?? (relistedAt !== undefined && hasFailedAgain(id, situation) ? relistedAt : undefined),
     ...electionProgress(member, metadata, situation),
     ...causeFields(member, situation),
-    sessionMs: member.sessionMs ?? sessionTimeoutMs(situation, id),
+    sessionMs: member.sessionMs ?? knownSessionTimeoutMs(situation, id),
     overAt: isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation) ? at.wall : undefined,
   }
   return { ...updated, cause: causeOf(updated, situation) }
@@ -196,7 +196,7 @@ function servesItsPartitions({ id: name, lostAt }: LostMember, { view, judgement
   })
 }
 
-function sessionTimeoutMs({ history, judgement, view }: Situation, id: number): number | undefined {
+function knownSessionTimeoutMs({ history, judgement, view }: Situation, id: number): number | undefined {
   if (history.mode === 'kraft') return configuredKraftTimeoutMs(view.configs?.value)
   return judgement.sessions.get(id)?.timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, id)
 }

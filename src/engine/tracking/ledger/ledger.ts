@@ -170,8 +170,8 @@ function isMetadataBehind(
   if (booked === undefined || lacksCredentials(history.liveness)) return false
   if (history.unsettled.size > 0) return true
   const readAt = history.topologyAt?.last ?? -Infinity
-  const mayBeCleanStop = lostTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
-  if (mayBeCleanStop && judgement.reachable === true) return true
+  const awaitsNewMetadata = lostTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
+  if (awaitsNewMetadata && judgement.reachable === true) return true
   const unavailableIn = ({ leaderless, unreachableLeader }: PartitionHealth): number => leaderless + unreachableLeader
   return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(booked.health)
 }

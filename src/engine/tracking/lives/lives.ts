@@ -27,7 +27,7 @@ import {
 } from '../../subjects/lives/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
 import { brokerSigns } from './signs.ts'
-import { brokerStop, voterStop } from './stop.ts'
+import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
 
 /** Returns the same map if no record has changed. The failovers of `situation` are those of the `previous` judgement. */
@@ -150,6 +150,7 @@ function evidenceOf(
       ? {
           ...brokerSigns(Number(id), outage, situation),
           stop: brokerStop({ id: Number(id), outage, log, isLogReadable, situation, previous }),
+          isStopSettled: isStopSettled(Number(id), log, situation),
         }
       : { stop: outage.stop ?? voterStop(server, outage, situation) }),
   }

@@ -10,7 +10,7 @@ import { lossesOf, type Process } from '../../questions/servers/processes.ts'
 import type { LostMember } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
-import type { ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
+import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
@@ -107,8 +107,8 @@ const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(
 const lastLineMs = 15_000
 
 /** With ZooKeeper, a broker deregisters at the very end of its shutdown. If no last line follows, its session has expired. */
-const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { log: { shutdown }, isLogReadable, situation }) => {
-  const isUnfinished = isLogReadable && shutdown !== undefined && shutdown.until === undefined
+const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { log, isLogReadable, situation }) => {
+  const isUnfinished = isLogReadable && (isShuttingDown(log) || log.wasShutdownCut === true)
   return situation.history.mode === 'zookeeper' && isUnfinished && situation.at.wall - givenUpAt > lastLineMs
 }
 
@@ -116,7 +116,7 @@ const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { log: { shutdown }
 const closesLogsWithinMs = 60_000
 
 /** Whether no proof of a clean stop can follow. If only a proxy refused the probes, it comes long after the last response. */
-export function isStopSettled(id: number, { phase }: Outage, moment: Moment): boolean {
+export function isStopSettled(id: number, { phase }: ExitEvidence, moment: Moment): boolean {
   const leftAt = moment.history.departures.unlistedAt.get(id) ?? Infinity
   return phase === 'stopping' ? moment.at.mono - leftAt > closesLogsWithinMs : isDeregistered(id, moment)
 }

@@ -323,6 +323,13 @@ describe('in a turn', () => {
     expect(lossOf(cluster)?.cause).toBe('crash')
   })
 
+  it('that also holds if a supervisor starts the broker again at once', () => {
+    const closing = { ...killed, outOfSync: [1] }
+    const cluster = signalled().poll(500, closing).poll(45_000, closing).poll(500, stopped).poll(3_000, stopped)
+    expect(logs(cluster, [starting]).poll(16_000, stopped).maintenance).toEqual([])
+    expect(lossOf(cluster)?.cause).toBe('crash')
+  })
+
   it('an interrupted start has failed if no other follows it', () => {
     const cluster = logs(logs(signalled().poll(500, stopped), [completed, starting]).poll(9_000, stopped), [signal])
     expect(cluster.poll(61_000, stopped).maintenance).toEqual([])
