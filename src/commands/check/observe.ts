@@ -12,6 +12,7 @@ import type { FactName } from '../../model/sources.ts'
 import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
 import { Store, type State } from '../../engine/store.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
@@ -141,7 +142,10 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       baseline ??= areBrokersProbed(state) ? state : undefined
       const progress = { baseline, mayReadTopicConfigs: !mayBlock(state), level: () => headlineOf(state).level }
       const late = lateFacts(state, progress)
-      isDone = hasAllFacts(state, progress) || isWaitOver(state, late)
+      // The probes report unanswered requests, so their fact can be older than a late response.
+      const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
+      if (isOutdated) running.trigger('liveness')
+      isDone = !isOutdated && (hasAllFacts(state, progress) || isWaitOver(state, late))
       if (isDone) break
       onWait(late)
       if (baseline === undefined || paces.elapsedMs < retryAfterMs) continue

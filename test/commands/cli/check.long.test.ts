@@ -223,6 +223,15 @@ describe('late facts', () => {
     expect(await json(server)).toMatchObject(atRisk)
   })
 
+  it.each([4_000, 6_300, 7_000])('of log directories that always take %i ms are no unanswered request', async (ms) => {
+    const { server, brokers } = await fakeCluster()
+    for (const broker of brokers) {
+      broker.versions = { ...broker.versions, [apiKeys.DescribeLogDirs]: [0, 4] }
+      broker.behaviours.DescribeLogDirs = after(ms)
+    }
+    expect(await json(server, '--timeout=2m')).toMatchObject({ level: 'ok', late: [] })
+  })
+
   it('are waited for up to --timeout, even beyond the deadline of a poll', async () => {
     const { server, brokers } = await fakeCluster(strict)
     for (const broker of brokers) broker.behaviours.ListPartitionReassignments = after(12_000)

@@ -16,6 +16,7 @@ import {
   isRetryOpen,
   isRetryProven,
   retryTrialMs,
+  usedGrounds,
   wasOnlyInterrupted,
   type Interruption,
   type Retry,
@@ -212,7 +213,7 @@ export class Gate {
     const evidence = {
       interruption: this.#interruption,
       symptomAt: state.symptomAt,
-      used: state.retry?.grounds ?? [],
+      used: usedGrounds(state.retry, lane),
       hasSpareHandler: this.#hasSpareFor(name),
     }
     const grounds = groundsToRetry(request, evidence, now)
@@ -247,7 +248,9 @@ export class Gate {
 
   /** To ask again is no recovery, so the earlier request stays in the status until there is a response. */
   #reported({ lane, retry }: LaneState): Pick<Unanswered, 'subject' | 'since' | 'closedAt'> | undefined {
-    const current = this.#setup.isOneShot ? lane.unanswered : lane.overdue
+    // A broker that has answered such a request before may only be slow.
+    const isFirstOfItsKind = lane.unanswered !== undefined && !lane.hasAnswered(lane.unanswered.api, 0)
+    const current = this.#setup.isOneShot && isFirstOfItsKind ? lane.unanswered : lane.overdue
     if (retry === undefined || wasOnlyInterrupted(retry) || !isRetryOpen(retry, lane, this.#setup.clock().mono))
       return current
     return { ...current, subject: retry.request.subject, since: retry.request.since }

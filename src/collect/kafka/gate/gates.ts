@@ -26,6 +26,8 @@ export class Gates {
   readonly #isUnlisted: (address: string) => boolean
   readonly #isOneShot: boolean
   readonly #newUntil: number
+  /** Kept in case their address returns. Nothing can show their recovery, so they affect no other broker. */
+  readonly #unprobed = new Set<Gate>()
 
   constructor({
     clock = systemClock,
@@ -57,7 +59,11 @@ export class Gates {
   }
 
   get isAnyBlockingListOffsets(): boolean {
-    return [...this.#gates.values()].some((gate) => gate.blocksListOffsets)
+    return [...this.#gates.values()].some((gate) => gate.blocksListOffsets && !this.#unprobed.has(gate))
+  }
+
+  get isAnyUnanswered(): boolean {
+    return [...this.#gates.values()].some((gate) => gate.unanswered.length > 0)
   }
 
   get isAnyWaitingForZookeeper(): boolean {
@@ -80,15 +86,19 @@ export class Gates {
     for (const [text, gate] of this.#gates) {
       gate.review(now, zookeeperAnsweredAt)
       const { unanswered } = gate
-      if (unanswered.length > 0) (found ??= new Map()).set(text, unanswered)
+      if (unanswered.length > 0 && !this.#unprobed.has(gate)) (found ??= new Map()).set(text, unanswered)
     }
     return found
   }
 
   retainOnly(probed: ReadonlySet<string>): void {
-    let kept = 0
+    this.#unprobed.clear()
     for (const [text, gate] of [...this.#gates].reverse()) {
-      if (probed.has(text) || (gate.mayHoldThread && ++kept <= maxUnprobed)) continue
+      if (probed.has(text)) continue
+      if (gate.mayHoldThread && this.#unprobed.size < maxUnprobed) {
+        this.#unprobed.add(gate)
+        continue
+      }
       gate.close()
       this.#gates.delete(text)
     }

@@ -4,7 +4,7 @@
  *
  * | grounds       | when                                                            | how often              |
  * | ------------- | --------------------------------------------------------------- | ---------------------- |
- * | `interrupted` | the probes fell silent together with the request, and are back  | each time              |
+ * | `interrupted` | the probes fell silent together with the request, and are back  | once until a response  |
  * | `restarted`   | the port was closed, or the IP address has changed              | once                   |
  * | `recovered`   | the broker showed a symptom while it waited, and shows none now | once                   |
  * | `spare`       | the response is probably lost, and the broker shows no symptom  | once, within the bound |
@@ -53,7 +53,7 @@ export function groundsToRetry(
   const later = interruption !== undefined && interruption.until >= since ? interruption : undefined
   if (later?.looksLikeRestart === true && !used.includes('restarted')) return 'restarted'
   const wasInterrupted = later !== undefined && isOver(later.until)
-  if (wasInterrupted && later.from < since + togetherMs) return 'interrupted'
+  if (wasInterrupted && later.from < since + togetherMs && !used.includes('interrupted')) return 'interrupted'
   const isProbablyLost = isOver(closedAt) || wasInterrupted || now - since >= maxOpenMs
   const hasRecovered = isOver(symptomAt) && symptomAt >= since + metadataAgeMs && !used.includes('recovered')
   // On a connection that still works, a broker that had recovered would have responded.
@@ -74,8 +74,19 @@ export interface Retry {
 
 /** By then, the sources of a lane have sent their frequent requests again. */
 export const retryTrialMs = 30_000
-/** By then, they have sent all of them. One response is not enough, because it may be about another partition or group. */
-const retryProvenMs = 6 * 60_000
+
+/** By then, the request has been sent again. One response is not enough, because it may be about another partition or group. */
+function repeatedWithinMs({ api, subject }: Unanswered): number {
+  if (subject === 'offsets' && api === 'ListOffsets') return retryTrialMs
+  // A partition whose offsets have not moved is searched once an hour.
+  return (subject === 'record_times' ? 65 : 6) * 60_000
+}
+
+/** An interruption can lose any request, so it counts again once the lane has had a response. */
+export function usedGrounds(retry: Retry | undefined, lane: Lane): readonly Grounds[] {
+  const hasResponded = retry !== undefined && (lane.answeredAt ?? -Infinity) >= retry.at
+  return (retry?.grounds ?? []).filter((grounds) => grounds !== 'interrupted' || !hasResponded)
+}
 
 /** No request was seen to wait in the broker. */
 export function wasOnlyInterrupted({ grounds }: Retry): boolean {
@@ -91,5 +102,5 @@ export function isRetryOpen({ request, at }: Retry, lane: Lane, now: number): bo
 /** Whether the lane works so well that nothing can be blocking the earlier requests either. */
 export function isRetryProven(retry: Retry, lane: Lane): boolean {
   if (wasOnlyInterrupted(retry) && lane.hasAnswered(retry.request.api, retry.at)) return true
-  return (lane.answeredAt ?? retry.at) - retry.at >= retryProvenMs
+  return (lane.answeredAt ?? retry.at) - retry.at >= repeatedWithinMs(retry.request)
 }

@@ -172,6 +172,55 @@ describe('through an hour', () => {
     },
   )
 
+  it('probes that fail just after each request cost one handler', async () => {
+    const call = callOf('ListOffsets')
+    const { cluster, broker, handlers } = await blockedAt([call])
+    const pool = cluster.pool()
+    for (let round = 0; round < handlerCount; round++) {
+      void pool.request(broker.address, () => call, deadlineMs)
+      await cluster.settle()
+      cluster.interruptProbes(broker, 'hung', undefined, 4_000)
+      await cluster.pass(3)
+    }
+    expect(handlers.maxHeld).toBe(2)
+  })
+
+  it('a search that is sent only once an hour holds at most two handlers', async () => {
+    const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets', 'search')])
+    for (let minute = 0; minute < 5 * 60; minute += 5) {
+      await cluster.ask(broker, minute % 60 === 0 ? callOf('ListOffsets', 'search') : callOf('DescribeLogDirs'))
+      await cluster.pass(300)
+    }
+    expect(handlers.maxHeld).toBe(2)
+  })
+
+  it('offsets return after each lost response, if they were read in between', async () => {
+    const call = callOf('ListOffsets')
+    const { cluster, broker, handlers } = await blockedAt([])
+    for (let round = 0; round < 3; round++) {
+      handlers.block(({ api }) => api === call.api)
+      await cluster.ask(broker, call)
+      for (const socket of broker.fake.open) socket.destroy()
+      await cluster.settle()
+      handlers.thaw()
+      for (let second = 0; second < 60; second += pollSeconds) {
+        await cluster.pass(pollSeconds)
+        expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
+      }
+    }
+  })
+
+  it('an address that is no longer probed withholds nothing from the other brokers', async () => {
+    const { cluster, broker } = await blockedAt([callOf('ListOffsets')], '4.2')
+    const coordinator = await cluster.add()
+    await cluster.ask(broker, callOf('ListOffsets'))
+    await cluster.pass(5)
+    expect(await cluster.ask(coordinator, shareOffsets)).toBe(withheld)
+    cluster.gates.retainOnly(new Set([coordinator.text]))
+    expect(await cluster.ask(coordinator, shareOffsets)).toMatchObject({ ok: true })
+    expect(cluster.gates.review()).toBeUndefined()
+  })
+
   it("a proxy's restarts add one handler, however many there are", async () => {
     const { cluster, broker, handlers } = await blockedAt(ofAllLanes)
     await pollForAnHour(cluster, broker, ofAllLanes, (second) => {

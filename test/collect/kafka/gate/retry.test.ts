@@ -26,6 +26,7 @@ it.each<readonly [string, Partial<Unanswered & Evidence>, number, Grounds | unde
   ],
   ['a cut that has just healed', cut(0), 21_999, undefined],
   ['a cut that began with the request', { ...cut(1_499), ...noSpare, used: ['spare'] }, 22_000, 'interrupted'],
+  ['such a cut that has misled before', { ...cut(1_499), used: ['interrupted'] }, 22_000, undefined],
   ['a later cut', cut(1_500), 22_000, 'spare'],
   ['a later cut, without a spare handler', { ...cut(1_500), ...noSpare }, 22_000, undefined],
   ['an earlier cut', cut(-9_000, -1), 22_000, undefined],
