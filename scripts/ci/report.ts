@@ -32,7 +32,8 @@ export function readReport(path: string): TestReport {
   const failures: string[] = []
   let passed = 0
   for (const { name, message, assertionResults } of files) {
-    const file = relative(process.cwd(), name)
+    // A step may have run in the copy of in-copy.sh, which is gone by now.
+    const file = relative(process.cwd(), name).replace(/^.*\/My Projects \(1\)\/kafka-ha-exporter\//, '')
     if (message !== '') failures.push(`${file}: ${message}`)
     for (const { fullName, status, failureMessages: [failure = ''] = [] } of assertionResults) {
       const lines = failure.split('\n').filter((line) => line !== '' && !line.includes('node_modules'))

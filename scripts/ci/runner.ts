@@ -115,7 +115,8 @@ async function runStep(step: Step, ports: Ports): Promise<Result> {
 }
 
 async function execute({ command, hasReport }: Step, directory: string, ports: Ports): Promise<number | string> {
-  const reporters = `--reporter=default --reporter=json --outputFile.json=${directory}/report.json`
+  // An absolute path, because a step may run in a copy of the working tree.
+  const reporters = '--reporter=default --reporter=json --outputFile.json="$TESTBED_EVIDENCE/report.json"'
   // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
   const script = `trap 'sleep 60' TERM; ${command} ${hasReport ? reporters : ''}`
   const output = openSync(join(directory, 'output.txt'), 'w')

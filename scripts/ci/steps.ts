@@ -48,7 +48,7 @@ const kubernetes = (names: string): Work => root(named('kubernetes', names))
 
 // prettier-ignore
 const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: string, Work])[] = [
-  ['test',                  'gate', 'paired', "the README's npm test",                     manual(tests('npm test --'))],
+  ['test',                  'gate', 'paired', 'npm test, in a path with spaces',           manual(tests('scripts/ci/in-copy.sh npm test --'))],
   ['drills-zookeeper',      'gate', 'paired', 'real failures with ZooKeeper',              drills('zookeeper')],
   ['slow',                  'gate', 'paired', 'slower tests, and those that need tools',   manual(suite('slow'))],
   ['drills-kraft',          'gate', 'paired', 'real failures with KRaft',                  drills('kraft')],
