@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { escapePath } from 'tinyglobby'
 import { expect, test } from 'vitest'
 import { localDisk, type Disk, type FileStat } from '../../../../src/collect/logs/follow/disk.ts'
 import type { LinesSink } from '../../../../src/collect/logs/follow/follower.ts'
@@ -22,7 +23,7 @@ function disk(): Disk {
     },
     list: (directory) => localDisk.list(join(recorded, directory)),
     find: async (pattern, steps) =>
-      (await localDisk.find(join(recorded, pattern), steps)).map((path) => `logs/${basename(path)}`),
+      (await localDisk.find(join(escapePath(recorded), pattern), steps)).map((path) => `logs/${basename(path)}`),
   }
 }
 
