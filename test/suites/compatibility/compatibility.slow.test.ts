@@ -20,6 +20,7 @@ const releases: Readonly<Record<string, string>> = {
   '1.3.0.txt': '3c2ad78d74419a44f207142bad9d1d9cb56ccc4e04f95d4650dd7edfc6c626f5',
   '1.4.0.txt': 'bb23175ba7f2a1ef48051ea2b3e02866a129307eda4dc79fa101fe68aa5d1dde',
   '1.5.0.txt': '342f3d03da109bf885a458413c8cc43d43f444a4b2341fa41fde59ca0c5b61c0',
+  '1.6.0.txt': '664d528ab45de24d5413c048f1a579d20791334e0816cc32e70a0382a12b2f47',
 }
 
 describe('the product', () => {
