@@ -32,7 +32,7 @@ beforeEach(() => {
     // The ticket cache is the second argument.
     writeFileSync(
       path,
-      `#!/bin/sh\necho ${program} "$@" >> ${directory}/calls\n. ${directory}/${program}.says\n: > "$2"\n`,
+      `#!/bin/sh\necho ${program} "$@" >> "${directory}/calls"\n. "${directory}/${program}.says"\n: > "$2"\n`,
     )
     chmodSync(path, 0o755)
     setError(program, '')
