@@ -101,7 +101,8 @@ export const reasons: Readonly<Record<Reason, Row>> = {
             : [],
       why: step.action === 'wait' ? '' : undefined,
       isFirst: 'if_followed',
-      cautions: step.action === 'wait' ? [noRestartWithoutQuorum(targetsText(step))] : [],
+      cautions:
+        step.action === 'wait' ? [noRestartWithoutQuorum(targetsText(step), lostQuorum(situation) !== undefined)] : [],
     }),
   },
   voter: {

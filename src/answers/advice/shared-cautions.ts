@@ -51,8 +51,12 @@ export function keepDisks(ids: readonly number[]): Caution {
   return { ...cautionWithReason('change', `Keep ${disks}`, 'an empty one can lose acknowledged records'), disksOf }
 }
 
-export const noRestartWithoutQuorum = (names: string): Caution =>
-  cautionWithReason('stop', `Do not restart ${names}`, 'no broker can start without the quorum')
+export const noRestartWithoutQuorum = (names: string, isLost = true): Caution =>
+  cautionWithReason(
+    'stop',
+    `Do not restart ${names}`,
+    isLost ? 'no broker can start without the quorum' : 'brokers need a moment to recover after the quorum',
+  )
 
 /** A broker that hangs, starts or is cut off still has a process that a restart would end. */
 export function possiblyRunning(situation: Situation): readonly number[] {

@@ -3,6 +3,8 @@ import type { OptionName } from '../../model/text/option-names.ts'
 import { brokers, list, timeOfDay, truncate } from '../../model/text/text.ts'
 import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copies.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import { isQuorumSuspect } from '../../engine/questions/quorum/proof.ts'
+import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
 import { idsOf, needsNoStart, type Step } from './recovery.ts'
@@ -55,7 +57,12 @@ export function failedElectionText(situation: Situation): readonly string[] {
 }
 
 /** When to use kill -9. From outside, a process that is paused cannot be distinguished from one that hangs. */
-export function stillRunsText(step: Step, { judgement }: Situation): readonly Line[] {
+export function stillRunsText(step: Step, situation: Situation): readonly Line[] {
+  const { judgement } = situation
+  const mayKill = step.kind === 'broker' && (step.isUnprobed === true || step.action === 'resume')
+  // A combined node is left out, because the quorum may be waiting for its vote.
+  if (mayKill && isQuorumSuspect(situation) && !idsOf(step).some((id) => mayVote(situation, id)))
+    return ['Resume a paused broker, but kill none until the quorum is known to work: no broker can start without it.']
   if (step.isUnprobed === true)
     return ['If the process is still running, resume it, and kill it (kill -9) only if its log shows no progress.']
   if (step.mayBePaused === true && hostsOf(step).length === 0)

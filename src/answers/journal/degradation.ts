@@ -3,7 +3,7 @@ import { countIds } from '../../model/helpers/int-lists.ts'
 import { brokers, list } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import { wouldShowDegradation, wouldShowOutage, wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
+import { wouldShowDegradation, wouldShowStalls, wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
 import type { Stalls } from '../../engine/subjects/partitions/stalls.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import { entry, type Entry } from './kinds.ts'
@@ -29,7 +29,7 @@ export class DegradationJournal {
   #stallEntries(state: State): readonly Entry[] {
     const { stalls } = state.judgement
     if (stalls === undefined) return []
-    if (!this.#logged.hasChanged('stalls', faultOrEnd(stalls.rows.length > 0, wouldShowOutage(state)))) return []
+    if (!this.#logged.hasChanged('stalls', faultOrEnd(stalls.rows.length > 0, wouldShowStalls(state)))) return []
     if (stalls.rows.length === 0) return [entry('writes_resumed', {})]
     return [entry('writes_stalled', { partitions: stalls.rows.length, topics: stalledTopics(stalls) })]
   }

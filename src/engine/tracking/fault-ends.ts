@@ -7,12 +7,21 @@ import { isOutageOutOfSight } from './failovers/recovery-proofs.ts'
 import { recentMs } from '../subjects/quorum/kraft-serving.ts'
 import { decidesFailover, serversOf } from '../subjects/quorum/metadata-mode.ts'
 import { seemsAvailable, type QuorumKind } from '../subjects/quorum/quorum.ts'
+import { rolesOf } from '../questions/brokers/degraded-roles.ts'
 import type { Situation } from '../situation.ts'
 import { isMetadataCurrent } from '../history.ts'
 
 /** A broker that responds again may no longer lead what the metadata from before its return says. */
 export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>[0]): boolean {
   return situation.judgement.hasMetadata && isMetadataCurrent(situation) && !isOutageOutOfSight(situation)
+}
+
+/** The partitions of a leader whose disk hangs look idle, although every write fails. */
+export function wouldShowStalls(situation: Parameters<typeof wouldShowOutage>[0]): boolean {
+  const roles = [...(situation.judgement.degradation?.brokers ?? [])].map(([id, how]) => rolesOf(situation, id, how))
+  return (
+    wouldShowOutage(situation) && roles.every(({ leads, leaderWrites }) => leads === 0 || leaderWrites !== 'unknown')
+  )
 }
 
 export function wouldShowStuckReplicas({ view, judgement }: Situation): boolean {

@@ -46,6 +46,24 @@ it('logs the start and the end of a stall, and nothing while it is unknown', () 
   ])
 })
 
+it('logs no end of a stall while a degraded leader may still be losing writes', () => {
+  const cluster = new ReplicatingCluster()
+  const { layout } = cluster.store.state.judgement.partitions ?? { layout: layoutOf({}) }
+  const stalled = { stalls: { layout, rows: Int32Array.of(0), since: Float64Array.of(0) } }
+  const [degraded = cluster.store.state] = cluster.block('3<1 3<2').run(60).states.slice(-1)
+  const brokers = new Map(
+    [...(degraded.judgement.degradation?.brokers ?? [])].map(([id, how]) => [id, { ...how, isCommitting: false }]),
+  )
+  const degradation = degraded.judgement.degradation && { ...degraded.judgement.degradation, brokers }
+  const inDoubt = { ...degraded, judgement: { ...degraded.judgement, degradation } }
+  const kinds = (...states: readonly State[]) =>
+    logged([...statesWith(stalled), ...states])
+      .map((each) => JSON.stringify(each))
+      .join()
+  expect(kinds(inDoubt)).not.toContain('writes_resumed')
+  expect(kinds(inDoubt, ...statesWith({}))).toContain('writes_resumed')
+})
+
 it('logs that the canary works again only after a verified write', () => {
   const silent: CanaryVerdict = {
     topic: 'c',

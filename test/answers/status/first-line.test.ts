@@ -129,7 +129,9 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
       store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: down('refused') }))
       store.receives('zookeeper', onBrokerHosts(dead('timeout'), dead('timeout'), notServing))
     }
-    expect(textIn(store)).toContain('2. Bring back broker 2. Starting another broker first can lose the newest records.')
+    expect(textIn(store)).toContain(
+      '2. Bring back broker 2. Starting another broker first can lose the newest records.',
+    )
     expect(textIn(store)).not.toMatch(/bring back host|power and network/i)
   })
 
@@ -146,6 +148,24 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
       expect(stepsIn(store).filter((step) => !step.startsWith('wait'))).toEqual([])
       expect(textIn(store)).not.toMatch(/restart it|Check the network/)
     }
+    expect(textIn(elected)).not.toContain('without the quorum')
+  })
+
+  it.each([
+    [false, 'kill it (kill -9)'],
+    [true, 'kill none until the quorum is known to work'],
+  ])('for a hung broker while an unlisted quorum is suspect: %s', (isSuspect, advice) => {
+    const store = running([{ replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1 }])
+    const read = configs({ t: 1 }, isSuspect ? { unansweredSince: store.now.mono + 1 } : {})
+    const topics = { t: [{ replicas: [1, 2, 3], isr: [1, 2], leader: 1 }] }
+    const alive = up({ brokerIds: [1, 2] })
+    for (let i = 0; i < 40; i++) {
+      store.pass(1_000).receives('liveness', liveness({ 1: alive, 2: alive, 3: down('hung') }))
+      store.receives('topology', topology({ topics, brokers: [1, 2] }))
+      store.receives('configs', isSuspect ? { ...read, topics: new Map() } : read)
+    }
+    expect(textIn(store)).toContain(advice)
+    expect(textIn(store).includes('kill -9')).toBe(!isSuspect)
   })
 
   it('suspects the network if the election does not end', () => {

@@ -123,6 +123,10 @@ export function lostQuorum(situation: Situation): QuorumKind | undefined {
   return [...quorums.keys()].find((kind) => quorums.get(kind)?.available === false && decidesFailover(situation, kind))
 }
 
+export function isQuorumSuspect(situation: Situation): boolean {
+  return quorumProofs(situation).some((proof) => proof.state === 'unknown' && proof.isSuspect)
+}
+
 /** Neither the service nor --kafka.controller shows a quorum. */
 export function hidesQuorum({ judgement: { service, quorums } }: Situation): boolean {
   return !service.hasQuorum && !quorums.has('kraft')
