@@ -60,7 +60,7 @@ export class RunningSources {
     this.#add(factNames, config)
   }
 
-  get gates(): Pick<SourceDeps['gates'], 'withheldSubjects' | 'isAnyWaitingForZookeeper'> {
+  get gates(): Pick<SourceDeps['gates'], 'withheldSubjects' | 'isAnyUnanswered' | 'isAnyWaitingForZookeeper'> {
     return this.#gates
   }
 
