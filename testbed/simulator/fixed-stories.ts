@@ -365,6 +365,14 @@ export const fixedStories: Readonly<Record<string, Story>> = {
       { after: 30, do: 'wait' },
     ],
   },
+  /** The expiry of a short session was taken for a clean stop. */
+  'pause-with-a-short-session': {
+    setup: { mode: 'zookeeper', brokers: 3, topics: orders('123', 2), shortTimeouts: true, timing: 435 },
+    acts: [
+      { after: 105, do: 'pause', broker: 1 },
+      { after: 4, do: 'wait' },
+    ],
+  },
   ...stopStories,
   ...variedStories,
   ...reportStories,

@@ -98,7 +98,8 @@ const promptDeparture: Proof = ({ isFoundLost, isUnregistered, lostAt, givenUpAt
   if (history.mode === 'kraft' || sessionMs === undefined) return false
   const timeoutMs = Math.min(sessionMs, defaultSessionTimeoutMs.zookeeper)
   const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
-  return givenUpAt - wallOf(answeredAt, at) <= minSessionShare * timeoutMs
+  // A broker counts as responding until its probe times out, which is later than the loss that the probe dates.
+  return givenUpAt - Math.min(lostAt, wallOf(answeredAt, at)) <= minSessionShare * timeoutMs
 }
 
 const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(broker) && wasStillNeeded(loss)
