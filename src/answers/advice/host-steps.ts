@@ -36,6 +36,13 @@ export function firstWithHostsOf(step: Step, all: readonly Step[]): Step {
   return all.find((other) => other === step || (covers(other) && firstWithHostsOf(other, all) === other)) ?? step
 }
 
+/** Ends the clause for a host that an earlier choice may already have brought back. */
+export function hostCondition(step: Step, earlier: readonly Step[]): string {
+  const [host, ...others] = hostsOf(step)
+  const wasOffered = host !== undefined && earlier.some((other) => isChoice(other) && hostsOf(other).includes(host))
+  return wasOffered && others.length === 0 ? ' if it is still down' : ''
+}
+
 const isChoice = (step: Step): boolean => step.needed === 1 && hostsOf(step).length > 1
 
 /** Not if a partition needs this very broker, or if one of the hosts has no broker that the other steps need. */

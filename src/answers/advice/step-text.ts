@@ -5,7 +5,7 @@
 import { asFlag } from '../../model/text/option-names.ts'
 import { brokers, capitalize, list } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { firstWithHostsOf } from './host-steps.ts'
+import { firstWithHostsOf, hostCondition } from './host-steps.ts'
 import { newDiskText } from './new-disk-text.ts'
 import { reasons, wordsOf } from './reasons.ts'
 import { idsOf, sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
@@ -158,7 +158,9 @@ function sequenceText(sequence: Sequence, state: Situation): string {
     }
     const clause = shortClause(mustWait ? undefined : sequence[i - 1]?.step, step, words) ?? words.clause
     const isFirst = words.isFirst === 'always' || (words.isFirst === 'if_followed' && sequence.length > 1)
-    clauses.push(`${clause}${i === 0 && isFirst ? ' first' : ''}${startCondition(step, state)}`)
+    const earlier = sequence.slice(0, i).map((each) => each.step)
+    const condition = `${startCondition(step, state)}${hostCondition(step, earlier)}`
+    clauses.push(`${clause}${i === 0 && isFirst ? ' first' : ''}${condition}`)
   }
   const because = sequence.at(-1)?.words.because
   return `${capitalize(clauses.join(', then '))}${because === undefined ? '' : `: ${because}`}.`

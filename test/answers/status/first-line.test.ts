@@ -107,13 +107,15 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
   it('names the one host that an offline partition needs, also in an alert', () => {
     const store = awaiting([2])
     expect(textIn(store)).toContain('2. Bring back host kafka2.')
-    expect(briefAdviceOf(store.state)).toContain('then bring back host kafka2.')
+    expect(briefAdviceOf(store.state)).toContain('then bring back host kafka2 if it is still down.')
   })
 
   it('does not leave the choice of one host if offline partitions need both', () => {
     const store = awaiting([1, 2])
     expect(textIn(store)).toMatch(/2\. Bring back host kafka1\..*\n.*3\. Bring back host kafka2\./)
-    expect(briefAdviceOf(store.state)).toContain('then bring back host kafka1, then host kafka2.')
+    expect(briefAdviceOf(store.state)).toContain(
+      'host kafka1 if it is still down, then host kafka2 if it is still down.',
+    )
   })
 
   it('brings back no whole host while its broker would win an unclean election', () => {
