@@ -256,7 +256,10 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
   const all = found.flatMap(({ steps }) => steps)
   return found.map((problem) => ({
     ...problem,
-    steps: forService(situation.judgement.service, inAgreementWith(all, problem.steps).map((step) => withHosts(situation, step, all))),
+    steps: forService(
+      situation.judgement.service,
+      inAgreementWith(all, problem.steps).map((step) => withHosts(situation, step, all)),
+    ),
   }))
 })
 

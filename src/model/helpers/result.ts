@@ -31,7 +31,14 @@ export interface Failure {
    */
   readonly isExporterSide?: true
   /** What the exporter itself has recognized, so that no code has to match its own `detail`. */
-  readonly sign?: 'wants_tls' | 'closed_in_handshake' | 'no_sasl' | 'other_mechanism' | 'unresolved' | 'own_certificate' | 'local_limit'
+  readonly sign?:
+    | 'wants_tls'
+    | 'closed_in_handshake'
+    | 'no_sasl'
+    | 'other_mechanism'
+    | 'unresolved'
+    | 'own_certificate'
+    | 'local_limit'
   /** With `closed_in_handshake`: the peer had begun the handshake, so it is no proxy without servers. */
   readonly hasPeerResponded?: true
   /** With `hung`: only new connections hung, and no request on an established one. A full listener does that too. */
