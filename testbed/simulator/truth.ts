@@ -57,8 +57,10 @@ function isVoterAboutToFail({ setup, voters, now }: Cluster, { id, process, sinc
   return isLastSecond && startError !== 'unlogged' && setup.combined === true && id <= voters.length
 }
 
-function isSignalRead({ lifeEvents }: Cluster, id: number): boolean {
-  return lifeEvents.findLast(({ broker, what }) => broker === id && what === 'signal')?.isMissed === false
+function isSignalRead({ lifeEvents, watchedSince }: Cluster, id: number): boolean {
+  const signal = lifeEvents.findLast(({ broker, what }) => broker === id && what === 'signal')
+  // A restarted exporter begins at the end of each log.
+  return signal?.isMissed === false && signal.at > watchedSince
 }
 
 export class Truth {
