@@ -60,7 +60,10 @@ export class RunningSources {
     this.#add(factNames, config)
   }
 
-  get gates(): Pick<SourceDeps['gates'], 'withheldSubjects' | 'isAnyUnanswered' | 'isAnyWaitingForZookeeper'> {
+  get gates(): Pick<
+    SourceDeps['gates'],
+    'withheldSubjects' | 'isAnyUnanswered' | 'isAnyWaitingForDisk' | 'isAnyWaitingForZookeeper'
+  > {
     return this.#gates
   }
 

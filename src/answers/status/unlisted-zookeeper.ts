@@ -18,6 +18,9 @@ export function unlistedZookeeperNotes(state: State, option: OptionName): readon
   return [{ kind: 'unlisted_zookeeper', severity: 'note', text: unlistedText, advice: listingAdvice(state, option) }]
 }
 
+export const bareListingAdvice = (option: OptionName): string =>
+  `Set ${option('zookeeper.server')} to watch the ZooKeeper servers.`
+
 export function listingAdvice(state: State, option: OptionName): string {
   const { servers = [], chroot = '/' } = zookeeperOfBrokers(state) ?? {}
   const value = servers.map(addressText).join(',') + (chroot === '/' ? '' : chroot)
@@ -25,5 +28,5 @@ export function listingAdvice(state: State, option: OptionName): string {
   const tls = usesTls ? `The brokers reach ZooKeeper with TLS, so set ${option('zookeeper.tls.enabled')} too. ` : ''
   return servers.length > 0 && isPrintable(value, 2_000)
     ? `${tls}To watch ZooKeeper, add ${code(optionWithValue(option('zookeeper.server'), value))}.`
-    : `${tls}Set ${option('zookeeper.server')} to watch the ZooKeeper servers.`
+    : tls + bareListingAdvice(option)
 }

@@ -17,10 +17,11 @@ export function isIncomplete({ late, isCutShort }: Observation): boolean {
 }
 
 /** A new process does not know of this run's unanswered requests, and would send them again. */
-function rerunCaution({ state, areTopicConfigsUnanswered }: Observation): string | undefined {
+function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }: Observation): string | undefined {
   const ids = faultsOf(state, ['request_unanswered']).flatMap((fault) => fault.brokers ?? [])
-  if (ids.length === 0 && areTopicConfigsUnanswered !== true) return undefined
-  const which = ids.length > 0 ? brokers(ids) : 'a broker that waits for ZooKeeper'
+  if (ids.length === 0 && areTopicConfigsUnanswered !== true && isAnyWaitingForDisk !== true) return undefined
+  const awaited = areTopicConfigsUnanswered === true ? 'ZooKeeper' : 'a disk'
+  const which = ids.length > 0 ? brokers(ids) : `a broker that waits for ${awaited}`
   return `Do not repeat this check until you have found the cause: each run can hold another thread of ${which}.`
 }
 

@@ -65,6 +65,10 @@ export interface Observation {
   readonly withheld: ReadonlySet<RequestSubject>
   /** Such a request may hold a thread. A check can end before the source `configs` reports it. */
   readonly areTopicConfigsUnanswered?: boolean
+  /** The same for a request that needs a disk, and is still within its deadline. */
+  readonly isAnyWaitingForDisk?: boolean
+  /** The addresses in the brokers' zookeeper.connect did not lead to their ensemble. */
+  readonly isZookeeperMisleading?: boolean
   /** See `lateFacts`. */
   readonly late: readonly FactName[]
   /** See `isRefusing`. */
@@ -155,8 +159,10 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     }
     const hasSparedBrokers = mayBlock(store.state) && unreadTopics(store.state) > 0
     const { withheldSubjects: withheld, isAnyWaitingForZookeeper: areTopicConfigsUnanswered } = running.gates
+    const { isAnyWaitingForDisk } = running.gates
+    const isZookeeperMisleading = found !== undefined && isMisleading(store.state)
     // The user did not name these servers, so no finding may blame the user for them.
-    if (found !== undefined && isMisleading(store.state)) await deadline(running.reconfigure(initial), closeMs)
+    if (isZookeeperMisleading) await deadline(running.reconfigure(initial), closeMs)
     const { state } = store
     const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
     const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
@@ -175,6 +181,8 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       hasSparedBrokers,
       withheld,
       areTopicConfigsUnanswered,
+      isAnyWaitingForDisk,
+      isZookeeperMisleading,
       late: missing.filter((name) => !refused.includes(name)),
       refused,
       isCutShort: !isDone,

@@ -8,7 +8,7 @@ import { noticesOf } from '../../answers/status/notice-text.ts'
 import type { RiskReport } from '../../answers/risks/report.ts'
 import { statusFindings, statusOf } from '../../answers/status/status.ts'
 import { stepsOf } from '../../answers/status/steps.ts'
-import { listingAdvice, unlistedText } from '../../answers/status/unlisted-zookeeper.ts'
+import { bareListingAdvice, listingAdvice, unlistedText } from '../../answers/status/unlisted-zookeeper.ts'
 import { dependsOnOwnZookeeper } from '../../engine/questions/quorum/unlisted.ts'
 import { optionNamesIn } from '../../model/text/option-names.ts'
 import type { Status } from '../../answers/status/status-json.ts'
@@ -77,7 +77,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     risks,
     steps: review.steps,
     plan,
-    setup: setupOf(state, config),
+    setup: setupOf(observation, config),
     notKnown: [...review.unchecked, ...limitsOf(observation)],
     late: observation.late,
     refused: observation.refused,
@@ -86,9 +86,13 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
 }
 
 /** The status cannot say this, because a check that has found ZooKeeper by itself reads it as if it were listed. */
-function setupOf(state: State, { name, zookeeper }: ResultOptions['config']): string | undefined {
+function setupOf(
+  { state, isZookeeperMisleading }: Observation,
+  { name, zookeeper }: ResultOptions['config'],
+): string | undefined {
   if (zookeeper.servers.length > 0 || !dependsOnOwnZookeeper(state)) return undefined
-  return `${unlistedText} ${listingAdvice(state, optionNamesIn(name))}`
+  const option = optionNamesIn(name)
+  return `${unlistedText} ${isZookeeperMisleading === true ? bareListingAdvice(option) : listingAdvice(state, option)}`
 }
 
 /**

@@ -451,6 +451,11 @@ describe('the output', () => {
     expect(await json(server, flag)).not.toHaveProperty('setup')
   })
 
+  it('does not advise addresses at which ZooKeeper has not answered', async () => {
+    const { server } = await fakeCluster({ zookeeper: 'gone' })
+    expect((await json(server)).setup).toMatch(/Set --zookeeper.server to watch the ZooKeeper servers.$/)
+  })
+
   it.each(['text', 'markdown'])('as %s', async (format) => {
     const { server, brokers } = await fakeCluster({
       topics: [topic('__consumer_offsets', [1]), topic('orders', [1, 2, 3])],

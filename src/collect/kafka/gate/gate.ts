@@ -116,8 +116,12 @@ export class Gate {
   }
 
   get waitsForZookeeper(): boolean {
-    const since = this.stateOf('zookeeper').lane.unanswered?.since
-    return since !== undefined && this.#setup.clock().mono - since >= minReportedMs
+    return this.#isSlow('zookeeper')
+  }
+
+  /** Also if the request is still within its deadline. */
+  get waitsForDisk(): boolean {
+    return this.#isSlow('disk')
   }
 
   get mayHoldThread(): boolean {
@@ -186,6 +190,11 @@ export class Gate {
 
   close(): void {
     for (const { lane } of this.#lanes.values()) lane.close()
+  }
+
+  #isSlow(name: LaneName): boolean {
+    const since = this.stateOf(name).lane.unanswered?.since
+    return since !== undefined && this.#setup.clock().mono - since >= minReportedMs
   }
 
   #reviewForwarded(lane: Lane, now: number): void {

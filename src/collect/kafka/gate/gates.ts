@@ -66,6 +66,10 @@ export class Gates {
     return [...this.#gates.values()].some((gate) => gate.unanswered.length > 0)
   }
 
+  get isAnyWaitingForDisk(): boolean {
+    return [...this.#gates.values()].some((gate) => gate.waitsForDisk)
+  }
+
   get isAnyWaitingForZookeeper(): boolean {
     return [...this.#gates.values()].some((gate) => gate.waitsForZookeeper)
   }

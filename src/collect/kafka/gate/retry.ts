@@ -82,9 +82,9 @@ function repeatedWithinMs({ api, subject }: Unanswered): number {
   return (subject === 'record_times' ? 65 : 6) * 60_000
 }
 
-/** An interruption can lose any request, so it counts again once the lane has had a response. */
+/** An interruption can lose any request, so it counts again once that request has had a response. */
 export function usedGrounds(retry: Retry | undefined, lane: Lane): readonly Grounds[] {
-  const hasResponded = retry !== undefined && (lane.answeredAt ?? -Infinity) >= retry.at
+  const hasResponded = retry !== undefined && lane.hasAnswered(retry.request.api, retry.at)
   return (retry?.grounds ?? []).filter((grounds) => grounds !== 'interrupted' || !hasResponded)
 }
 

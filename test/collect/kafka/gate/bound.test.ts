@@ -172,18 +172,22 @@ describe('through an hour', () => {
     },
   )
 
-  it('probes that fail just after each request cost one handler', async () => {
-    const call = callOf('ListOffsets')
-    const { cluster, broker, handlers } = await blockedAt([call])
-    const pool = cluster.pool()
-    for (let round = 0; round < handlerCount; round++) {
-      void pool.request(broker.address, () => call, deadlineMs)
-      await cluster.settle()
-      cluster.interruptProbes(broker, 'hung', undefined, 4_000)
-      await cluster.pass(3)
-    }
-    expect(handlers.maxHeld).toBe(2)
-  })
+  it.each(['ListOffsets', 'OffsetFetch'] as const)(
+    'probes that fail just after each %s cost one handler',
+    async (api) => {
+      const call = callOf(api)
+      const { cluster, broker, handlers } = await blockedAt([call])
+      const pool = cluster.pool()
+      for (let round = 0; round < handlerCount; round++) {
+        await cluster.ask(broker, callOf('DescribeGroups'))
+        void pool.request(broker.address, () => call, deadlineMs)
+        await cluster.settle()
+        cluster.interruptProbes(broker, 'hung', undefined, 4_000)
+        await cluster.pass(3)
+      }
+      expect(handlers.maxHeld).toBe(2)
+    },
+  )
 
   it('a search that is sent only once an hour holds at most two handlers', async () => {
     const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets', 'search')])

@@ -39,6 +39,16 @@ it.each([
   },
 )
 
+it('check knows of a slow request to a broker that has answered one before, without reporting it', async () => {
+  const cluster = new GatedBrokers('4.2', true)
+  const broker = await cluster.add()
+  await cluster.ask(broker, callOf('DescribeLogDirs'))
+  broker.handlers.block(({ api }) => api === 'DescribeLogDirs')
+  void cluster.pool().request(broker.address, () => callOf('DescribeLogDirs'), 10_000)
+  await cluster.pass(4)
+  expect([cluster.gates.isAnyWaitingForDisk, cluster.gates.isAnyUnanswered]).toEqual([true, false])
+})
+
 it('check gets the states of the directories of a broker that is out of sync, but no sizes', async () => {
   const cluster = new GatedBrokers('4.2', true)
   const broker = await cluster.add()
