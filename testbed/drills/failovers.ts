@@ -77,6 +77,8 @@ const PHASES: readonly PhaseRule[] = [
 
 /** The exporter dates some phases by the poll before or after them, and polls up to once a second. */
 const TOLERANCE_S = 2
+/** Servers that are lost within this time share a record. */
+const SAME_FAILOVER_S = 10
 
 /**
  * What the drill knows about the time of a phase, in Unix seconds. It came after `pendingAt`, and the exporter knew of
@@ -92,6 +94,7 @@ export class FailoverWatch {
   readonly #expected: readonly ExpectedFailover[]
   /** For each expected broker failure, the window of each phase of its failover. */
   readonly #windows = new Map<ExpectedLoss, Map<Phase, Window>>()
+  #acts: Moment['acts'] = new Map()
 
   constructor(expected: readonly ExpectedFailover[]) {
     this.#expected = expected
@@ -99,6 +102,7 @@ export class FailoverWatch {
 
   step(moment: Moment): void {
     const { acts, truth, at, unix, sampledAt } = moment
+    this.#acts = acts
     const unixOf = (time: number): number => unix - (at - time) / 1000
     for (const [broker, loss] of this.#expected.flatMap(({ brokers }) => Object.entries(brokers))) {
       if (loss.between === undefined) continue
@@ -126,14 +130,25 @@ export class FailoverWatch {
     )
   }
 
-  /** `records` are ordered oldest first. */
-  compare(records: readonly FailoverRecord[]): readonly Check[] {
+  /** `found` is ordered oldest first. */
+  compare(found: readonly FailoverRecord[]): readonly Check[] {
+    const records = this.#withSplitJoined(found)
     const isComplete = records.length === this.#expected.length && records.every(({ until }) => until !== undefined)
     const name = `${this.#expected.length} failover records, all closed`
     const detail = records.map((record) => `${summaryOf(record.members)}${record.until === undefined ? ' (open)' : ''}`)
     const counted: Check = { kind: 'step', name, ok: isComplete, detail: detail.join(' | ') }
     if (!isComplete) return [counted]
     return [counted, ...this.#expected.flatMap((expected, i) => this.#checksOf(expected, records[i]?.members ?? [], i))]
+  }
+
+  #withSplitJoined(records: readonly FailoverRecord[]): readonly FailoverRecord[] {
+    const index = this.#expected.findIndex(({ faults = [] }) => {
+      const [firstAt = NaN, secondAt = NaN] = faults.map((name) => this.#acts.get(name)?.startedAt)
+      return (secondAt - firstAt) / 1000 > SAME_FAILOVER_S - TOLERANCE_S
+    })
+    const [first, second] = [records[index], records[index + 1]]
+    if (records.length <= this.#expected.length || first?.until === undefined || second === undefined) return records
+    return records.toSpliced(index, 2, { ...second, members: [...first.members, ...second.members] })
   }
 
   #checksOf(expected: ExpectedFailover, members: readonly Member[], index: number): readonly Check[] {

@@ -101,7 +101,7 @@ function oneThenTwo(act: 'stop' | 'kill', forS: number): Omit<Scenario, 'name' |
     holds: [dataPlaneStays(first, 'start both'), nothingMoves(first)],
     logs: [...serverGone(first, second), ...ensembleLost(second, 'start both'), ...ensembleBack('start both')],
     // No broker is blamed. A ZooKeeper server has no controlled shutdown: from outside a stop and a kill look the same.
-    failovers: [{ brokers: {}, zookeepers: [['unknown'], ['unknown']] }],
+    failovers: [{ brokers: {}, zookeepers: [['unknown'], ['unknown']], faults: [first, second] }],
   }
 }
 

@@ -207,6 +207,7 @@ const STATE_FILE: Scenario = {
   failovers: [
     {
       brokers: { 1: { cause: ['clean_stop'] }, 2: { cause: ['crash', 'unknown'] }, 3: { cause: ['crash', 'unknown'] } },
+      faults: ['stop kafka1', 'kill the others'],
     },
   ],
 }
