@@ -139,12 +139,18 @@ export function evict(world: World, pod: string, deadlineMs = DEADLINE_MS): Prom
   return waitUntil(`the eviction of ${pod}`, attempt, deadlineMs, 1_000)
 }
 
-/** Asks several times, because the Service picks a replica for each call. */
+/**
+ * Asks until five refusals have given the reason, because the Service picks a replica for each call. An exporter that is
+ * short of CPU refuses without a judgement, which is safe and so may happen as often again.
+ */
 export async function expectRefusal(world: World, pod: string, reason: RegExp): Promise<void> {
-  for (let attempt = 0; attempt < 5; attempt++) {
+  let [judged, late] = [0, 0]
+  while (judged < 5) {
     const { code, message } = await world.evict(pod)
     expect(code, message).toBe(REFUSED)
+    if (!reason.test(message) && message.includes('could not judge this eviction in time') && late++ < 5) continue
     expect(message).toMatch(reason)
+    judged++
   }
 }
 
