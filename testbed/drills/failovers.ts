@@ -77,8 +77,8 @@ const PHASES: readonly PhaseRule[] = [
 
 /** The exporter dates some phases by the poll before or after them, and polls up to once a second. */
 const TOLERANCE_S = 2
-/** Servers that are lost within this time share a record. */
-const SAME_FAILOVER_S = 10
+/** Servers share a record if the exporter sees the second loss within 10 s of the first. */
+const MAY_SPLIT_AFTER_S = 10 - TOLERANCE_S
 
 /**
  * What the drill knows about the time of a phase, in Unix seconds. It came after `pendingAt`, and the exporter knew of
@@ -141,13 +141,17 @@ export class FailoverWatch {
     return [counted, ...this.#expected.flatMap((expected, i) => this.#checksOf(expected, records[i]?.members ?? [], i))]
   }
 
+  /** Joins the two records of faults that were too far apart to share one, by the drill's times and by their own. */
   #withSplitJoined(records: readonly FailoverRecord[]): readonly FailoverRecord[] {
     const index = this.#expected.findIndex(({ faults = [] }) => {
       const [firstAt = NaN, secondAt = NaN] = faults.map((name) => this.#acts.get(name)?.startedAt)
-      return (secondAt - firstAt) / 1000 > SAME_FAILOVER_S - TOLERANCE_S
+      return (secondAt - firstAt) / 1000 > MAY_SPLIT_AFTER_S
     })
     const [first, second] = [records[index], records[index + 1]]
     if (records.length <= this.#expected.length || first?.until === undefined || second === undefined) return records
+    const lossesOf = ({ members }: FailoverRecord) => members.map(({ lostAt = '' }) => Date.parse(lostAt) / 1000)
+    const areApart = Math.min(...lossesOf(second)) - Math.max(...lossesOf(first)) > MAY_SPLIT_AFTER_S
+    if (!areApart) return records
     return records.toSpliced(index, 2, { ...second, members: [...first.members, ...second.members] })
   }
 

@@ -221,7 +221,7 @@ export interface ExpectedFailover {
   readonly brokers: Readonly<Record<number, ExpectedLoss>>
   /** The accepted causes for each ZooKeeper server in the record. Absent: ZooKeeper servers are not compared. */
   readonly zookeepers?: readonly (readonly LossCause[])[]
-  /** Two acts with a wait between them. On a slow machine they can be so far apart that each gets its own record. */
+  /** Two acts with a wait between them. If a slow machine puts them too far apart for one record, two are accepted. */
   readonly faults?: readonly [first: string, second: string]
 }
 

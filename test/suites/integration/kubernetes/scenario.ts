@@ -141,14 +141,14 @@ export function evict(world: World, pod: string, deadlineMs = DEADLINE_MS): Prom
 
 /**
  * Asks until five refusals have given the reason, because the Service picks a replica for each call. An exporter that is
- * short of CPU refuses without a judgement, which is safe and so may happen as often again.
+ * short of CPU may refuse at its deadline. That is safe, so up to two such refusals are ignored.
  */
 export async function expectRefusal(world: World, pod: string, reason: RegExp): Promise<void> {
   let [judged, late] = [0, 0]
   while (judged < 5) {
     const { code, message } = await world.evict(pod)
     expect(code, message).toBe(REFUSED)
-    if (!reason.test(message) && message.includes('could not judge this eviction in time') && late++ < 5) continue
+    if (!reason.test(message) && message.includes('could not judge this eviction in time') && late++ < 2) continue
     expect(message).toMatch(reason)
     judged++
   }

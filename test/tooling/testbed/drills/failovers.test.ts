@@ -47,18 +47,25 @@ describe('a failover record', () => {
   it('may date a phase as late as a slow exporter saw it', () => expect(passes({ overAt: iso(40) }, 40_000)).toBe(true))
 
   it.each([
-    [3_000, 1, true],
-    [3_000, 2, false],
-    [10_700, 2, true],
-    [10_700, 3, false],
-  ])('of two faults %i ms apart, in %i parts, passes: %s', (apartMs, parts, expected) => {
+    [3_000, 3, 1, true],
+    [3_000, 11, 2, false],
+    [10_700, 5, 2, false],
+    [10_700, 11, 2, true],
+    [10_700, 11, 3, false],
+  ])('of two faults %i ms apart, dated %i s apart in %i records, passes: %s', (apartMs, datedS, parts, expected) => {
     const watch = new FailoverWatch([{ brokers: {}, zookeepers: [['unknown'], ['unknown']], faults: ['one', 'two'] }])
     const acts = new Map([
       ['one', act(0)],
       ['two', act(apartMs)],
     ])
     watch.step(moment(apartMs, { acts }))
-    const lost = ['1', '2', '3'].map((id) => ({ kind: 'zookeeper', id, cause: 'unknown', losses: 1 }))
+    const lost = [0, 1, 2].map((i) => ({
+      kind: 'zookeeper',
+      id: `${i}`,
+      cause: 'unknown',
+      losses: 1,
+      lostAt: iso(i * datedS),
+    }))
     const groups = parts === 1 ? [lost.slice(0, 2)] : lost.slice(0, parts).map((member) => [member])
     expect(watch.compare(groups.map((members) => ({ until: iso(60), members }))).every(({ ok }) => ok)).toBe(expected)
   })
