@@ -16,6 +16,8 @@ const subjects: Readonly<Record<RequestSubject, string>> = {
   producers: 'its producers',
   record_times: 'record timestamps',
   records: 'a record',
+  coordinator: 'its consumer groups',
+  configs: 'its configs',
 }
 
 export const noMoreRequests = 'The exporter sends no more such requests until the broker answers.'

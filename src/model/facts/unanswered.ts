@@ -1,8 +1,16 @@
 /** Requests that have missed their deadline, and may still hold a thread of their broker. */
 
-/** What a request asks a broker for. */
+/** What a request asks a broker for. `coordinator` is a request for consumer groups outside the offsets lane. */
 export type RequestSubject =
-  'offsets' | 'groups' | 'transactions' | 'log_dirs' | 'producers' | 'record_times' | 'records'
+  | 'offsets'
+  | 'groups'
+  | 'transactions'
+  | 'log_dirs'
+  | 'producers'
+  | 'record_times'
+  | 'records'
+  | 'coordinator'
+  | 'configs'
 
 /** The requests that share the offsets lane. While one of them is unanswered, the broker's offsets cannot be read. */
 export const offsetsLaneSubjects = ['offsets', 'groups', 'transactions'] as const satisfies RequestSubject[]
@@ -13,6 +21,10 @@ export interface UnansweredRequest {
   readonly since: number
   /** Its connection has closed, so no response can come. */
   readonly isLost?: true
+  /** The network may lose any request. But a repeat is unanswered too, or the broker shows other trouble. */
+  readonly isConfirmed?: true
+  /** So many requests are unanswered that the broker is not asked for its offsets either. */
+  readonly withholdsOffsets?: true
 }
 
 /** `host:port` -> its requests, oldest first. No list is empty. */
