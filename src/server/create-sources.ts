@@ -11,6 +11,7 @@ import type { ConnectionOptions, Authenticator } from '../collect/kafka/connecti
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
 import type { FrameBudget } from '../collect/net/framer.ts'
 import { Gates } from '../collect/kafka/gate/gates.ts'
+import { CatchUp } from '../collect/kafka/gate/catch-up.ts'
 import { isUnlisted, symptomsOf } from '../collect/kafka/gate/symptoms.ts'
 import type { View } from '../model/view.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
@@ -168,16 +169,19 @@ export class Access {
   }
 }
 
+export const createCatchUp = (): CatchUp => new CatchUp()
+
 export function createGates(
   { clock, isOneShot }: Pick<SourceDeps, 'clock' | 'isOneShot'>,
   view: () => View,
   isQuorumLost: () => boolean,
+  catchUp: CatchUp,
 ): Gates {
   return new Gates({
     clock,
     isOneShot,
     isUnlisted: (address) => isUnlisted(address, view()),
-    symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost()),
+    symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost(), catchUp),
   })
 }
 

@@ -10,7 +10,15 @@ import { factNames, sources, type FactName, type Pace, type Scraper } from '../m
 import { isScraped, overload } from '../collect/net/event-loop.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
-import { Access, createGates, creators, settingsOf, type Creators, type SourceDeps } from './create-sources.ts'
+import {
+  Access,
+  createCatchUp,
+  createGates,
+  creators,
+  settingsOf,
+  type Creators,
+  type SourceDeps,
+} from './create-sources.ts'
 import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
 import { Runner, type Report } from '../collect/sources/runner.ts'
 import { PollsBeforeScrapes, ScrapeRhythms } from '../collect/sources/scrape-rhythm.ts'
@@ -37,6 +45,7 @@ export class RunningSources {
   readonly #deps: RunningSourcesDeps
   readonly #access: Access
   readonly #gates: SourceDeps['gates']
+  readonly #catchUp = createCatchUp()
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
@@ -56,6 +65,7 @@ export class RunningSources {
       deps,
       () => store.state.view,
       () => isZookeeperQuorumLost(store.state),
+      this.#catchUp,
     )
     this.#add(factNames, config)
   }
@@ -99,8 +109,9 @@ export class RunningSources {
     this.#rhythms.visit(scraper, performance.now())
   }
 
-  /** Polls the sources whose facts a change has probably outdated. */
+  /** Polls the sources whose facts a change has probably outdated, and notes which replicas advance. */
   pollOnChanges(before: State, after: State): void {
+    this.#catchUp.observe(after.view)
     for (const name of triggered(before.history, after.history)) this.trigger(name)
   }
 

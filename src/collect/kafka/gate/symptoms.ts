@@ -6,9 +6,10 @@ import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { View } from '../../../model/view.ts'
 import { addressText } from '../../../model/helpers/address.ts'
+import type { CatchUp } from './catch-up.ts'
 
 export interface Symptoms {
-  /** One of its replicas does not follow its leader, as on a hung disk. */
+  /** One of its replicas is out of sync and is not seen to advance, as on a hung disk. */
   readonly isOutOfSync: boolean
   /** It needs ZooKeeper, whose quorum is lost. */
   readonly lacksQuorum: boolean
@@ -23,7 +24,7 @@ export function hasSymptom({ isOutOfSync, lacksQuorum, mayWaitToShrinkIsr }: Sym
 }
 
 /** Undefined without fresh metadata, or if no broker responds at the address. */
-export function symptomsOf(address: string, view: View, isQuorumLost: boolean): Symptoms | undefined {
+export function symptomsOf(address: string, view: View, isQuorumLost: boolean, catchUp: CatchUp): Symptoms | undefined {
   const partitions = view.topology?.value.partitions
   const probe = probeResponsesOf(view.liveness?.value).get(address)
   if (partitions === undefined || probe === undefined) return undefined
@@ -33,9 +34,11 @@ export function symptomsOf(address: string, view: View, isQuorumLost: boolean): 
   const usesZookeeper = view.service.hasQuorum && !probe.kraft && !view.hasKraftTakenOver
   const isZookeeperLed = view.zookeeper !== undefined && leadingServer(view.zookeeper.value) !== undefined
   const isAnySilent = responding.size < view.knownBrokers.size
+  const rowsBehind = outOfSync(partitions, view.reassignments?.value.partitions).get(id) ?? []
+  catchUp.observe(view)
   return {
-    isOutOfSync: outOfSync(partitions, view.reassignments?.value.partitions).has(id),
-    lacksQuorum: usesZookeeper && isQuorumLost,
+    isOutOfSync: rowsBehind.some((row) => !catchUp.isAdvancing(id, row)),
+    lacksQuorum: usesZookeeper && (isQuorumLost || view.configs?.value.awaitsQuorum === true),
     mayWaitToShrinkIsr:
       usesZookeeper && !isZookeeperLed && isAnySilent && leadersOfSilent(partitions, responding).has(id),
   }
@@ -45,7 +48,10 @@ export function isUnlisted(address: string, { topology }: View): boolean {
   return topology?.value.brokers.every((broker) => addressText(broker) !== address) === true
 }
 
-/** Leaves out the replicas that are behind for a known reason: no leader, an offline directory or a reassignment. */
+/**
+ * Broker id -> the rows of its out-of-sync replicas. Leaves out those that are behind for a known reason: no leader, an
+ * offline directory or a reassignment.
+ */
 const outOfSync = memoize(
   ({ layout, leader, replicas, isr, offline }: Partitions, moves: Reassignments['partitions'] | undefined) => {
     const adding = new Map<number, readonly number[]>()
@@ -53,11 +59,15 @@ const outOfSync = memoize(
       const topic = topicsByName(layout).get(move.topic)
       if (topic !== undefined) adding.set(findRow(layout, topic, move.partition), move.adding)
     }
-    const brokers = new Set<number>()
+    const brokers = new Map<number, number[]>()
     for (let row = 0; row < leader.length; row++) {
       if ((leader[row] ?? -1) < 0 || listLength(isr, row) >= listLength(replicas, row)) continue
-      for (const id of listOf(replicas, row))
-        if (!listHas(isr, row, id) && !listHas(offline, row, id) && !adding.get(row)?.includes(id)) brokers.add(id)
+      for (const id of listOf(replicas, row)) {
+        if (listHas(isr, row, id) || listHas(offline, row, id) || adding.get(row)?.includes(id)) continue
+        const rows = brokers.get(id) ?? []
+        rows.push(row)
+        brokers.set(id, rows)
+      }
     }
     return brokers
   },

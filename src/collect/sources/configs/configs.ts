@@ -117,7 +117,9 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // A poll without any response normally reports no fact. The exception is when a broker has started or stopped
     // waiting for ZooKeeper, because the fact includes that.
     const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
-    const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || this.#quorumTest === 'no_quorum'
+    // The quorum's return is news too: until it is reported, the gates repeat no request.
+    const concernsQuorum = this.#quorumTest === 'no_quorum' || before?.awaitsQuorum === true
+    const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || concernsQuorum
     if (hasRequested && !hasNews) return undefined
     const resolvedHosts = await this.#resolveHosts(view, draft, limits)
     return this.#withReaderState(hasRequested ? draft.finish() : draft.unlessChanged(before), partitions, {

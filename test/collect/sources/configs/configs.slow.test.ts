@@ -8,6 +8,7 @@ import { apiKeys } from '../../../../src/collect/kafka/api.ts'
 import { ConfigsSource } from '../../../../src/collect/sources/configs/configs.ts'
 import { waitUntil } from '../../../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../../../support/brokers.ts'
+import { FakeZooKeeper, notServing as lacksQuorum, sends } from '../../../support/fake-zookeeper.ts'
 import { livenessOf } from '../../../support/clusters.ts'
 import { longTimeoutMs, plain, timed } from '../../../support/connections.ts'
 import { close } from '../../../../testbed/fake-kafka/behaviours.ts'
@@ -42,7 +43,7 @@ class Setup {
   zookeeper: Ensemble | undefined
   readonly #brokers: readonly FakeBroker[]
 
-  constructor(brokers: readonly FakeBroker[], deadlineMs = longTimeoutMs) {
+  constructor(brokers: readonly FakeBroker[], deadlineMs = longTimeoutMs, server?: FakeZooKeeper) {
     this.#brokers = brokers
     for (const broker of brokers) broker.configOf = defaultConfigs
     this.gates = probedGates(brokers, () => ({ mono: this.now, wall: 0 }))
@@ -53,6 +54,7 @@ class Setup {
       counters: this.counters,
       pollAgain: () => this.polls++,
       isQuorumLost: () => this.quorumLost,
+      ensemble: server && { servers: [server.address], tls: undefined },
       random: () => this.random,
       pace: paceOf({ deadlineMs, calmMs: 15_000, alertMs: 15_000 }),
     })
@@ -380,6 +382,21 @@ describe('when a request for topic configs blocks a broker thread while it waits
     expect(pending).toHaveLength(2)
     expect(new Set(pending.map(({ socket }) => socket)).size).toBe(2)
     expect(setup.known?.brokers.size).toBe(3)
+  })
+
+  it('the return of the quorum is reported, even if no broker responds in that poll', async () => {
+    let reply = sends('Mode: leader\n')
+    const server = await FakeZooKeeper.start({ srvr: (...request) => reply(...request) })
+    onTestFinished(() => server.kill())
+    const broker = await startBroker()
+    const setup = new Setup([broker], 500, server)
+    broker.behaviours = { DescribeConfigs: withoutZooKeeper([]) }
+    await setup.poll()
+    reply = lacksQuorum
+    expect((await setup.poll(1_000))?.awaitsQuorum).toBe(true)
+    reply = sends('Mode: leader\n')
+    await setup.poll(1_000)
+    expect(setup.known?.awaitsQuorum).toBeUndefined()
   })
 
   it('the pending request is reported until the broker responds', async () => {

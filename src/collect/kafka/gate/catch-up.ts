@@ -1,0 +1,95 @@
+/**
+ * Follows which out-of-sync replicas advance. Each replica has to show that itself, because one disk of two may hang.
+ *
+ * Only a reading changes the answer, and time alone does not. The readings come through the offsets lane, so a lost
+ * request would otherwise cause the symptom that holds back its own repeat.
+ */
+import { mapRows, type BrokerEnds, type Partitions } from '../../../model/facts/topology.ts'
+import { listHas } from '../../../model/helpers/int-lists.ts'
+import type { View } from '../../../model/view.ts'
+
+/**
+ * A throttled replica advances in bursts, and many replicas take turns. So that the symptom does not return after each
+ * burst, a replica may pause for twice the longest pause that has ended on its broker, within these limits.
+ */
+const minPauseMs = 60_000
+const maxPauseMs = 900_000
+
+interface Replica {
+  readonly logEndOffset: number
+  /** When that offset was first read, in `mono` ms. */
+  readonly since: number
+  /** The time from then to its last reading. */
+  pausedMs: number
+  isAdvancing: boolean
+}
+
+interface Follower {
+  /** Row -> the replica, until it is back in the ISR. */
+  replicas: Map<number, Replica>
+  allowedPauseMs: number
+}
+
+export class CatchUp {
+  readonly #followers = new Map<number, Follower>()
+  #partitions: Partitions | undefined
+  #readAt: number | undefined
+
+  isAdvancing(broker: number, row: number): boolean {
+    return this.#followers.get(broker)?.replicas.get(row)?.isAdvancing === true
+  }
+
+  /** Call this with every view. */
+  observe({ topology, replicas }: View): void {
+    const partitions = topology?.value.partitions
+    if (partitions === undefined) return
+    this.#retainOutOfSync(partitions)
+    if (replicas?.value.layout !== partitions.layout || replicas.at.mono === this.#readAt) return
+    this.#readAt = replicas.at.mono
+    for (const [id, ends] of replicas.value.byBroker) this.#read(id, ends, partitions, replicas.at.mono)
+  }
+
+  /** Also renumbers the rows after topics were created or deleted. */
+  #retainOutOfSync(partitions: Partitions): void {
+    const before = this.#partitions ?? partitions
+    this.#partitions = partitions
+    if (before === partitions || this.#followers.size === 0) return
+    const rowsNow = mapRows(partitions.layout, before.layout)
+    for (const [id, follower] of this.#followers) {
+      const kept = new Map<number, Replica>()
+      for (const [rowBefore, replica] of follower.replicas) {
+        const row = rowsNow[rowBefore] ?? -1
+        if (row >= 0 && isOutOfSync(partitions, row, id)) kept.set(row, replica)
+      }
+      follower.replicas = kept
+      if (kept.size === 0) this.#followers.delete(id)
+    }
+  }
+
+  #read(id: number, ends: BrokerEnds, partitions: Partitions, now: number): void {
+    const follower: Follower = this.#followers.get(id) ?? { replicas: new Map(), allowedPauseMs: minPauseMs }
+    for (let i = 0; i < ends.rows.length; i++) {
+      const row = ends.rows[i] ?? -1
+      const logEndOffset = ends.logEndOffset[i] ?? Number.NaN
+      if (logEndOffset >= 0 && isOutOfSync(partitions, row, id)) follow(follower, row, logEndOffset, now)
+    }
+    if (follower.replicas.size > 0) this.#followers.set(id, follower)
+  }
+}
+
+function follow(follower: Follower, row: number, logEndOffset: number, now: number): void {
+  const last = follower.replicas.get(row)
+  if (last?.logEndOffset === logEndOffset) {
+    last.pausedMs = now - last.since
+    last.isAdvancing &&= last.pausedMs < follower.allowedPauseMs
+    return
+  }
+  // A truncation leaves the answer as it was.
+  const isAdvancing = last !== undefined && (last.isAdvancing || logEndOffset > last.logEndOffset)
+  follower.replicas.set(row, { logEndOffset, since: now, pausedMs: 0, isAdvancing })
+  follower.allowedPauseMs = Math.min(maxPauseMs, Math.max(follower.allowedPauseMs, 2 * (last?.pausedMs ?? 0)))
+}
+
+function isOutOfSync({ replicas, isr }: Partitions, row: number, id: number): boolean {
+  return !listHas(isr, row, id) && listHas(replicas, row, id)
+}
