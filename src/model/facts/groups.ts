@@ -134,6 +134,8 @@ export interface Commits {
   readonly lost: Float64Array
   /** The rows whose next record is at the last stable offset. Known only where the exporter may fetch. */
   readonly atOpenTransaction?: ReadonlySet<number>
+  /** The rows whose Fetch was withheld or brought no result. Their lag may consist of aborted records. */
+  readonly awaitsFetch?: ReadonlySet<number>
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array
 }

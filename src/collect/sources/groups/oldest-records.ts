@@ -99,7 +99,10 @@ interface PartitionInfo {
 
 const noPositions: ReadonlyMap<number, PositionInfo> = new Map()
 
-type Columns = Pick<Commits, 'writtenAt' | 'lost'> & { readonly atOpenTransaction: Set<number> }
+type Columns = Pick<Commits, 'writtenAt' | 'lost'> & {
+  readonly atOpenTransaction: Set<number>
+  readonly awaitsFetch: Set<number>
+}
 type CommittedOffsets = Omit<Commits, 'writtenAt' | 'lost'>
 
 export class OldestRecords {
@@ -116,6 +119,8 @@ export class OldestRecords {
   readonly #throttled = new Map<number, number>()
   /** The leaders that got no Fetch in this poll, because it was not known to be safe. */
   readonly #spared = new Set<number>()
+  /** The partitions in which a Fetch of this poll has met an open transaction. */
+  readonly #seenOpen = new Set<number>()
   readonly #remoteReads: RemoteReads
   readonly #lookups: TimeLookups
   #polls = 0
@@ -163,6 +168,7 @@ export class OldestRecords {
       writtenAt: new Float64Array(rows).fill(Number.NaN),
       lost: new Float64Array(rows),
       atOpenTransaction: new Set<number>(),
+      awaitsFetch: new Set<number>(),
     }
     // Each poll can fetch only a limited amount. Start at a different committed offset each time, so that the same
     // groups are not always left out.
@@ -208,13 +214,17 @@ export class OldestRecords {
         queriesByLeader.set(leader, queries.set(`${query.row} ${query.from}`, query))
     })
     await this.#fetchHeaders(queriesByLeader, partitions, brokers, until)
-    await forEachRowInSlices(
-      counters,
-      pendingRows.length,
-      (n) => void this.#fillRow(columns, commits, pendingRows[n] ?? 0, mono),
-    )
+    await forEachRowInSlices(counters, pendingRows.length, (n) => {
+      const i = pendingRows[n] ?? 0
+      const query = this.#fillRow(columns, commits, i, mono)
+      if (query !== undefined && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
+    })
     this.#forgetPositions(mono - positionTtlMs)
     return columns
+  }
+
+  #awaitsFetch({ row }: HeaderQuery): boolean {
+    return !this.#seenOpen.has(row) && !this.#unreadable.has(this.#topicOf(row))
   }
 
   #forgetPositions(usedBefore: number): void {
@@ -362,6 +372,7 @@ export class OldestRecords {
     const localFirst = (a: HeaderQuery, b: HeaderQuery): number =>
       Number(this.#remoteReads.isRemote(a)) - Number(this.#remoteReads.isRemote(b))
     this.#spared.clear()
+    this.#seenOpen.clear()
     await Promise.all(
       brokers.map(async (broker) => {
         const queries = [...(queriesByLeader.get(broker.id)?.values() ?? [])].sort(localFirst)
@@ -486,6 +497,7 @@ export class OldestRecords {
       save({ next: offset })
       return [{ row, from, offset }]
     } else if (errorCode === 0 && !isOpen && lastStableOffset <= query.offset) {
+      this.#seenOpen.add(row)
       // The record is in an open transaction. Fetch it with read_uncommitted, unless that was done before.
       return before?.isOpen === true ? [] : [{ ...query, isOpen: true }]
     } else save(attempts < maxAttempts ? { attempts } : { writtenAt: Number.NaN })

@@ -93,7 +93,7 @@ function afterPoll(
   stalled: readonly StalledGroup[],
 ): GroupUses {
   const nowMs = at.mono
-  const progress = new Progress(groups.commits)
+  const progress = new Progress(groups.commits, view.transactions?.value.blocked)
   const poll: Poll = {
     progress,
     commits: progress.commits,

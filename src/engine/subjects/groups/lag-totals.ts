@@ -23,7 +23,7 @@ export interface LagTotals {
   /** The sum of the committed offsets. */
   committed: number
   records: number
-  /** Without the partitions in which only transaction markers and aborted records are left. */
+  /** Without the partitions in which only transaction markers and aborted records are left, or may be. */
   readable: number
   /** When the oldest unread record was written, in `mono` ms. Infinity if no such record is known. */
   oldestAt: number
@@ -151,7 +151,7 @@ function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void 
     if (!(nowMs - writtenAt < settledMs)) totals.trailing++
     return
   }
-  if (writtenAt !== Infinity) totals.readable += lag
+  if (writtenAt !== Infinity && !past.mayBeAborted) totals.readable += lag
   if (Number.isNaN(writtenAt)) totals.undated++
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
 }

@@ -96,7 +96,8 @@ export class Partition {
     const isOld = this.ageMs - activity.excusedMs >= Math.min(settledMs, limit.maxLagMs)
     // At first, only the producer's timestamps say that the partition is behind.
     const isNew = poll.nowMs - use.observedSince < pausedMs
-    return this.past.mayTrail || (!this.isOverLimit && (!isOld || isNew || this.past.mayHaveLost))
+    if (this.past.mayTrail || this.past.mayBeAborted) return true
+    return !this.isOverLimit && (!isOld || isNew || this.past.mayHaveLost)
   }
 
   /**

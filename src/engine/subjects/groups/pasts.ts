@@ -47,6 +47,8 @@ export class Past {
    * progress.ts.
    */
   mayTrail = false
+  /** The lag may consist of aborted records. See aborted.ts. */
+  mayBeAborted = false
   /** The facts show that the deleted records were not read. */
   isLost = false
   /** The group had no consumers when they were deleted. */
@@ -130,7 +132,15 @@ const cell = {
   dueAgeMs: 12,
   sinceBacklogMs: 13,
 } as const
-const flag = { isDated: 1, wasLate: 2, mayTrail: 4, isLost: 8, isLossCertain: 16, isPeriodic: 32 } as const
+const flag = {
+  isDated: 1,
+  wasLate: 2,
+  mayTrail: 4,
+  isLost: 8,
+  isLossCertain: 16,
+  isPeriodic: 32,
+  mayBeAborted: 64,
+} as const
 export const cellsPerRow = Object.keys(cell).length
 
 /** There may be half a million rows, so a `Past` is only a cursor that one row after the other is read into. */
@@ -188,6 +198,7 @@ export function readPast({ offsets, cells }: Pasts, row: number, past = new Past
   past.isDated = (flags & flag.isDated) !== 0
   past.wasLate = (flags & flag.wasLate) !== 0
   past.mayTrail = (flags & flag.mayTrail) !== 0
+  past.mayBeAborted = (flags & flag.mayBeAborted) !== 0
   past.isLost = (flags & flag.isLost) !== 0
   past.isLossCertain = (flags & flag.isLossCertain) !== 0
   return past
@@ -214,6 +225,7 @@ export function writePast({ cells }: Pasts, row: number, past: Past): void {
     (past.isDated ? flag.isDated : 0) |
     (past.wasLate ? flag.wasLate : 0) |
     (past.mayTrail ? flag.mayTrail : 0) |
+    (past.mayBeAborted ? flag.mayBeAborted : 0) |
     (past.isLost ? flag.isLost : 0) |
     (past.isLossCertain ? flag.isLossCertain : 0)
 }

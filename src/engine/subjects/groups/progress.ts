@@ -4,6 +4,8 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isPurgedBy, type Commits, type Group } from '../../../model/facts/groups.ts'
+import type { BlockedPartition } from '../../../model/facts/transactions.ts'
+import { hasCounted, mayHaveReadAll, rowsInDoubt } from './aborted.ts'
 import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
 import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Position, type Skip } from './skips.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
@@ -57,8 +59,10 @@ export class Progress {
   isCorrected = false
   readonly #polled: Commits
   readonly #past = new Past()
+  readonly #rowsInDoubt: ReadonlySet<number>
 
-  constructor(polled: Commits) {
+  constructor(polled: Commits, blocked: readonly BlockedPartition[] | undefined) {
+    this.#rowsInDoubt = rowsInDoubt(polled, blocked)
     this.#polled = polled
     this.commits = { ...polled }
     this.pasts = pastsFor(polled.committed)
@@ -114,7 +118,10 @@ export class Progress {
     // the other 9,500 are still lost.
     past.isLost &&= step >= 0 && step < past.deleted
     this.#countDeleted(past, row, step, facts)
+    const isInDoubt = this.#rowsInDoubt.has(row) && !hasCounted(past, facts.maxLagMs)
     this.#date(past, row, step, facts)
+    if (!Number.isNaN(lag)) past.mayBeAborted = isInDoubt && mayHaveReadAll(past, lag)
+    if (past.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)
     this.#judgeDeleted(past, row, facts)
     // A late commit after a rebalance also goes back, but only by one record or a few seconds.
     if (step < -1 && !(past.ageMs < settledMs)) {

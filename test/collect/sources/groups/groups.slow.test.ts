@@ -1,5 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { apiKeys } from '../../../../src/collect/kafka/api.ts'
+import { Gates } from '../../../../src/collect/kafka/gate/gates.ts'
+import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
 import type { Groups } from '../../../../src/model/facts/groups.ts'
 import { isGroupAbsent } from '../../../../src/engine/subjects/groups/history.ts'
 import { defaultGroupLimits } from '../../../../src/model/settings/group-limits.ts'
@@ -193,6 +195,22 @@ describe('the age of the oldest unconsumed record', () => {
     expect(await ages()).toEqual([Number.NaN, 300])
     batches[40] = { secondsAgo: 600 }
     expect(await ages()).toEqual([600, 300])
+  })
+
+  it.each([
+    ['a record', { secondsAgo: 600 }],
+    ['an open transaction', { secondsAgo: 600, isOpen: true }],
+    ['a missing ACL', { error: 29 }],
+  ])('awaits a withheld Fetch until it is allowed, and finds %s', async (_, batch) => {
+    const { broker } = await laggingGroups({ 40: batch, 50: batch })
+    let isOutOfSync = true
+    const gates = new Gates({ symptomsOf: () => ({ ...noSymptoms, isOutOfSync }) })
+    onTestFinished(() => gates.close())
+    const setup = new Setup([broker], { gates })
+    for (let poll = 0; poll < 5; poll++) expect((await setup.poll())?.commits.awaitsFetch).toEqual(new Set([0, 1]))
+    expect(broker.count('Fetch')).toBe(0)
+    isOutOfSync = false
+    for (let poll = 0; poll < 2; poll++) expect((await setup.poll())?.commits.awaitsFetch).toEqual(new Set())
   })
 
   it.each([29, 76])('is not fetched again in every poll after a permanent error: %i', async (error) => {

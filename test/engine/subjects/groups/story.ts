@@ -26,6 +26,8 @@ export class Story {
   partitions = [partition(), partition()]
   /** The age of a record in seconds, by the partition's index. */
   ageOf = (index: number, offset: number): number => (this.partitions[index]?.end ?? 0) - offset
+  /** The exporter's Fetch is withheld. */
+  awaitsFetch = false
   /** Of the topic `orders`. */
   retentionSeconds: number | undefined = undefined
   /** The topics that an ACL hides from the exporter. */
@@ -65,7 +67,9 @@ export class Story {
   }
 
   with(
-    fields: Partial<Pick<Story, 'id' | 'exists' | 'hidden' | 'group' | 'partitions' | 'ageOf' | 'retentionSeconds'>>,
+    fields: Partial<
+      Pick<Story, 'id' | 'exists' | 'hidden' | 'group' | 'partitions' | 'ageOf' | 'awaitsFetch' | 'retentionSeconds'>
+    >,
   ): this {
     return Object.assign(this, fields)
   }
@@ -143,6 +147,7 @@ export class Story {
           ? NaN
           : mono - 1_000 * this.ageOf(partitions.indexOf(row), Math.max(row.start, row.committed)),
       ),
+      awaitsFetch: new Set(this.awaitsFetch ? rows.keys() : []),
       answeredBy: new Int32Array(rows.length),
     }
     const offsets = {
