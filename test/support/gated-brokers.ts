@@ -135,10 +135,15 @@ export class GatedBrokers {
 
   /** Advances the clock in one step, and reviews the gates as a round of probes does. */
   async pass(seconds: number): Promise<void> {
+    await this.passWithoutProbes(seconds)
+    this.gates.review()
+    await this.settle()
+  }
+
+  async passWithoutProbes(seconds: number): Promise<void> {
     await this.settle()
     vi.advanceTimersByTime(seconds * 1_000)
     await this.settle()
-    this.gates.review()
   }
 
   /** Waits until the sockets are quiet. */

@@ -20,6 +20,10 @@ export class RequestHandlers {
   onRequest: (request: ReceivedRequest) => void = () => undefined
   /** The largest number of handlers that were blocked at once. */
   maxHeld = 0
+  /** An exhausted request quota mutes a connection for this long after each response. Only ListOffsets announces that. */
+  throttleMs = 0
+  /** The requests that wait on each muted connection. */
+  readonly #muted = new WeakMap<net.Socket, ReceivedRequest[]>()
   readonly #broker: FakeBroker
   readonly #activeAt = new WeakMap<net.Socket, number>()
   readonly #timer = setInterval(() => this.#closeIdle(), idleCheckMs).unref()
@@ -62,14 +66,33 @@ export class RequestHandlers {
   }
 
   #handle(request: ReceivedRequest): void {
-    const { socket, correctResponse } = request
+    const { socket } = request
+    const waiting = this.#muted.get(socket)
+    if (waiting !== undefined) {
+      waiting.push(request)
+      return
+    }
     if (this.#held.length === handlerCount || this.#held.some((other) => other.socket === socket)) {
       this.#queued.push(request)
       return
     }
     this.#activeAt.set(socket, performance.now())
     if (this.#blocks?.(request) === true) this.maxHeld = Math.max(this.maxHeld, this.#held.push(request))
-    else this.link.carry(socket, () => socket.writable && socket.write(correctResponse))
+    else this.#respond(request)
+  }
+
+  #respond({ socket, api, version, correctResponse }: ReceivedRequest): void {
+    if (this.throttleMs > 0) {
+      // It follows the size, the correlation id, and from v6 on the header's tags.
+      if (api === 'ListOffsets') correctResponse.writeInt32BE(this.throttleMs, version >= 6 ? 9 : 8)
+      const waiting: ReceivedRequest[] = []
+      this.#muted.set(socket, waiting)
+      setTimeout(() => {
+        this.#muted.delete(socket)
+        for (const request of waiting) this.#handle(request)
+      }, this.throttleMs)
+    }
+    this.link.carry(socket, () => socket.writable && socket.write(correctResponse))
   }
 
   #closeIdle(): void {

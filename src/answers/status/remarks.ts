@@ -19,10 +19,13 @@ import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { missingStartText } from '../advice/life-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
 import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
+import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
+import { requestQuotaText } from './request-quota.ts'
 
 export function remarksOf(state: State): readonly TypedFinding[] {
   const all = [
     missingStart,
+    requestQuota,
     reassignments,
     unbalancedLeaders,
     decommissioned,
@@ -48,6 +51,13 @@ function missingStart(state: State): readonly TypedFinding[] {
   const stopped = allProcesses(state).filter(({ reason }) => reason !== 'timeout' && reason !== 'no_route')
   const late = missingStartText(state, stopped)
   return late === undefined ? [] : [note(late.text, late.advice)]
+}
+
+function requestQuota(state: State): readonly TypedFinding[] {
+  const ids = throttlingBrokers(state)
+  if (ids.length === 0) return []
+  const { text, advice } = requestQuotaText(ids)
+  return [note(text, advice)]
 }
 
 function reassignments({ judgement: { moves } }: State): readonly TypedFinding[] {

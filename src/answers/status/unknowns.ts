@@ -6,6 +6,8 @@ import { brokers, count, list, capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tracking/faults/unknowns.ts'
+import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
+import { requestQuotaText } from './request-quota.ts'
 import type { Wording } from './finding.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
@@ -81,6 +83,9 @@ export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writ
         ? `Check the disk and the request queue of ${leaders}.`
         : `Clients may fail there too. Look for errors in server.log and state-change.log of ${leaders}.`,
   }
+  const throttling = throttlingBrokers(state)
+  if (omitted === undefined && throttling.length > 0 && silent.every((id) => throttling.includes(id)))
+    return { ...wording, advice: requestQuotaText(throttling).advice }
   return detail.areFewSilent ? wording : withSizeAsCause(state, wording)
 }
 

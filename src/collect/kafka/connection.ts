@@ -188,11 +188,6 @@ export class Connection extends RequestConnection {
     return performance.now() - this.receivedAt
   }
 
-  /** Whether a part of a response has arrived. */
-  get isReceiving(): boolean {
-    return this.framer.hasPart
-  }
-
   /** Replaces `ConnectionOptions.maxFrameBytes` for the next responses. */
   limitFrames(maxBytes: number): void {
     this.framer.limit = maxBytes

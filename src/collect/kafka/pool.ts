@@ -1,5 +1,5 @@
 /**
- * How one source sends requests to brokers. A request that can block goes through the broker's gate. For the others, the
+ * How one source sends requests to brokers. Most requests go through the broker's gate. For metadata, the
  * pool has one connection for each address, opened on demand and replaced when it times out or expires.
  */
 import { isDeepStrictEqual } from 'node:util'
@@ -14,7 +14,7 @@ import type { RequestCounters } from '../net/network-failure.ts'
 import { withheld } from './gate/gate.ts'
 import { Gates } from './gate/gates.ts'
 import type { Sender } from './gate/lane-connection.ts'
-import { routeOf } from './gate/requests.ts'
+import { asksLeaders, routeOf } from './gate/requests.ts'
 
 interface Slot {
   readonly opening: Promise<Result<Connection>>
@@ -94,10 +94,10 @@ export class Pool {
     if (built === undefined) return notOffered
     const call: BuildCall<T> = (actual) => (areSameVersions(actual, versions) ? built : build(actual))
     const leftMs = (): number => Math.max(1, until - unblockedNow())
+    if (asksLeaders(built) && this.gates.isAnyBlockingListOffsets) return withheld
     const route = routeOf(built, versions)
     if (typeof route === 'object')
       return this.gates.of(address).request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
-    if (route === 'asks_leaders' && this.gates.isAnyBlockingListOffsets) return withheld
     const result = await this.#requestOnce(address, call, leftMs())
     // Brokers and load balancers close old connections, so such a request is sent once more.
     const isClosed = !result.ok && result.failure.reason === 'closed'

@@ -32,6 +32,7 @@ export abstract class RequestConnection {
   /** Pending requests by id, oldest first. */
   protected readonly pending = new Map<number, Pending>()
   #nextId = 1
+  #wasReceiving = false
 
   protected constructor(socket: net.Socket, framer: Framer) {
     this.socket = socket
@@ -43,6 +44,11 @@ export abstract class RequestConnection {
 
   get closed(): boolean {
     return this.closure !== undefined
+  }
+
+  /** Whether a part of a response has arrived, also if the connection has closed before the rest. */
+  get isReceiving(): boolean {
+    return this.framer.hasPart || this.#wasReceiving
   }
 
   destroy(): void {
@@ -68,6 +74,7 @@ export abstract class RequestConnection {
     this.closure = failure
     for (const { settle } of this.pending.values()) settle({ ok: false, failure })
     this.pending.clear()
+    this.#wasReceiving = this.framer.hasPart
     this.framer.clear()
     this.onClosed(failure, byPeer)
   }

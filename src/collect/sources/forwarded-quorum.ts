@@ -31,7 +31,7 @@ export interface ForwardedQuorum {
 export function forwardedQuorum(setup: TimedBrokerSetup & Triggers): ForwardedQuorum {
   const { counters, clock, alert } = setup
   const pool = new Pool(setup)
-  const isPending = ({ address }: AnsweringBroker): boolean => pool.gates.of(address).stateOf('quorum').lane.isInUse
+  const isPending = ({ address }: AnsweringBroker): boolean => pool.gates.of(address).lane('quorum').isInUse
   let lastAnswered: string | undefined
   /** The send time of the first request that followed the last response, in `mono` ms. */
   let unansweredSince: number | undefined

@@ -50,7 +50,7 @@ export class LivenessSource implements Source<Liveness> {
   readonly #options: LivenessSetup
   readonly #bootstrapServers: readonly string[]
   readonly #probers = new Map<string, Prober<BrokerView>>()
-  readonly #identity = new BrokerIdentity()
+  readonly #identity: BrokerIdentity
   readonly #migrating = new MigratingBrokers(readBrokerView)
   readonly #cluster: WatchedCluster
   #poll = 0
@@ -62,13 +62,14 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
-  #unanswered: Liveness['unanswered']
+  #fromGates: Pick<Liveness, 'unanswered' | 'throttled'> = {}
   #lastResult: Liveness | undefined
   /** Called when a target's state changes during a poll. */
   #onChange: (() => void) | undefined
 
   constructor(options: LivenessSetup) {
     this.#options = options
+    this.#identity = new BrokerIdentity(options)
     this.#bootstrapServers = options.bootstrapServers.map(addressText)
     this.#cluster = new WatchedCluster(this.#bootstrapServers)
     this.pace = options.pace
@@ -97,8 +98,10 @@ export class LivenessSource implements Source<Liveness> {
     // same.
     if ([...this.#probers.values()].some(({ state }) => state?.up === false)) this.#cachedResult = undefined
     const unanswered = this.#options.gates?.review()
-    if (!isDeepStrictEqual(unanswered, this.#unanswered)) this.#cachedResult = undefined
-    this.#unanswered = unanswered
+    const throttled = this.#options.gates?.throttled ?? []
+    const fromGates = { ...(unanswered && { unanswered }), ...(throttled.length > 0 && { throttled }) }
+    if (!isDeepStrictEqual(fromGates, this.#fromGates)) this.#cachedResult = undefined
+    this.#fromGates = fromGates
     return (this.#cachedResult ??= this.#result())
   }
 
@@ -123,8 +126,7 @@ export class LivenessSource implements Source<Liveness> {
     const cluster = this.#cluster.id
     if (cluster !== before) this.#lastAddresses = new Map()
     this.#lastAddresses = nextLastAddresses(this.#lastAddresses, this.#knownBrokers, { targets, cluster })
-    const unanswered = this.#unanswered
-    const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...(unanswered && { unanswered }) }
+    const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...this.#fromGates }
     // Each topology brings a new list of known brokers, which rarely changes the result.
     const isSame = [...targets.values()].every(({ up }) => up) && isDeepStrictEqual(result, this.#lastResult)
     return (this.#lastResult = isSame ? (this.#lastResult ?? result) : result)

@@ -27,6 +27,8 @@ export interface RunnerDeps<Fact> {
   readonly takeBusyMs: () => number
   /** Whether the process is writing a scrape. */
   readonly isScraped?: () => boolean
+  /** How much longer than its deadline a poll may take now, because its requests wait for a quota. */
+  readonly quotaWaitMs?: () => number
   /** Set for a source that polls before each regular scrape. */
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice. */
@@ -222,7 +224,10 @@ export class Runner<Fact> {
     )
     // Read only now, because a source adapts its deadline to the cluster's size as the poll begins.
     const { pace } = this.#source
-    const outcome = await deadline(poll.unlessAborted(polling), pace.deadlineMs)
+    const result = poll.unlessAborted(polling)
+    let outcome = await deadline(result, pace.deadlineMs)
+    const quotaWaitMs = outcome === undefined ? (this.#deps.quotaWaitMs?.() ?? 0) : 0
+    if (quotaWaitMs > 0) outcome = await deadline(result, quotaWaitMs)
     if (outcome === undefined) poll.abort()
     const slice = this.#deps.sliceToReport?.()
     if (slice !== undefined) await slice

@@ -87,6 +87,8 @@ export interface Liveness {
   readonly lastAddresses?: BrokerAddresses | undefined
   /** The requests that take a lane of a broker's gate. Absent if there are none. */
   readonly unanswered?: UnansweredByAddress | undefined
+  /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
+  readonly throttled?: readonly string[]
 }
 
 /** Broker id -> `host:port`. */

@@ -3,6 +3,7 @@ import { Connection } from '../../../src/collect/kafka/connection.ts'
 import { BrokerIdentity } from '../../../src/collect/kafka/broker-identity.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { longTimeoutMs, plain } from '../../support/connections.ts'
+import { TestCounters } from '../../support/counters.ts'
 import { silent } from '../../../testbed/fake-kafka/behaviours.ts'
 import { valueOf } from '../../support/results.ts'
 
@@ -12,7 +13,7 @@ it('a broker that timed out is queried again after ten minutes, on another conne
   const broker = await startBroker()
   broker.configOf = ({ name }) => ({ error: name === '2' ? 0 : 42 })
   broker.behaviours = { DescribeConfigs: silent }
-  const ids = new BrokerIdentity()
+  const ids = new BrokerIdentity({ connection: plain, counters: new TestCounters() })
   const ask = async (deadlineMs: number): Promise<number | undefined> => {
     const connection = valueOf(await Connection.open(broker.address, plain, {}, longTimeoutMs))
     onTestFinished(() => connection.destroy())

@@ -91,7 +91,7 @@ async function calm() {
 }
 
 describe('a broker that blocks requests', () => {
-  it(`keeps half of its handlers for ${blockedSeconds} s, with the canary and through a reload`, async () => {
+  it(`keeps five of its handlers for ${blockedSeconds} s, with the canary and through a reload`, async () => {
     const flags = ['--canary.topic=canary', '--canary.create-topic', '--topic.record-times']
     const { handlers, pass, reload, view, last, mock, start } = await prepare(withZookeeper, flags)
     start()
@@ -103,8 +103,7 @@ describe('a broker that blocks requests', () => {
     expect(last.get('Metadata')?.clientId).toBe('reloaded')
     const held = handlers.held.map(({ api }) => api)
     expect(held).toContain('Produce')
-    const extras = new Set(held.filter((api) => api === 'Produce' || api === 'DescribeConfigs'))
-    expect(held.length, held.join()).toBeLessThanOrEqual(2 + extras.size)
+    expect(held.length, held.join()).toBeLessThanOrEqual(3)
     expect(view.status().summary).toContain('Broker 1')
     expect([...mock.unexpected]).toEqual([])
   })
@@ -137,7 +136,19 @@ describe('a broker that blocks requests', () => {
       broker.connected = connected
       await pass(8)
     }
-    expect(handlers.maxHeld).toBeLessThanOrEqual(2)
+    expect(handlers.maxHeld).toBeLessThanOrEqual(3)
+  })
+
+  it('loses at most three handlers to a lock on its configs, also as the probes reconnect', async () => {
+    const { broker, handlers, start, pass, secondsUntilOffsets } = await prepare()
+    handlers.block(anyOf('DescribeConfigs'))
+    start()
+    for (let i = 0; i < 3; i++) {
+      await pass(17)
+      broker.resetAll()
+    }
+    expect(handlers.maxHeld).toBeLessThanOrEqual(3)
+    expect(await secondsUntilOffsets()).toBeLessThanOrEqual(6)
   })
 
   it('loses at most two handlers to a check, which advises no second run', async () => {
@@ -208,7 +219,12 @@ describe('offsets return', () => {
     ],
     [10, 'a proxy drops all connections', ({ broker, handlers }) => handlers.link.drop(broker.open)],
     [
-      10,
+      15,
+      'a proxy drops one request',
+      ({ handlers, inFlight }) => inFlight(({ socket }) => handlers.link.drop([socket])),
+    ],
+    [
+      15,
       'a proxy drops all connections and a request',
       ({ broker, handlers, inFlight }) => inFlight(() => handlers.link.drop(broker.open)),
     ],
@@ -226,11 +242,28 @@ describe('offsets return', () => {
   })
 })
 
-// This looks exactly like a blocked thread, so the lane waits for 15 minutes.
-it('reports a request that a proxy drops together with only its own connection', async () => {
-  const { handlers, inFlight, pass, view } = await calm()
-  await inFlight(({ socket }) => handlers.link.drop([socket]))
+it.each([
+  ['KRaft', kraft],
+  ['ZooKeeper', withZookeeper],
+])('with %s, waits for an exhausted request quota, and names it while it lasts', async (_, service) => {
+  const { handlers, start, pass, view, secondsUntilOffsets } = await prepare(service)
+  start()
+  await pass(6)
+  handlers.throttleMs = 1_000
+  for (let i = 0; i < 6; i++) expect(await secondsUntilOffsets()).toBeLessThan(15)
+  expect(JSON.stringify(view.status())).toContain('request quota is exhausted on broker 1')
+  expect(JSON.stringify(view.status())).not.toMatch(/Check the disk|has not answered/)
+  handlers.throttleMs = 0
+  await pass(25)
+  expect(JSON.stringify(view.status())).not.toContain('quota')
+})
+
+it('reports a blocked request under an exhausted quota', async () => {
+  const { handlers, pass, view } = await calm()
+  handlers.throttleMs = 1_000
   await pass(10)
+  handlers.block(needsLock)
+  await pass(25)
   expect(JSON.stringify(view.status())).toMatch(unanswered)
 })
 

@@ -8,9 +8,10 @@ import type { ApiName } from '../api.ts'
 const windows = { min: 3, max: 16 }
 const quickMs = 50
 
-/** A closed connection does not prove that no thread is blocked. From the second in a row, this pause doubles. */
+/** Each refusal costs a new connection. From the second in a row, this pause doubles. */
 const firstPauseMs = 1_000
-const maxPauseMs = 30 * 60_000
+/** The values return this soon after a proxy's fault. */
+const maxPauseMs = 10_000
 
 export class ApiLimits {
   readonly #windows = new Map<ApiName, number>()
@@ -22,6 +23,10 @@ export class ApiLimits {
 
   isPaused(api: ApiName, now: number): boolean {
     return now < (this.#pauses.get(api)?.until ?? now)
+  }
+
+  wasRefused(api: ApiName): boolean {
+    return this.#pauses.has(api)
   }
 
   answered(api: ApiName, tookMs: number): void {

@@ -50,6 +50,8 @@ export class Gates {
         clock: this.#clock,
         symptoms: () => this.#symptomsOf(text),
         isUnlisted: () => this.#isUnlisted(text),
+        zookeeperRecoveredAt: () =>
+          Math.max(...[...this.#gates.values()].map((each) => each.lane('zookeeper').recoveredAt)),
         isOneShot: this.#isOneShot,
         isNewProcess: () => this.#clock().mono < this.#newUntil,
       })
@@ -67,11 +69,16 @@ export class Gates {
   }
 
   get isAnyWaitingForDisk(): boolean {
-    return [...this.#gates.values()].some((gate) => gate.waitsForDisk)
+    return [...this.#gates.values()].some((gate) => gate.isWaitingIn('disk') || gate.isWaitingIn('records'))
   }
 
   get isAnyWaitingForZookeeper(): boolean {
-    return [...this.#gates.values()].some((gate) => gate.waitsForZookeeper)
+    return [...this.#gates.values()].some((gate) => gate.isWaitingIn('zookeeper'))
+  }
+
+  /** The addresses at which the exporter's request quota is exhausted. */
+  get throttled(): readonly string[] {
+    return [...this.#gates].flatMap(([text, gate]) => (gate.isThrottled ? text : []))
   }
 
   /** What is left out as a precaution, on any broker. */
@@ -83,12 +90,9 @@ export class Gates {
 
   /** Call this after each round of probes. Returns the requests that still take a lane, if there are any. */
   review(): UnansweredByAddress | undefined {
-    const now = this.#clock().mono
-    const zookeeperAnsweredAt = (): number =>
-      Math.max(...[...this.#gates.values()].map((gate) => gate.stateOf('zookeeper').lane.answeredAt ?? -Infinity))
     let found: Map<string, readonly UnansweredRequest[]> | undefined
     for (const [text, gate] of this.#gates) {
-      gate.review(now, zookeeperAnsweredAt)
+      gate.review()
       const { unanswered } = gate
       if (unanswered.length > 0 && !this.#unprobed.has(gate)) (found ??= new Map()).set(text, unanswered)
     }

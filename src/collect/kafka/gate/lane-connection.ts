@@ -9,7 +9,7 @@ import type { Address } from '../../../model/helpers/address.ts'
 import { success, type Result } from '../../../model/helpers/result.ts'
 import type { RequestCounters } from '../../net/network-failure.ts'
 import { apiVersionsCall } from '../api-versions.ts'
-import type { Call } from '../api.ts'
+import type { ApiName, Call } from '../api.ts'
 import { closedByExporter, Connection, type ConnectionOptions } from '../connection.ts'
 
 /** A source, as the gate sees it. */
@@ -26,8 +26,19 @@ const minConfirmedMs = 500
 /** On a slow link, a poll has no time to ping again before its second look at the offsets, a second later. */
 const slowLink = { pingMs: 150, confirmedMs: 1_500 }
 
-/** Longer than the deadline of any request. */
-const brokenOffMs = 15_000
+/** To close the connection this soon is how brokers and proxies refuse a request. A proxy's timeout is a second or more. */
+const refusalMs = 900
+
+/** What has become of the request that the broker was handling when its connection closed. Only `lost` may hold a thread. */
+export function outcomeOfClose(
+  api: ApiName,
+  connection: Connection,
+  waitedMs: number,
+): 'answered' | 'refused' | 'lost' {
+  // A handler is done before the response begins. But a network thread reads a Fetch's records while it sends them.
+  if (connection.closure?.reason === 'protocol' || (connection.isReceiving && api !== 'Fetch')) return 'answered'
+  return waitedMs < refusalMs ? 'refused' : 'lost'
+}
 
 /** Any response shows that the connection works, so its body is not decoded. */
 const pingCall: Call<undefined> = { ...apiVersionsCall, decode: () => success(undefined) }
@@ -49,6 +60,11 @@ export class LaneConnection {
     return connection !== undefined && (connection.hasPendingRequest || connection.silentMs < this.#confirmedMs)
       ? connection
       : undefined
+  }
+
+  /** The connection, if a part of a response has arrived on it. */
+  get receiving(): Connection | undefined {
+    return this.#connection?.isReceiving === true ? this.#connection : undefined
   }
 
   get #usable(): Connection | undefined {
@@ -91,12 +107,8 @@ export class LaneConnection {
     this.#isRetired = true
   }
 
-  /** Closes a connection that is idle, or whose response has broken off and only takes memory. */
-  disconnectIfUseless(): void {
-    const connection = this.#connection
-    if (connection === undefined) return
-    const isIdle = !connection.working && !connection.hasPendingRequest
-    if (isIdle || (connection.isReceiving && connection.silentMs >= brokenOffMs)) this.disconnect()
+  disconnectIfIdle(): void {
+    if (this.#connection?.working === false && !this.#connection.hasPendingRequest) this.disconnect()
   }
 
   disconnect(): void {

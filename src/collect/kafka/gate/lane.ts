@@ -2,8 +2,8 @@
  * One lane of a broker's gate: a queue in front of one connection. A broker handles the requests of a connection one at a
  * time, so a lane holds at most one thread, however many requests are under way.
  *
- * A timeout ends the sender's waiting, and not the request. Nothing more is sent until the response comes, or the gate
- * calls `release`.
+ * A timeout ends the sender's waiting, and not the request. Nothing more is sent until the request or a repeat of it is
+ * answered, or the gate knows that the request has ended.
  */
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import type { Address } from '../../../model/helpers/address.ts'
@@ -12,10 +12,13 @@ import type { Clock } from '../../../model/time/instant.ts'
 import { deadline, unblockedNow } from '../../net/deadline.ts'
 import { frameLimit } from '../../net/framer.ts'
 import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts'
-import { closedByExporter, type Connection } from '../connection.ts'
+import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
+import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
 import { ApiLimits } from './api-limits.ts'
-import { LaneConnection, type Sender } from './lane-connection.ts'
-import type { LaneTraits } from './requests.ts'
+import { LaneConnection, outcomeOfClose, type Sender } from './lane-connection.ts'
+import { Repeats } from './repeats.ts'
+import { lanes, type LaneName, type LaneTraits } from './requests.ts'
+import { dayMs } from './schedule.ts'
 
 export interface LaneRequest<T> {
   readonly sender: Sender
@@ -23,6 +26,17 @@ export interface LaneRequest<T> {
   readonly subject?: RequestSubject | undefined
   readonly call: (versions: ApiVersions) => Call<T> | undefined
   readonly deadlineMs: number
+  /** For a request that must not be sent twice: what its repeat sends instead. */
+  readonly repeatCall?: (versions: ApiVersions) => Call<unknown> | undefined
+  /** For a request about the peer of a certain connection. Its lane has no connection of its own. */
+  readonly connection?: Connection
+}
+
+interface LaneSetup {
+  readonly clock: Clock
+  /** Whether the broker's other lanes leave this one a request handler. */
+  readonly hasHandler: () => boolean
+  readonly onHandlerFree: () => void
 }
 
 /** The request that the broker is handling. Times are in `mono` ms. */
@@ -34,7 +48,7 @@ export interface Unanswered {
   /** Set once it has missed its deadline. */
   readonly overdueAt: number | undefined
   /** Set once its connection has closed. No response can come then, but the thread may still be blocked. */
-  readonly closedAt?: number
+  readonly closedAt: number | undefined
 }
 
 interface Entry extends LaneRequest<unknown> {
@@ -42,6 +56,7 @@ interface Entry extends LaneRequest<unknown> {
   readonly until: number
   readonly settle: (result: Result<unknown>) => void
   overdueAt: number | undefined
+  closedAt?: number
   isAnswered?: true
 }
 
@@ -49,19 +64,27 @@ interface Entry extends LaneRequest<unknown> {
 const maxQueued = 128
 /** A request at the end of a poll can have a very short deadline. To miss that does not show a slow broker. */
 const minTakenMs = 1_000
-/** To close the connection this soon is how brokers and proxies refuse a request. */
-const refusalMs = 2_000
+/** A response that has begun, and then pauses for this long, will not be completed. */
+const brokenOffMs = 10_000
+/** Longer than the interval of the frequent polls, so that a lasting quota is seen without a gap. */
+const throttledMs = 20_000
+/** A request may follow a ping, whose response does not announce its throttle time. */
+const unannouncedThrottleMs = 2_500
 
 export function unsent({ failure }: { readonly failure: Failure }): Result<never> {
   return { ok: false, failure: { ...failure, isUnsent: true } }
 }
 
 export class Lane {
+  readonly name: LaneName
   readonly traits: LaneTraits
   readonly connection: LaneConnection
+  readonly repeats: Repeats
   /** When the last response arrived, in `mono` ms. */
   answeredAt: number | undefined
-  readonly #clock: Clock
+  /** When an overdue request or its repeat was last answered. */
+  recoveredAt = -Infinity
+  readonly #setup: LaneSetup
   readonly #limits = new ApiLimits()
   /** The senders whose last response was late. */
   readonly #late = new WeakSet<Sender>()
@@ -69,15 +92,17 @@ export class Lane {
   /** Oldest first. The broker is handling the first one, since `#firstSince`. */
   #sent: Entry[] = []
   #firstSince = 0
-  #lost: Unanswered | undefined
-  #lostSender: Sender | undefined
-  readonly #answeredAtByApi = new Map<ApiName, number>()
+  readonly #answeredApis = new Set<ApiName>()
+  #abandonedAt: number[] = []
+  #throttledAt = -Infinity
   #isConfirming = false
 
-  constructor(address: Address, traits: LaneTraits, clock: Clock) {
-    this.traits = traits
+  constructor(name: LaneName, address: Address, setup: LaneSetup) {
+    this.name = name
+    this.traits = lanes[name]
     this.connection = new LaneConnection(address)
-    this.#clock = clock
+    this.repeats = new Repeats(address, setup.clock)
+    this.#setup = setup
   }
 
   get isInUse(): boolean {
@@ -86,23 +111,33 @@ export class Lane {
 
   get unanswered(): Unanswered | undefined {
     const [first] = this.#sent
-    if (first === undefined) return this.#lost
-    return { api: first.api, subject: first.subject, since: this.#firstSince, overdueAt: first.overdueAt }
+    if (first === undefined) return undefined
+    const { api, subject, overdueAt, closedAt } = first
+    return { api, subject, since: this.#firstSince, overdueAt, closedAt }
   }
 
   /** The request that keeps the lane from sending others. */
   get overdue(): Unanswered | undefined {
-    return this.#sent[0]?.overdueAt === undefined ? this.#lost : this.unanswered
+    return this.#sent[0]?.overdueAt === undefined ? undefined : this.unanswered
   }
 
   /** The overdue request, once it is no use to wait for it. */
   get takenBy(): Unanswered | undefined {
     const { overdue } = this
-    return overdue !== undefined && this.#clock().mono - overdue.since >= minTakenMs ? overdue : this.#lost
+    return overdue !== undefined && this.#now - overdue.since >= minTakenMs ? overdue : undefined
   }
 
-  hasAnswered(api: ApiName, since: number): boolean {
-    return (this.#answeredAtByApi.get(api) ?? -Infinity) >= since
+  /** Each may hold a thread. They count for a day, or until another Fetch is answered. */
+  get abandonedFetches(): number {
+    return this.#abandonedAt.length
+  }
+
+  get isThrottled(): boolean {
+    return this.#now - this.#throttledAt < throttledMs
+  }
+
+  hasAnswered(api: ApiName): boolean {
+    return this.#answeredApis.has(api)
   }
 
   async request<T>(request: LaneRequest<T>): Promise<Result<T>> {
@@ -113,25 +148,60 @@ export class Lane {
     const response = new Promise<Result<unknown>>((resolve) => (settle = resolve))
     const entry: Entry = { ...request, until: unblockedNow() + deadlineMs, settle, overdueAt: undefined }
     this.#queued.push(entry)
-    this.#advance()
+    this.advance()
     // The extra 10 ms let a connection attempt fail first, with its more specific reason.
-    const inTime = await deadline(response, deadlineMs + 10)
+    let inTime = await deadline(response, deadlineMs + 10)
+    while (inTime === undefined && this.#waitsForQuota(entry)) inTime = await deadline(response, minTakenMs)
     // The time to decode a response is not the broker's.
     if (inTime !== undefined || entry.isAnswered === true) return (await response) as Result<T>
-    entry.overdueAt = this.#clock().mono
+    entry.overdueAt = this.#now
     this.#queued = this.#queued.filter((other) => other !== entry)
     const timeout = failed('hung', `no answer to ${api} within ${Math.round(deadlineMs)} ms`)
     return this.#sent.includes(entry) ? timeout : unsent(timeout)
   }
 
-  /** Stops waiting for the unanswered request. Only the gate knows whether the broker can afford that. */
+  /** Sends the unanswered request again. A response proves that nothing blocks the request. */
+  async repeat(options: ConnectionOptions, isStillDue: () => boolean): Promise<void> {
+    const [first] = this.#sent
+    if (first === undefined || this.connection.receiving !== undefined) return
+    const { api, sender, call, repeatCall = call } = first
+    const callIfDue = ({ versions }: Connection) =>
+      this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined
+    const outcome = await this.repeats.send({ ...sender, options }, callIfDue)
+    if (outcome === 'answered') this.recoveredAt = this.#now
+    // A service that has always refused this API never handled the request.
+    const isAlwaysRefused = outcome === 'refused' && this.#limits.wasRefused(api) && !this.hasAnswered(api)
+    if (this.#sent[0] === first && (outcome === 'answered' || isAlwaysRefused)) this.release()
+  }
+
+  review(): void {
+    this.connection.disconnectIfIdle()
+    const { receiving } = this.connection
+    if (receiving !== undefined && receiving.silentMs >= brokenOffMs) this.connection.disconnect()
+    if (this.repeats.hasResponseBegun) this.release()
+    if (this.#now - (this.#abandonedAt[0] ?? Infinity) >= dayMs) this.#abandonedAt.shift()
+  }
+
+  abandonFetch(): void {
+    this.#abandonedAt.push(this.#now)
+    this.release()
+  }
+
+  /** Stops waiting for the unanswered request. Call this only if the broker can afford that. */
   release(): void {
-    const sender = this.#sent[0]?.sender ?? this.#lostSender
-    this.#lost = this.#lostSender = undefined
+    const sender = this.#sent[0]?.sender
+    if (sender === undefined) return
     for (const entry of this.#sent.splice(0)) entry.settle(closedByExporter)
+    this.repeats.forget()
     this.connection.disconnect()
-    this.#advance()
-    if (sender?.isClosed === false) sender.pollAgain?.()
+    this.#goOn()
+    if (!sender.isClosed) sender.pollAgain?.()
+  }
+
+  /** No earlier request holds a thread. */
+  reset(): void {
+    this.#abandonedAt = []
+    this.release()
   }
 
   /** The broker or the way to it has changed. The connection may be dead, and what was refused may be accepted. */
@@ -146,17 +216,28 @@ export class Lane {
     this.release()
   }
 
-  #advance(): void {
+  /** Sends what is queued, if the lane may. */
+  advance(): void {
     const [next] = this.#queued
     if (next === undefined || this.#isConfirming || this.overdue !== undefined) return
-    const connection = this.connection.confirmed
+    const connection = next.connection ?? this.connection.confirmed
     if (connection !== undefined) this.#sendQueued(connection)
     else if (this.#sent.length === 0) void this.#confirm(next)
   }
 
+  get #now(): number {
+    return this.#setup.clock().mono
+  }
+
+  /** Whether a quota explains the wait. It does not once the broker has stopped responding in this lane. */
+  #waitsForQuota({ until }: Entry): boolean {
+    const isAdvancing = this.#sent.length === 0 || this.#now < this.#firstSince + unannouncedThrottleMs
+    return this.isThrottled && isAdvancing && unblockedNow() + minTakenMs < until + maxQuotaWaitMs
+  }
+
   async #confirm({ sender, until }: Entry): Promise<void> {
     this.#isConfirming = true
-    const deadlineMs = Math.max(1, until - unblockedNow())
+    const deadlineMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, until - unblockedNow())
     const confirmed = await (this.traits.skipsPing === true
       ? this.connection.connect(sender, deadlineMs)
       : this.connection.confirm(sender, deadlineMs))
@@ -168,7 +249,7 @@ export class Lane {
     // After a timeout, the requests that have much more time get another attempt.
     const isTimeout = confirmed.failure.reason === 'hung' || confirmed.failure.reason === 'timeout'
     this.#failQueued(confirmed, isTimeout ? until + minTakenMs : Infinity)
-    this.#advance()
+    this.advance()
   }
 
   #failQueued(failure: { readonly failure: Failure }, dueBefore = Infinity): void {
@@ -178,16 +259,20 @@ export class Lane {
 
   /** Each sender's requests keep their order. Those of a sender that has filled its window are passed by the others. */
   #sendQueued(connection: Connection): void {
+    if (this.#sent.length === 0 && !this.#setup.hasHandler()) return
     const full = new Set<Sender>()
     for (const entry of this.#queued.splice(0)) {
       const { sender, api } = entry
       if (this.#sent.filter((other) => other.sender === sender).length >= this.#limits.windowOf(api)) full.add(sender)
       if (sender.isClosed) entry.settle(unsent(closedByExporter))
-      else if (this.#limits.isPaused(api, this.#clock().mono))
+      else if (this.#limits.isPaused(api, this.#now))
         entry.settle(unsent(failed('closed', `the broker keeps closing the connection at ${api}`)))
       else if (full.has(sender)) this.#queued.push(entry)
       // A bug in one source must not take the lane from the others.
-      else this.#send(entry, connection).catch((error: unknown) => this.#end(entry, failed('protocol', String(error))))
+      else
+        this.#send(entry, entry.connection ?? connection).catch((error: unknown) =>
+          this.#end(entry, failed('protocol', String(error))),
+        )
     }
   }
 
@@ -197,31 +282,36 @@ export class Lane {
       entry.settle(notOffered)
       return
     }
-    if (this.#sent.push(entry) === 1) this.#firstSince = this.#clock().mono
+    if (this.#sent.push(entry) === 1) this.#firstSince = Math.max(this.#firstSince, this.#now)
     connection.limitFrames(Math.max(...this.#sent.map(({ sender }) => sender.options.maxFrameBytes ?? frameLimit)))
     const response = await connection.send(call, Infinity, entry.sender.counters)
     // It was released, or queued again behind a request that ended the connection.
     if (this.#sent[0] !== entry && (!response.ok || !this.#sent.includes(entry))) return
     if (!response.ok) {
-      this.#onClosed(entry, response.failure)
+      this.#onClosed(entry, connection, response.failure)
       return
     }
     if (call.mutesConnection?.(response.value) === true) this.connection.retire()
-    this.#onResponse(entry)
+    this.#onResponse(entry, throttleTimeMs(call, response.value))
     const isAwaited = entry.overdueAt === undefined
     const result = isAwaited ? await connection.decode(call, response.value, entry.sender.counters) : undefined
     this.#end(entry, result)
   }
 
-  #onResponse(entry: Entry): void {
+  #onResponse(entry: Entry, throttleMs: number): void {
     const { api, sender } = entry
     const isOverdue = entry.overdueAt !== undefined
-    const now = this.#clock().mono
+    const now = this.#now
     entry.isAnswered = true
     this.#sent = this.#sent.filter((other) => other !== entry)
     this.#limits.answered(api, now - this.#firstSince)
-    this.#answeredAtByApi.set(api, now)
-    this.answeredAt = this.#firstSince = now
+    this.#answeredApis.add(api)
+    this.repeats.forget()
+    if (api === 'Fetch') this.#abandonedAt = []
+    if (throttleMs > 0) this.#throttledAt = now
+    if (isOverdue) this.recoveredAt = now
+    this.answeredAt = now
+    this.#firstSince = now + throttleMs
     // Not twice in a row, or a broker that is always too slow would be asked without a pause.
     if (isOverdue && !this.#late.has(sender)) sender.pollAgain?.()
     if (isOverdue) this.#late.add(sender)
@@ -229,28 +319,32 @@ export class Lane {
   }
 
   /** The broker has not begun the requests behind `first`. Those of other senders are queued again. */
-  #onClosed(first: Entry, failure: Failure): void {
-    const { unanswered } = this
-    const now = this.#clock().mono
+  #onClosed(first: Entry, connection: Connection, failure: Failure): void {
+    const now = this.#now
     for (const entry of this.#sent.splice(0).reverse()) {
       if (entry.sender === first.sender) entry.settle({ ok: false, failure })
       else if (entry.overdueAt === undefined) this.#queued.unshift(entry)
     }
-    const hasResponded = failure.reason === 'protocol'
-    if (!hasResponded && this.traits.holdsHandler && unanswered !== undefined) {
-      const isRefusal = first.overdueAt === undefined && now - unanswered.since < refusalMs
-      if (isRefusal) this.#limits.refused(first.api, now)
-      else this.#lost = { ...unanswered, closedAt: now }
-    }
-    if (this.#lost !== undefined) {
-      this.#lostSender = first.sender
+    const outcome = this.traits.holdsHandler && outcomeOfClose(first.api, connection, now - this.#firstSince)
+    if (outcome === 'refused') this.#limits.refused(first.api, now)
+    if (outcome === 'lost') {
+      first.overdueAt ??= now
+      first.closedAt = now
+      this.#sent.push(first)
       this.#failQueued({ failure })
+      return
     }
-    this.#advance()
+    this.repeats.forget()
+    this.#goOn()
   }
 
   #end(entry: Entry, result: Result<unknown> | undefined): void {
     if (result !== undefined) entry.settle(result)
-    this.#advance()
+    this.#goOn()
+  }
+
+  #goOn(): void {
+    if (this.traits.holdsHandler && this.#sent.length === 0) this.#setup.onHandlerFree()
+    else this.advance()
   }
 }

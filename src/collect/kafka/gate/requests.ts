@@ -2,46 +2,70 @@
  * What each request can wait for in a broker, and so its lane. None of these waits has a timeout, and closing the
  * connection does not end them. The names are from the sources of Kafka 2.6, 3.9 and 4.1.
  */
-import type { offsetsLaneSubjects, RequestSubject } from '../../../model/facts/unanswered.ts'
+import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api.ts'
 import { isKraftBroker } from '../describe-quorum.ts'
 
+export type LaneName =
+  | 'offsets'
+  | 'disk'
+  | 'records'
+  | 'groups'
+  | 'configs'
+  | 'identity'
+  | 'zookeeper'
+  | 'canary'
+  | 'quorum'
+  | 'reassignments'
+  | 'topics'
+  | 'shares'
+
 export interface LaneTraits {
-  /** False if its requests wait in a queue for the controller, and hold no request handler. */
+  /** False if the broker forwards its requests to other servers and expires them, without holding a request handler. */
   readonly holdsHandler: boolean
+  /** While one of these lanes is taken, its own requests would probably block too, so they are withheld. */
+  readonly blocksWith?: readonly LaneName[]
   /** Its source turns to another broker if one is silent, so a ping would only delay it. */
   readonly skipsPing?: true
 }
 
-export const lanes = {
+export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
   offsets: { holdsHandler: true },
-  disk: { holdsHandler: true },
+  disk: { holdsHandler: true, blocksWith: ['offsets', 'canary'] },
+  records: { holdsHandler: true },
+  groups: { holdsHandler: true },
+  configs: { holdsHandler: true, blocksWith: ['identity'] },
+  // The DescribeConfigs of broker-identity.ts.
+  identity: { holdsHandler: true, blocksWith: ['configs'] },
   zookeeper: { holdsHandler: true },
   canary: { holdsHandler: true },
   quorum: { holdsHandler: false, skipsPing: true },
   reassignments: { holdsHandler: false },
-} as const satisfies Record<string, LaneTraits>
+  topics: { holdsHandler: false },
+  shares: { holdsHandler: false },
+}
 
-export type LaneName = keyof typeof lanes
+export interface Route {
+  readonly lane: LaneName
+  /** See `Gate.lane`. */
+  readonly broker?: number
+  /** For the status. Without it, the source's own fact shows a missing response. */
+  readonly subject?: RequestSubject
+  readonly takesNoLock?: boolean
+}
 
-type OffsetsSubject = (typeof offsetsLaneSubjects)[number]
-
-/** `subject` is for the status. In the other lanes, the source's own fact shows a missing response. */
-export type Route =
-  | { readonly lane: 'offsets'; readonly subject: OffsetsSubject }
-  | { readonly lane: 'disk'; readonly subject: Exclude<RequestSubject, OffsetsSubject>; readonly takesNoLock?: boolean }
-  | { readonly lane: Exclude<LaneName, 'offsets' | 'disk'>; readonly subject?: undefined }
-
-/**
- * Two kinds of request need no lane, and use their source's own connection:
- * - `own`: it holds no thread while it waits, or it never waits.
- * - `asks_leaders`: the broker sends ListOffsets to other brokers for it, and repeats those that time out.
- */
-type Choice = Route | 'own' | 'asks_leaders'
+/** `own`: the source's own connection, without a limit. Requests that seemed to come from memory have waited for locks. */
+type Choice = Route | 'own'
 type Chooser = (call: Call<unknown>, versions: ApiVersions) => Choice
 
 /** Partition.leaderIsrUpdateLock. A leader change holds it on a hung disk, and before 2.7 an ISR change without ZooKeeper. */
 const partitionLock: Route = { lane: 'offsets', subject: 'offsets' }
+
+/** Apart from the offsets lane, so that a blocked partition does not hide which groups exist. */
+const coordinator: Route = { lane: 'groups', subject: 'coordinator' }
+
+/** DynamicBrokerConfig.lock, which a change of num.replica.fetchers holds while a fetcher waits for a hung disk. */
+const configLock: Route = { lane: 'configs', subject: 'configs' }
 
 /**
  * The old coordinator holds a group's lock while it appends a commit. The new one (KIP-848) queues the request. Only a
@@ -50,10 +74,10 @@ const partitionLock: Route = { lane: 'offsets', subject: 'offsets' }
 const groupLock: Chooser = (_, versions) =>
   commonVersion(versions, 'ShareGroupDescribe', 1, Infinity) === undefined
     ? { lane: 'offsets', subject: 'groups' }
-    : 'own'
+    : coordinator
 
-/** AdminZkClient waits for a quorum. A KRaft broker reads its cache, or forwards the request and expires it after 60 s. */
-const zookeeper: Chooser = (_, versions) => (isKraftBroker(versions) ? 'own' : { lane: 'zookeeper' })
+/** AdminZkClient waits for a quorum. A KRaft broker forwards the request. */
+const creation: Chooser = (_, versions) => ({ lane: isKraftBroker(versions) ? 'topics' : 'zookeeper' })
 
 const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   // A search also reads the disk or remote storage, and in Kafka 4 takes UnifiedLog.lock.
@@ -69,27 +93,27 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   // UnifiedLog.lock.
   DescribeProducers: { lane: 'disk', subject: 'producers' },
   // The partition's lock and the disk. Then a network thread waits in FileRecords.writeTo for an append to that segment.
-  Fetch: { lane: 'disk', subject: 'records' },
+  Fetch: { lane: 'records', subject: 'records' },
   // Both locks and the disk. The canary reads its record back in this lane, too.
   Produce: { lane: 'canary' },
 
-  DescribeConfigs: (call, versions) => (call.variant === 'topics' ? zookeeper(call, versions) : 'own'),
-  CreateTopics: zookeeper,
-  CreatePartitions: zookeeper,
+  DescribeConfigs: ({ variant }, versions) =>
+    variant === 'topics' && !isKraftBroker(versions) ? { lane: 'zookeeper' } : configLock,
+  CreateTopics: creation,
+  CreatePartitions: creation,
 
   // These wait for the controller in a queue without a size limit.
   DescribeQuorum: { lane: 'quorum' },
   ListPartitionReassignments: { lane: 'reassignments' },
 
-  // From v1 on, the response has the lag (NetworkPartitionMetadataClient).
-  DescribeShareGroupOffsets: ({ version }) => (version >= 1 ? 'asks_leaders' : 'own'),
-  // The new coordinator queues these. The old one lists its groups without their locks.
-  ListGroups: 'own',
-  ConsumerGroupDescribe: 'own',
-  ShareGroupDescribe: 'own',
-  StreamsGroupDescribe: 'own',
+  // The broker asks the share coordinators.
+  DescribeShareGroupOffsets: { lane: 'shares' },
+  ListGroups: coordinator,
+  ConsumerGroupDescribe: coordinator,
+  ShareGroupDescribe: coordinator,
+  StreamsGroupDescribe: coordinator,
 
-  // From memory.
+  // Only metadata, probes and the handshake belong here.
   Metadata: 'own',
   DescribeTopicPartitions: 'own',
   DescribeCluster: 'own',
@@ -101,4 +125,9 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
 export function routeOf(call: Call<unknown>, versions: ApiVersions): Choice {
   const row = table[call.api]
   return typeof row === 'function' ? row(call, versions) : row
+}
+
+/** For the lag, the broker sends ListOffsets to other brokers, and repeats those that time out. */
+export function asksLeaders({ api, version }: Call<unknown>): boolean {
+  return api === 'DescribeShareGroupOffsets' && version >= 1
 }

@@ -8,7 +8,7 @@ import { isCanarySetupError, type CanaryAttempt, type CanaryError } from '../../
 import type { Clock, Instant } from '../../../model/time/instant.ts'
 import type { Failure, Result } from '../../../model/helpers/result.ts'
 import { isThrottled } from '../../../model/facts/throttling.ts'
-import type { CanaryConnection } from './connection.ts'
+import { canaryRecord, type CanaryConnection } from './connection.ts'
 import type { AcknowledgedRecord, CanaryLedger, Found, Leadership, RecordId } from './ledger.ts'
 
 export interface CanaryDeadlines {
@@ -72,8 +72,8 @@ export async function attemptWrite(
   }
 
   const sentAt = clock()
-  const timestamp = Math.floor(sentAt.wall)
-  const record = { key: 'kafka-ha-exporter', value: new Date(timestamp).toISOString(), timestamp }
+  const record = canaryRecord(sentAt)
+  const { timestamp } = record
   const request = { topic, partitions: [...partitions.keys()], record, timeoutMs: deadlines.replicationMs }
   const pingMs = prepared.value
   const produced = await connection.write(request, deadlines.writeMs)

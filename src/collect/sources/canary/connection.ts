@@ -1,7 +1,8 @@
-/** The canary's way to one broker: its lane in the broker's gate. Each write is sent once. */
-import type { ApiName, ApiVersions, Call } from '../../kafka/api.ts'
+/** The canary's way to one broker: its lane in the broker's gate. Each record is sent once. */
+import type { ApiVersions, Call } from '../../kafka/api.ts'
 import type { ConnectionOptions } from '../../kafka/connection.ts'
-import type { LaneState } from '../../kafka/gate/gate.ts'
+import { withheld, type Gate } from '../../kafka/gate/gate.ts'
+import type { Lane, LaneRequest } from '../../kafka/gate/lane.ts'
 import type { Gates } from '../../kafka/gate/gates.ts'
 import type { Sender } from '../../kafka/gate/lane-connection.ts'
 import { wallOf, type Clock, type Instant } from '../../../model/time/instant.ts'
@@ -23,6 +24,11 @@ export interface CanaryConnectionSetup {
  */
 const connectionLimit = failed('protocol', 'the broker closes new connections: check max.connections.per.ip')
 
+export function canaryRecord({ wall }: Instant): ProduceRequest['record'] {
+  const timestamp = Math.floor(wall)
+  return { key: 'kafka-ha-exporter', value: new Date(timestamp).toISOString(), timestamp }
+}
+
 export class CanaryConnection {
   readonly #setup: CanaryConnectionSetup
   readonly #broker: AnsweringBroker
@@ -37,22 +43,36 @@ export class CanaryConnection {
 
   /** Whether an earlier request is unanswered. It may be from before a reload. */
   get isBusy(): boolean {
-    return this.#state.lane.unanswered !== undefined
+    return this.#lane.unanswered !== undefined
   }
 
   /** When the unanswered write was sent. Set only after its deadline. */
   get unansweredSince(): Instant | undefined {
-    const request = this.#state.lane.overdue
+    const request = this.#lane.overdue
     if (request?.api !== 'Produce') return undefined
     return { mono: request.since, wall: wallOf(request.since, this.#setup.clock()) }
   }
 
   get isReadOverdue(): boolean {
-    return this.#state.lane.overdue?.api === 'Fetch'
+    return this.#lane.overdue?.api === 'Fetch'
   }
 
-  get #state(): LaneState {
-    return this.#setup.gates.of(this.#broker.address).stateOf('canary', this.#broker.id)
+  /** See `UnansweredRequest.isConfirmed`. */
+  get isConfirmed(): boolean {
+    return this.#gate.isConfirmed(this.#lane)
+  }
+
+  /** Whether other requests to the broker are unanswered, so that the gate allows no write. */
+  get isWithheld(): boolean {
+    return this.#gate.refusal({ lane: 'canary', broker: this.#broker.id }) === withheld
+  }
+
+  get #gate(): Gate {
+    return this.#setup.gates.of(this.#broker.address)
+  }
+
+  get #lane(): Lane {
+    return this.#gate.lane('canary', this.#broker.id)
   }
 
   /**
@@ -60,7 +80,7 @@ export class CanaryConnection {
    * `CanaryAttempt.pingMs`. Call this before each write, and not while `isBusy`.
    */
   async prepare(connectMs: number, pingMs: number): Promise<Result<number>> {
-    const { connection } = this.#state.lane
+    const { connection } = this.#lane
     const opened = await connection.connect(this.#sender, connectMs)
     this.#closedHandshakes = !opened.ok && opened.failure.reason === 'closed' ? this.#closedHandshakes + 1 : 0
     if (!opened.ok) return this.#counted(this.#closedHandshakes > 1 ? connectionLimit : opened)
@@ -70,24 +90,27 @@ export class CanaryConnection {
   }
 
   write(request: ProduceRequest, deadlineMs: number): Promise<Result<Produced>> {
-    return this.#request('Produce', (versions) => produceCall(versions, request), deadlineMs)
+    return this.#request({
+      api: 'Produce',
+      call: (versions) => produceCall(versions, request),
+      // The first record may have been appended, and the ledger identifies a record by its timestamp.
+      repeatCall: (versions) => produceCall(versions, { ...request, record: canaryRecord(this.#setup.clock()) }),
+      deadlineMs,
+    })
   }
 
   fetch<T>(call: (versions: ApiVersions) => Call<T> | undefined, deadlineMs: number): Promise<Result<T>> {
-    return this.#request('Fetch', call, deadlineMs)
+    return this.#request({ api: 'Fetch', call, deadlineMs })
   }
 
-  async #request<T>(
-    api: ApiName,
-    call: (versions: ApiVersions) => Call<T> | undefined,
-    deadlineMs: number,
-  ): Promise<Result<T>> {
-    return this.#counted(await this.#state.lane.request({ sender: this.#sender, api, call, deadlineMs }))
+  async #request<T>(request: Omit<LaneRequest<T>, 'sender'>): Promise<Result<T>> {
+    const route = { lane: 'canary', broker: this.#broker.id } as const
+    return this.#counted(await this.#gate.request(route, { ...request, sender: this.#sender }))
   }
 
   /** Call this only with proof that the unanswered write has been appended. */
   release(): void {
-    this.#setup.gates.of(this.#broker.address).release(this.#state)
+    this.#lane.release()
   }
 
   close(): void {

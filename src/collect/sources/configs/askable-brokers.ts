@@ -18,12 +18,12 @@ export function askableBrokers(
   now: number,
   hasQuorum: boolean,
 ): readonly AnsweringBroker[] {
-  const states = brokers.map(({ address }) => gates.of(address).stateOf('zookeeper'))
-  const answeredAt = Math.max(...states.map(({ lane }) => lane.answeredAt ?? -Infinity))
-  const silentSince = states
-    .flatMap(({ lane, retry }) => [lane.overdue, retry?.grounds.at(-1) === 'spare' ? retry.request : undefined])
-    .flatMap((request) => (request !== undefined && request.since >= answeredAt ? request.since : []))
+  const lanes = brokers.map(({ address }) => gates.of(address).lane('zookeeper'))
+  const answeredAt = Math.max(...lanes.map((lane) => lane.answeredAt ?? -Infinity))
+  const silentSince = lanes.flatMap(({ overdue }) =>
+    overdue !== undefined && overdue.since >= answeredAt ? overdue.since : [],
+  )
   const isPaused = now < Math.max(...silentSince) + firstPauseMs * 2 ** (silentSince.length - 1)
   if (isPaused && (!hasQuorum || silentSince.length > 1)) return []
-  return brokers.filter((_, i) => states[i]?.lane.overdue === undefined)
+  return brokers.filter((_, i) => lanes[i]?.overdue === undefined)
 }

@@ -82,7 +82,7 @@ export class TopicConfigReader {
   /** See `Configs.unansweredSince`. A request whose connection has closed may have ended, so it does not count. */
   get unansweredSince(): number | undefined {
     const times = this.#addresses.flatMap((address) => {
-      const request = this.#pool.gates.of(address).stateOf('zookeeper').lane.overdue
+      const request = this.#pool.gates.of(address).lane('zookeeper').overdue
       return request?.closedAt === undefined ? (request?.overdueAt ?? []) : []
     })
     return times.length === 0 ? undefined : Math.min(...times)
@@ -176,7 +176,7 @@ export class TopicConfigReader {
       broker.address,
       (versions) => {
         const call = describeConfigsCall(versions, 'topic', names, keys)
-        // A KRaft broker responds from its metadata cache, so the request cannot block a thread.
+        // A KRaft broker responds from its metadata cache, so the request does not wait for ZooKeeper.
         request.blocksThread = call !== undefined && isKafka && !isKraftBroker(versions)
         return call
       },

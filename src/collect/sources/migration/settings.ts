@@ -1,6 +1,7 @@
 /** Reads the settings that KRaft controllers take over from the brokers. Controllers describe theirs from Kafka 3.7 on (KIP-919). */
 import type { Connection } from '../../kafka/connection.ts'
 import { describeConfigsCall, type DescribedResource } from '../../kafka/describe-configs.ts'
+import { repeatPauseMs } from '../../kafka/gate/schedule.ts'
 import { currentConfigsMs } from '../../../model/facts/configs.ts'
 import {
   controllerDefaults,
@@ -49,6 +50,8 @@ interface Reading {
 export class SettingsOfControllers {
   readonly #clock: Clock
   readonly #readings = new WeakMap<Connection, Reading>()
+  /** By address. Each such request may hold a request handler, so they follow the schedule of a broker's gate. */
+  readonly #unanswered = new Map<string, { readonly count: number; readonly nextAt: number }>()
   /** The controllers of a cluster that is not migrating get no request. */
   #hasSeenFlag = false
   #listed: ListedControllers = new Map()
@@ -85,8 +88,13 @@ export class SettingsOfControllers {
     if (last !== undefined && (!hasFlag || at - last.at < currentConfigsMs)) return { ...view, settings: last.settings }
     const ids = this.idsToAsk(address, view)
     if (ids.length === 0) return view
+    const { count = 0, nextAt = at } = this.#unanswered.get(address) ?? {}
+    if (at < nextAt) return { ...view, settings: 'unreadable' }
     const call = describeConfigsCall(connection.versions, 'broker', ids.map(String), settingKeys)
     const response = call && (await connection.request(call, deadlineMs))
+    if (response?.ok === true) this.#unanswered.delete(address)
+    else if (response?.failure.reason === 'hung')
+      this.#unanswered.set(address, { count: count + 1, nextAt: at + repeatPauseMs(count) })
     const own =
       response?.ok === true
         ? response.value.find(({ errorCode, values }) => errorCode === 0 && values.size > 0)

@@ -22,7 +22,7 @@ function afterRefusals(count: number): ApiLimits {
 it.each([
   [2, 1_000],
   [3, 2_000],
-  [6, 16_000],
+  [20, 10_000],
 ])('after %i refusals, pauses that API for %i ms', (count, ms) => {
   const limits = afterRefusals(count)
   expect([limits.isPaused('Fetch', ms - 1), limits.isPaused('Fetch', ms)]).toEqual([true, false])

@@ -3,7 +3,7 @@ import { apiKeys, type ApiName, type Call } from '../../../../src/collect/kafka/
 import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
 import { routeOf } from '../../../../src/collect/kafka/gate/requests.ts'
 import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
-import { handlerCount, maxIdleMs } from '../../../../testbed/fake-kafka/request-handlers.ts'
+import { handlerCount } from '../../../../testbed/fake-kafka/request-handlers.ts'
 import { opened } from '../../../support/connections.ts'
 import { callOf, deadlineMs, GatedBrokers, releases, type GatedBroker } from '../../../support/gated-brokers.ts'
 
@@ -21,7 +21,14 @@ const onLocksOrDisks = [
   callOf('Fetch'),
 ]
 const onZookeeper = [callOf('DescribeConfigs', 'topics'), callOf('CreateTopics'), callOf('CreatePartitions')]
-const blocking = [...onLocksOrDisks, ...onZookeeper, callOf('Produce')]
+const seeminglyFromMemory = [
+  callOf('DescribeConfigs'),
+  callOf('ListGroups'),
+  callOf('ConsumerGroupDescribe'),
+  callOf('ShareGroupDescribe'),
+  callOf('StreamsGroupDescribe'),
+]
+const blocking = [...onLocksOrDisks, ...seeminglyFromMemory, ...onZookeeper, callOf('Produce')]
 const forwarded = [callOf('DescribeQuorum'), callOf('ListPartitionReassignments')]
 const shareOffsets = callOf('DescribeShareGroupOffsets')
 
@@ -89,14 +96,13 @@ it('without a shared gate, eight abandoned requests stop the broker until the th
 })
 
 describe('through an hour', () => {
-  // The second handler is for one retry, after the broker has closed the idle connection. A Fetch is never repeated.
-  it.each(named(blocking))('a blocked %s holds at most two handlers', async (_, call) => {
+  it.each(named(blocking))('a blocked %s holds at most three handlers', async (_, call) => {
     const { cluster, broker, handlers } = await blockedAt([call])
     await pollForAnHour(cluster, broker, [call])
-    expect(handlers.maxHeld).toBe(call.api === 'Fetch' ? 1 : 2)
+    expect(handlers.maxHeld).toBe(call.api === 'Fetch' ? 2 : 3)
   })
 
-  it('a broker with a symptom gets no retry until the symptom has gone', async () => {
+  it('a broker with a symptom gets no repeat until the symptom has gone', async () => {
     const call = callOf('ListOffsets')
     const { cluster, broker, handlers } = await blockedAt([call])
     cluster.symptoms = outOfSync
@@ -108,8 +114,8 @@ describe('through an hour', () => {
     expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
   })
 
-  // Both responses are lost, nothing shows the thaw, and a third request could exceed the bound.
-  it('a broker that has lost the retry too stays reported until its restart', async () => {
+  // All responses are lost, nothing shows the thaw, and a fourth request could exceed the bound.
+  it('a broker that has lost both repeats too stays reported until its restart', async () => {
     const call = callOf('ListOffsets')
     const { cluster, broker, handlers } = await blockedAt([call])
     await pollForAnHour(cluster, broker, [call])
@@ -122,8 +128,8 @@ describe('through an hour', () => {
   })
 
   it.each([
-    ['all requests for locks and disks', 2, onLocksOrDisks],
-    ['these, topic configs and the canary', 4, blocking],
+    ['all requests for locks and disks', 3, onLocksOrDisks],
+    ['all requests', 3, blocking],
   ])('%s together hold %i handlers', async (_, bound, calls) => {
     const { cluster, broker, handlers } = await blockedAt(calls)
     await pollForAnHour(cluster, broker, calls)
@@ -136,17 +142,15 @@ describe('through an hour', () => {
 
   // Once the responses are lost, only a request can show whether the fault has ended.
   it.each([
-    [2, ofBothLanes],
+    [3, [callOf('ListOffsets')]],
+    [4, ofBothLanes],
     [4, ofAllLanes],
-  ])('a symptom that comes and goes adds one handler to %i, and only after the idle timeout', async (bound, calls) => {
+  ])('a symptom that comes and goes holds %i handlers', async (bound, calls) => {
     const { cluster, broker, handlers } = await blockedAt(calls)
-    let whileOpen = 0
     await pollForAnHour(cluster, broker, calls, (second) => {
       cluster.symptoms = second % 120 < 60 ? outOfSync : noSymptoms
-      if (second * 1_000 < maxIdleMs) whileOpen = handlers.maxHeld
     })
-    expect(whileOpen).toBe(bound)
-    expect(handlers.maxHeld).toBeLessThanOrEqual(bound + 1)
+    expect(handlers.maxHeld).toBe(bound)
   })
 
   it('all lanes wait while the broker has a symptom, and go on when it has recovered', async () => {
@@ -168,12 +172,12 @@ describe('through an hour', () => {
       await pollForAnHour(cluster, broker, ofBothLanes, (second) => {
         if (second % 300 === 100) cluster.interruptProbes(broker, reason)
       })
-      expect(handlers.maxHeld).toBe(2)
+      expect(handlers.maxHeld).toBe(3)
     },
   )
 
   it.each(['ListOffsets', 'OffsetFetch'] as const)(
-    'probes that fail just after each %s cost one handler',
+    'probes that fail just after each %s stay within the bound',
     async (api) => {
       const call = callOf(api)
       const { cluster, broker, handlers } = await blockedAt([call])
@@ -185,33 +189,17 @@ describe('through an hour', () => {
         cluster.interruptProbes(broker, 'hung', undefined, 4_000)
         await cluster.pass(3)
       }
-      expect(handlers.maxHeld).toBe(2)
+      expect(handlers.maxHeld).toBe(3)
     },
   )
 
-  it('a search that is sent only once an hour holds at most two handlers', async () => {
+  it('a search that is sent only once an hour holds at most three handlers', async () => {
     const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets', 'search')])
     for (let minute = 0; minute < 5 * 60; minute += 5) {
       await cluster.ask(broker, minute % 60 === 0 ? callOf('ListOffsets', 'search') : callOf('DescribeLogDirs'))
       await cluster.pass(300)
     }
-    expect(handlers.maxHeld).toBe(2)
-  })
-
-  it('offsets return after each lost response, if they were read in between', async () => {
-    const call = callOf('ListOffsets')
-    const { cluster, broker, handlers } = await blockedAt([])
-    for (let round = 0; round < 3; round++) {
-      handlers.block(({ api }) => api === call.api)
-      await cluster.ask(broker, call)
-      for (const socket of broker.fake.open) socket.destroy()
-      await cluster.settle()
-      handlers.thaw()
-      for (let second = 0; second < 60; second += pollSeconds) {
-        await cluster.pass(pollSeconds)
-        expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
-      }
-    }
+    expect(handlers.maxHeld).toBe(3)
   })
 
   it('an address that is no longer probed withholds nothing from the other brokers', async () => {
@@ -230,7 +218,7 @@ describe('through an hour', () => {
     await pollForAnHour(cluster, broker, ofAllLanes, (second) => {
       if (second % 300 === 100) cluster.interruptProbes(broker, 'refused', undefined, 5_000)
     })
-    expect(handlers.maxHeld).toBe(5)
+    expect(handlers.maxHeld).toBe(4)
   })
 
   it('a request stays reported while it is repeated', async () => {

@@ -15,6 +15,7 @@ it.each([
   await cluster.ask(broker, callOf('ListOffsets'))
   broker.handlers.link.drop(broker.fake.open)
   broker.handlers.thaw()
+  cluster.isUnlisted = true
   cluster.interruptProbes(broker, reason, peer, 5_000)
   await cluster.pass(5)
   expect(await cluster.ask(broker, callOf('ListOffsets'))).toMatchObject({ ok: isRestart })
