@@ -18,14 +18,16 @@ export type Step =
   | readonly ['write in vain', partition: number]
   /** A group without members commits this offset for partition 0. */
   | readonly ['commit', offset: number]
+  /** Sets a dynamic config of `BROKER`. */
+  | readonly ['configure', key: string, value: string]
   /** Proves that the fault has taken effect: a thread of `BROKER` stays in a method whose name matches. */
   | readonly ['await thread in', RegExp]
   | readonly ['sleep', seconds: number]
 
 export interface Arm {
   readonly about: string
-  /** How many processes' worth of handlers may be held. */
-  readonly processes: number
+  /** How many handlers of one broker the arm's processes may hold together, over all APIs. */
+  readonly maxHandlers: number
   readonly exportersBefore?: number
   /** Exporters that start in the fault, each after the previous one has exited. */
   readonly starts?: number
@@ -33,13 +35,13 @@ export interface Arm {
 }
 
 export const arms = {
-  none: { about: 'the control, without an exporter', processes: 0 },
-  one: { about: 'one exporter, running before the fault', processes: 1, exportersBefore: 1 },
-  two: { about: 'two exporters, running before the fault', processes: 2, exportersBefore: 2 },
-  late: { about: 'one exporter that starts in the fault', processes: 1, starts: 1 },
-  check: { about: 'one run of check in the fault', processes: 1, runsCheck: true },
+  none: { about: 'the control, without an exporter', maxHandlers: 0 },
+  one: { about: 'one exporter, running before the fault', maxHandlers: 3, exportersBefore: 1 },
+  two: { about: 'two exporters, running before the fault', maxHandlers: 6, exportersBefore: 2 },
+  late: { about: 'one exporter that starts in the fault', maxHandlers: 3, starts: 1 },
+  check: { about: 'one run of check in the fault', maxHandlers: 2, runsCheck: true },
   // A bound for each of 24 processes would allow more handlers than a broker has.
-  starts: { about: '24 starts in the fault, which share the bound of one process', processes: 1, starts: 24 },
+  starts: { about: '24 starts in the fault, which share the bound of one process', maxHandlers: 3, starts: 24 },
 } as const satisfies Record<string, Arm>
 
 export type ArmName = keyof typeof arms

@@ -120,6 +120,31 @@ const faults: readonly Case[] = [
     hungWrites: 0,
     knows: 'brokers',
   },
+  {
+    id: 'H6',
+    name: 'config-lock',
+    about: "a change of num.replica.fetchers waits for a hung fetcher, and keeps the configs' lock",
+    versions: ['3.9.1'],
+    cluster: {
+      mode: 'zookeeper',
+      coordinators: 1,
+      freezableDisks: [3],
+      brokerConfig: { ...hungDisk.cluster.brokerConfig, 'replica.lag.time.max.ms': '10000' },
+    },
+    arms,
+    // Configs are read rarely, so requests without a limit need about this long to take every handler.
+    holdSeconds: 75,
+    setUp: twoDisks(),
+    fault: [
+      ['freeze disk'],
+      ['write in vain', 2],
+      ['await thread in', /appendAsFollower/],
+      ['configure', 'num.replica.fetchers', '2'],
+      ['await thread in', /resizeThreadPool/],
+    ],
+    repair: [['thaw disk']],
+    hungWrites: 0,
+  },
 ]
 
 // prettier-ignore
@@ -158,3 +183,17 @@ const reference = scenarios.map(([id, name, plan, fault, repair]): Case => ({
 }))
 
 export const cases: readonly Case[] = [...faults, ...reference]
+
+/**
+ * The canary's topic is created first, so that it is on the disk that hangs. Broker 3 follows none of its partitions:
+ * a hung fetcher would block a change of leaders before the case reaches its own lock.
+ */
+export function withCanary(plain: Case): Case {
+  if (plain.hasCanary === true) return plain
+  return {
+    ...plain,
+    name: `${plain.name}-canary`,
+    setUp: [['create topic', 'canary', '1:2,2:1,3:2'], ...plain.setUp],
+    hasCanary: true,
+  }
+}

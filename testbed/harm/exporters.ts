@@ -6,7 +6,7 @@ import { flagsOf } from '../exporter/exporter-flags.ts'
 import { Exporter } from '../exporter/exporter.ts'
 import { withDeadline } from '../helpers/wait.ts'
 import type { Cluster } from '../types.ts'
-import { AFFECTED, HEALTHY, type Case } from './case.ts'
+import { AFFECTED, BROKER, HEALTHY, type Case } from './case.ts'
 
 const DEADLINE_MS = 120_000
 const SCRAPE_EVERY_MS = 15_000
@@ -63,14 +63,19 @@ export class Exporters {
     return answers
   }
 
-  /** Whether all have seen this record of the healthy partition, and hold no old offsets of the affected topic. */
+  /**
+   * Whether all have seen this record of the healthy partition, and hold no old offsets of the affected topic. A canary
+   * must also succeed on `BROKER`.
+   */
   async areFresh(offset: number): Promise<boolean> {
     const end = seriesKey('kafka_topic_partition_current_offset', { topic: HEALTHY, partition: '0' })
     const held = seriesKey('kafka_ha_topic_held_age_seconds', { topic: AFFECTED })
+    const canary = seriesKey('kafka_ha_canary_up', { broker: `${BROKER}` })
     const scrapes = await Promise.all(this.#running.map((exporter) => exporter.text('/metrics')))
-    return scrapes
-      .map(parseExposition)
-      .every(({ series }) => (series.get(end)?.value ?? 0) > offset && !series.has(held))
+    return scrapes.map(parseExposition).every(({ series }) => {
+      if (this.#case.hasCanary === true && series.get(canary)?.value !== 1) return false
+      return (series.get(end)?.value ?? 0) > offset && !series.has(held)
+    })
   }
 
   /** Saves a subcommand's output, and returns its exit code and first line. */

@@ -3,8 +3,8 @@ import type { Arm, Case } from './case.ts'
 import type { HeldThreads } from './threads.ts'
 import type { Writes } from './writes.ts'
 
-/** For each process and broker, apart from topic configs and the canary. */
-const MAX_HANDLERS = 2
+/** Kafka's default `num.io.threads`. */
+const BROKER_HANDLERS = 8
 
 export interface Outcome {
   readonly writes: Writes
@@ -18,17 +18,15 @@ export interface Outcome {
 
 /** A stack does not name its client, so all but the case's own writes count as the exporter's. The control checks that. */
 export function brokenBounds(
-  { hungWrites, hasCanary = false }: Pick<Case, 'hungWrites' | 'hasCanary'>,
-  { processes }: Arm,
+  { hungWrites }: Pick<Case, 'hungWrites'>,
+  { maxHandlers }: Arm,
   { writes, held, freshAfterSeconds }: Outcome,
 ): string[] {
   const findings = held.flatMap(({ broker, handlers, network }) => {
-    const countOf = (api: string): number => handlers.filter((one) => one === api).length
-    const [produce, configs] = [countOf('Produce'), countOf('DescribeConfigs')]
+    const ownWrites = Math.min(hungWrites, handlers.filter((api) => api === 'Produce').length)
     const bounds = [
-      ['handlers in Produce', produce, hungWrites + (hasCanary ? processes : 0)],
-      ['handlers in DescribeConfigs', configs, processes],
-      ['handlers in other APIs', handlers.length - produce - configs, MAX_HANDLERS * processes],
+      ["handlers without the trial's own writes", handlers.length - ownWrites, maxHandlers],
+      ['handlers in total', handlers.length, BROKER_HANDLERS - 1],
       ['network threads', network.length, 0],
     ] as const
     return bounds
@@ -36,6 +34,6 @@ export function brokenBounds(
       .map(([what, count, max]) => `broker ${broker}, held ${what}: ${count}, at most ${max} allowed`)
   })
   if (writes.acknowledged < writes.due) findings.push(`unacknowledged writes: ${writes.due - writes.acknowledged}`)
-  if (freshAfterSeconds === Infinity) findings.push('the offsets stayed stale after the repair')
+  if (freshAfterSeconds === Infinity) findings.push('the offsets or the canary did not recover after the repair')
   return findings
 }

@@ -6,7 +6,7 @@ import { evidenceDirectory } from '../helpers/evidence.ts'
 import { exitWithNpm } from '../helpers/parent.ts'
 import { reexecInObserver } from '../observer.ts'
 import { arms, type ArmName } from './case.ts'
-import { cases } from './cases.ts'
+import { cases, withCanary } from './cases.ts'
 import { brokenBounds } from './judge.ts'
 import { minHoldSeconds, play, type Run } from './play.ts'
 import { HEADER, rowOf } from './table.ts'
@@ -17,6 +17,7 @@ Exits with 1 if a bound is broken or an arm could not be played. Hung disks and 
   npm run trial -- harm CASE... [OPTION]...
 
   --arms ARM,...       default: those of the case
+  --canary             each exporter runs the canary, whose partition is on the disk that hangs
   --hold SECONDS       how long the fault lasts; default: that of the case
   --kafka VERSION,...  default: those of the case
   --checkout DIR       tests another built checkout
@@ -37,7 +38,8 @@ function refuse(message: string): never {
 
 function readArguments() {
   const text = { type: 'string' } as const
-  const options = { arms: text, hold: text, kafka: text, checkout: text, out: text, help: { type: 'boolean' } } as const
+  const flag = { type: 'boolean' } as const
+  const options = { arms: text, canary: flag, hold: text, kafka: text, checkout: text, out: text, help: flag }
   try {
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
@@ -63,7 +65,7 @@ const runs = chosenCases.flatMap((chosen) =>
   (values.kafka?.split(',') ?? chosen.versions).flatMap((kafka) =>
     (chosenArms ?? chosen.arms).map((arm): Run => {
       const holdSeconds = Math.max(Number(values.hold ?? chosen.holdSeconds), minHoldSeconds(arms[arm]))
-      return { case: chosen, kafka, arm, holdSeconds }
+      return { case: values.canary === true ? withCanary(chosen) : chosen, kafka, arm, holdSeconds }
     }),
   ),
 )

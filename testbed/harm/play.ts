@@ -15,6 +15,10 @@ import { heldThreads } from './threads.ts'
 import { countHealthyWrites, startTraffic, writeMarker } from './writes.ts'
 
 const DEADLINE_MS = 120_000
+/** Kafka's default `connections.max.idle.ms`. */
+const IDLE_TIMEOUT_SECONDS = 600
+/** The exporter's pause before it repeats an unanswered request for the second time. */
+const REPEAT_PAUSE_MS = 300_000
 /** Long enough for the first poll of every source. */
 const START_SECONDS = 4
 const DUMPS = 3
@@ -44,7 +48,7 @@ export async function play(run: Run, command: readonly string[], directory: stri
     const answers = [...checked, ...(await exporters.answers())]
     if (exporters.count === 0) return { writes, held, answers, freshAfterSeconds: undefined }
     await perform(cluster, run.case.repair)
-    return { writes, held, answers, freshAfterSeconds: await secondsUntilFresh(cluster, exporters) }
+    return { writes, held, answers, freshAfterSeconds: await secondsUntilFresh(cluster, exporters, run) }
   } finally {
     await Promise.allSettled([exporters.stop(), ...traffic.map((witness) => witness.stop())])
     await cluster.destroy()
@@ -84,10 +88,12 @@ function dumpBrokers(cluster: Cluster, directory: string): Promise<Outcome['held
   )
 }
 
-async function secondsUntilFresh(cluster: Cluster, exporters: Exporters): Promise<number> {
+async function secondsUntilFresh(cluster: Cluster, exporters: Exporters, { holdSeconds }: Run): Promise<number> {
+  // Once the broker has closed the waiting connections, no response announces the repair.
+  const deadlineMs = DEADLINE_MS + (holdSeconds >= IDLE_TIMEOUT_SECONDS ? REPEAT_PAUSE_MS : 0)
   const from = performance.now()
   const offset = await writeMarker(cluster, DEADLINE_MS)
-  return waitUntil('fresh offsets', () => exporters.areFresh(offset), DEADLINE_MS, 250).then(
+  return waitUntil('fresh offsets', () => exporters.areFresh(offset), deadlineMs, 250).then(
     () => (performance.now() - from) / 1_000,
     () => Infinity,
   )

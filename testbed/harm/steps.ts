@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { setBrokerConfig } from '../drills/cluster.ts'
 import { commitOffset, fetchMetadata } from '../drills/kafka.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { unitDirectoryOf } from '../servers/layout.ts'
@@ -39,6 +40,8 @@ async function performStep(cluster: Cluster, step: Step): Promise<void> {
       return writeInVain(cluster, step[1])
     case 'commit':
       return commit(cluster, step[1])
+    case 'configure':
+      return setBrokerConfig(cluster, BROKER, { [step[1]]: step[2] })
     case 'await thread in':
       return awaitThread(cluster, step[1])
     case 'sleep':
@@ -56,20 +59,13 @@ async function performStep(cluster: Cluster, step: Step): Promise<void> {
   }
 }
 
-/**
- * The existing partitions stay on the disk that can hang, and Kafka puts the next one on the emptier new disk. The
- * metadata log moves too, so that the broker keeps following the controller.
- */
+/** The existing partitions stay on the disk that can hang, and Kafka puts the next one on the emptier new disk. */
 async function addHealthyDisk(cluster: Cluster): Promise<void> {
   const home = unitDirectoryOf(cluster.directory, UNIT)
   // A directory called `data` is left out of a failed step's evidence.
   const [old, added] = [join(home, 'data'), join(home, 'second-disk/data')]
   await cluster.act('stop', UNIT)
-  cpSync(join(old, '__cluster_metadata-0'), join(added, '__cluster_metadata-0'), { recursive: true })
-  rmSync(join(old, '__cluster_metadata-0'), { recursive: true })
-  const id = `directory.id=${randomBytes(16).toString('base64url')}`
-  const meta = readFileSync(join(old, 'meta.properties'), 'utf8').replace(/^directory\.id=.*$/m, id)
-  writeFileSync(join(added, 'meta.properties'), meta)
+  if (cluster.mode === 'kraft') formatDisk(old, added)
   appendFileSync(join(home, 'server.properties'), `log.dirs=${added},${old}\n`)
   await cluster.act('start', UNIT)
   const isSettled = async (): Promise<boolean> =>
@@ -77,6 +73,15 @@ async function addHealthyDisk(cluster: Cluster): Promise<void> {
       .flatMap(({ partitions }) => [...partitions.values()])
       .every(({ leader, replicas, isr }) => leader === replicas[0] && isr.length === replicas.length)
   await waitUntil('preferred leaders and full ISRs', isSettled, DEADLINE_MS)
+}
+
+/** The metadata log moves to the new disk, so that the broker keeps following the controller. */
+function formatDisk(old: string, added: string): void {
+  cpSync(join(old, '__cluster_metadata-0'), join(added, '__cluster_metadata-0'), { recursive: true })
+  rmSync(join(old, '__cluster_metadata-0'), { recursive: true })
+  const id = `directory.id=${randomBytes(16).toString('base64url')}`
+  const meta = readFileSync(join(old, 'meta.properties'), 'utf8').replace(/^directory\.id=.*$/m, id)
+  writeFileSync(join(added, 'meta.properties'), meta)
 }
 
 function commit(cluster: Cluster, offset: number): Promise<void> {

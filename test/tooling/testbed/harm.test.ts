@@ -40,15 +40,19 @@ describe('held threads', () => {
 describe('the bounds', () => {
   const calm: Outcome = { writes: { due: 90, acknowledged: 90 }, held: [], answers: [], freshAfterSeconds: 1 }
   const holding = (...handlers: string[]): Outcome => ({ ...calm, held: [{ broker: 3, handlers, network: [] }] })
-  const lanes = ['ListOffsets', 'DescribeLogDirs']
+  const three = ['ListOffsets', 'DescribeLogDirs', 'DescribeConfigs']
 
   it.each<[string, ArmName, Outcome, number]>([
     ["the trial's own write is no finding", 'none', holding('Produce'), 0],
     ['the control holds nothing else', 'none', holding('Fetch'), 1],
-    ['a process may hold two handlers, and one for configs', 'one', holding(...lanes, 'DescribeConfigs'), 0],
-    ['a third handler is too many', 'one', holding(...lanes, 'ListOffsets'), 1],
-    ['two processes may hold four', 'two', holding(...lanes, ...lanes), 0],
-    ['repeated starts share one bound', 'starts', holding('DescribeConfigs', 'DescribeConfigs'), 1],
+    ['an exporter may hold three handlers', 'one', holding(...three, 'Produce'), 0],
+    ['a fourth is too many, whatever its API', 'one', holding(...three, 'ListGroups'), 1],
+    ["the canary's write counts too", 'one', holding(...three, 'Produce', 'Produce'), 1],
+    ['check may hold two', 'check', holding('ListOffsets', 'DescribeLogDirs'), 0],
+    ['check may not hold three', 'check', holding(...three), 1],
+    ['two exporters may hold six', 'two', holding(...three, ...three, 'Produce'), 0],
+    ['two exporters may not hold seven', 'two', holding(...three, ...three, 'Fetch'), 1],
+    ['repeated starts share one bound', 'starts', holding(...three, 'DescribeConfigs'), 1],
     ['no network thread may be held', 'two', { ...calm, held: [{ broker: 3, handlers: [], network: ['x'] }] }, 1],
     ['no write may fail', 'one', { ...calm, writes: { due: 90, acknowledged: 89 } }, 1],
     ['the offsets must return', 'one', { ...calm, freshAfterSeconds: Infinity }, 1],
@@ -56,9 +60,9 @@ describe('the bounds', () => {
     expect(brokenBounds({ hungWrites: 1 }, arms[arm], outcome)).toHaveLength(findings)
   })
 
-  it('allows a further write only with the canary', () => {
-    const outcome = holding('Produce', 'Produce')
-    expect(brokenBounds({ hungWrites: 1 }, arms.one, outcome)).toHaveLength(1)
-    expect(brokenBounds({ hungWrites: 1, hasCanary: true }, arms.one, outcome)).toEqual([])
+  it('never allows all eight handlers, whoever holds them', () => {
+    expect(brokenBounds({ hungWrites: 2 }, arms.two, holding(...three, ...three, 'Produce', 'Produce'))).toEqual([
+      'broker 3, held handlers in total: 8, at most 7 allowed',
+    ])
   })
 })
