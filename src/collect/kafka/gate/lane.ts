@@ -163,7 +163,7 @@ export class Lane {
   /** Sends the unanswered request again. A response proves that nothing blocks the request. */
   async repeat(options: ConnectionOptions, isStillDue: () => boolean): Promise<void> {
     const [first] = this.#sent
-    if (first === undefined || this.connection.receiving !== undefined) return
+    if (first === undefined) return
     const { api, sender, call, repeatCall = call } = first
     const callIfDue = ({ versions }: Connection) =>
       this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined

@@ -5,7 +5,6 @@
 import { errorCodes, notOffered, type ApiVersions, type Call } from '../../kafka/api.ts'
 import { listGroupsCall } from '../../kafka/list-groups.ts'
 import { listTransactionsCall } from '../../kafka/list-transactions.ts'
-import { Pool } from '../../kafka/pool.ts'
 import {
   coordinatorRoles,
   hiddenRoles,
@@ -50,8 +49,6 @@ interface CoordinatorLoadsSetup extends TimedBrokerSetup {
 
 export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> implements Source<CoordinatorLoads> {
   readonly apis = ['ApiVersions', 'ListGroups', 'ListTransactions', 'DescribeShareGroupOffsets']
-  /** A broker answers a connection's requests in order, so a loading share coordinator would block the other probes. */
-  readonly #sharePool = new Pool(this.setup)
   #last: CoordinatorLoads | undefined
   /** The moment by whose system clock `#last` is dated. */
   #datedAt: Instant | undefined
@@ -64,8 +61,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     const partitions = view.topology?.value.partitions
     if (partitions === undefined || view.liveness === undefined) return undefined
     const brokers = new Map(answeringBrokers(view).map((broker) => [broker.id, broker]))
-    for (const pool of [this.pool, this.#sharePool])
-      pool.retainOnly([...brokers.values()].map(({ address }) => address))
+    this.pool.retainOnly([...brokers.values()].map(({ address }) => address))
     const until = clock().mono + pace.deadlineMs - deadlineMarginMs
     // If ACLs hide the internal topics, the exporter cannot see their leader changes. In that case, ask every broker
     // before may-stop grants a turn. Keep asking each broker that reports that it is loading.
@@ -90,11 +86,6 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     if (!isSame) this.#last = { loads: known }
     if (!loads.some((load) => load?.state === 'loading')) this.pace = pace
     return this.#last
-  }
-
-  override close(): void {
-    this.#sharePool.close()
-    super.close()
   }
 
   #followClock(now: Instant): void {
@@ -134,7 +125,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     const remainingMs = (): number => Math.max(1, until - clock().mono)
     if (kind === 'share') {
       const topic = topicsByName(layout).get(shareStateTopic)
-      return topic && probeShareCoordinator(this.#sharePool, address, probeGroups(topic, epochs.keys()), remainingMs)
+      return topic && probeShareCoordinator(this.pool, address, probeGroups(topic, epochs.keys()), remainingMs)
     }
     const response = await this.pool.request(address, probes[kind], remainingMs(), 'optional')
     if (response === notOffered) return 'unsupported'

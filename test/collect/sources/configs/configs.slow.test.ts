@@ -511,14 +511,17 @@ describe('when a request for topic configs blocks a broker thread while it waits
     expect(pending).toHaveLength(1)
   })
 
-  it('a KRaft broker is retried after a timeout, because it does not need ZooKeeper', async () => {
+  it('a KRaft broker is read again once it has answered the repeat', async () => {
     const broker = await startBroker({ kraft: true })
     const setup = new Setup([broker], 500)
     const pending: ReceivedRequest[] = []
     broker.behaviours = { DescribeConfigs: withoutZooKeeper(pending) }
     expect(minIsr(await setup.poll())).toEqual({})
     broker.behaviours = {}
-    expect(minIsr(await setup.poll(15_000))).toEqual({ t: 2 })
+    setup.now += 10_000
+    setup.gates.review()
+    await expect.poll(() => setup.gates.isAnyUnanswered).toBe(false)
+    expect(minIsr(await setup.poll(5_000))).toEqual({ t: 2 })
   })
 
   it('a connection that was never established does not count as a blocked thread', async () => {

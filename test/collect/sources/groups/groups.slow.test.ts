@@ -10,7 +10,7 @@ import type { GroupsSetup } from '../../../../src/collect/sources/groups/coordin
 import { GroupsSource, withinLimit } from '../../../../src/collect/sources/groups/groups.ts'
 import { useFakeBrokers } from '../../../support/brokers.ts'
 import { allBut, allUp, knownBrokersOf } from '../../../support/clusters.ts'
-import { plain } from '../../../support/connections.ts'
+import { opened, plain } from '../../../support/connections.ts'
 import { silent } from '../../../../testbed/fake-kafka/behaviours.ts'
 import type { FakeBroker } from '../../../../testbed/fake-kafka/broker.ts'
 import {
@@ -28,6 +28,21 @@ import { pollOf, TestCounters, paceOf } from '../../../support/counters.ts'
 import { seen, topologyOf, viewOf } from '../../../support/views.ts'
 
 const startBroker = useFakeBrokers()
+
+/** Returns the function that sends the late responses, without which the gate lets no further request pass. */
+function delayListGroups(broker: FakeBroker): () => Promise<void> {
+  const responses: (() => unknown)[] = []
+  broker.behaviours = {
+    ListGroups: ({ socket, correctResponse }) => void responses.push(() => socket.write(correctResponse)),
+  }
+  return async () => {
+    broker.behaviours = {}
+    for (const send of responses) send()
+    // After a round trip on another connection, this process has read them.
+    const other = await opened(broker.address)
+    other.destroy()
+  }
+}
 
 interface FakeCoordinator {
   listed: readonly FakeListedGroup[]
@@ -353,12 +368,12 @@ describe('groups', () => {
     const [a, b] = [await coordinator(fake), await coordinator(other)]
     const setup = new Setup([a, b])
     expect(Object.keys(rowsOf(await setup.poll()))).toEqual(['one t/0', 'two t/0'])
-    a.behaviours = { ListGroups: silent }
+    const respond = delayListGroups(a)
     const during = await setup.poll()
     expect(Object.keys(rowsOf(during))).toEqual(['two t/0'])
     // The groups stay known, so that they can be reported as stalled.
     expect(during?.knownIds).toEqual(['one', 'two'])
-    a.behaviours = {}
+    await respond()
     // A loading coordinator lists only the groups of its other partitions, and returns no offsets for the loading ones.
     Object.assign(fake, { listError: 14, listed: [], commits: [{ ...committed('one'), error: 14, topics: [] }] })
     expect(Object.keys(rowsOf(await setup.poll()))).toEqual(['two t/0'])
@@ -370,10 +385,10 @@ describe('groups', () => {
   it('of a coordinator that has not responded since the start are reported as unlisted offsets partitions', async () => {
     const fake = { listed: [], commits: [], listError: 14 }
     const [a, b] = [await coordinator(fake), await coordinator({ listed: [], commits: [] })]
-    a.behaviours = { ListGroups: silent }
+    const respond = delayListGroups(a)
     const setup = new Setup([a, b])
     expect((await setup.poll())?.unlistedPartitions).toEqual([0])
-    a.behaviours = {}
+    await respond()
     expect((await setup.poll())?.unlistedPartitions).toEqual([0])
     Object.assign(fake, { listError: 0 })
     expect((await setup.poll())?.unlistedPartitions).toEqual([])
