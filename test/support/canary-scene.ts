@@ -15,6 +15,8 @@ export class CanaryScene {
   readonly ids: readonly number[]
   partitions: PartitionSpec[]
   readonly probes: Record<number, TargetState> = {}
+  /** Broker id -> what its gate reports. */
+  readonly gates: Record<number, Pick<CanaryBroker, 'isConfirmed' | 'isWithheld'>> = {}
   fact: Partial<Canary> = {}
   /** Set to false to keep the last topology, as between two polls at calm pace. */
   pollsTopology = true
@@ -47,7 +49,8 @@ export class CanaryScene {
       for (const id of this.ids) this.#write(id, sentAt, outcomeOf(id, second) ?? {})
       this.#pollCluster()
       const fact = { topic: 'canary', topicState: 'present', intervalMs: 1_000, lostRecords: 0 } as const
-      this.store.receives('canary', { ...fact, byBroker: new Map(this.#byBroker), ...this.fact })
+      const byBroker = new Map([...this.#byBroker].map(([id, broker]) => [id, { ...broker, ...this.gates[id] }]))
+      this.store.receives('canary', { ...fact, byBroker, ...this.fact })
     }
     return this
   }

@@ -75,6 +75,8 @@ function obstacleText({ broker, obstacle, steps }: DegradedAdvice): string {
       return `If its disk hangs, kill broker ${broker} (kill -9). Otherwise keep it running: a stop would interrupt writes to ${count(obstacle.partitions, 'partition')}.`
     case 'no_failover':
       return `${opening} until failover works again.`
+    case 'canary_only':
+      return `${opening} unless its disk hangs or clients fail too: only the canary shows this fault.`
     case 'too_early':
       return `Broker ${broker} may only be slow. If nothing has changed in ten seconds, stop it, with kill -9 if the shutdown hangs.`
     case 'other_stall':

@@ -7,7 +7,12 @@
  */
 import { listHas, listLength } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { isOtherStallBeginning, rolesOf, type Roles } from '../../engine/questions/brokers/degraded-roles.ts'
+import {
+  isOtherStallBeginning,
+  lacksSecondSign,
+  rolesOf,
+  type Roles,
+} from '../../engine/questions/brokers/degraded-roles.ts'
 import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import {
@@ -39,6 +44,8 @@ export type Obstacle =
   /** Partitions that may still work would go offline or under min ISR. */
   | { readonly kind: 'needed'; readonly partitions: number }
   | { readonly kind: 'no_failover' }
+  /** Only the canary's unanswered writes point to the broker. */
+  | { readonly kind: 'canary_only' }
   /** The symptoms have not lasted, so the broker may merely be slow. */
   | { readonly kind: 'too_early' }
   /** Writes begin to wait for another reason than this broker. The next polls show which replicas can take over. */
@@ -123,6 +130,7 @@ function adviseOn(
   if (!blocksWrites) return advice
   const obstacle = obstacleToStop(situation, broker, hangs ? harmsIfHanging : harmsIfWorking, stoppedFirst)
   if (obstacle !== undefined) return { ...advice, obstacle }
+  if (lacksSecondSign(situation, broker, roles)) return { ...advice, obstacle: { kind: 'canary_only' } }
   if (degraded.isRecent === true) return { ...advice, obstacle: { kind: 'too_early' } }
   if (isOtherStallBeginning(situation, broker, roles)) return { ...advice, obstacle: { kind: 'other_stall' } }
   return { ...advice, steps: [brokerStep(hangs ? 'kill' : 'stop', [broker], reason), ...checks] }

@@ -327,6 +327,7 @@ const asCause = {
   partitions_unknown: noCause,
   writes_unproven: noCause,
   request_unanswered: noCause,
+  canary_unanswered: noCause,
   stalls_unwatched: noCause,
   too_large: noCause,
   min_isr_unread: noCause,

@@ -66,7 +66,7 @@ export class DegradationJournal {
   #requestEntries(state: State): readonly Entry[] {
     return [...state.judgement.brokers].flatMap(([broker, { unanswered }]) => {
       const isOver = unanswered === undefined && isRunning(state, broker)
-      if (!this.#logged.hasChanged(`request ${broker}`, faultOrEnd(unanswered?.isStuck === true, isOver))) return []
+      if (!this.#logged.hasChanged(`request ${broker}`, faultOrEnd(unanswered?.isNoticed === true, isOver))) return []
       if (unanswered === undefined) return [entry('request_ended', { broker })]
       return [entry('request_unanswered', { broker, request: unanswered.subject })]
     })

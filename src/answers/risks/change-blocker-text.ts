@@ -20,6 +20,8 @@ export function changeBlockerText(blocker: ChangeBlocker): string {
       return `${brokersAre(blocker.brokers)} not registered in the cluster`
     case 'brokers_degraded':
       return `${brokersAre(blocker.brokers)} degraded`
+    case 'request_unanswered':
+      return `${brokersAre(blocker.brokers)} not answering a request`
     case 'quorum_lost':
       return 'the quorum is lost'
     case 'quorum_suspect':

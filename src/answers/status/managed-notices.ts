@@ -2,7 +2,6 @@
 import { providerAdvice } from '../advice/managed-steps.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { resendAdvice } from './data-loss.ts'
-import { noMoreRequests } from './unanswered.ts'
 
 const addressAdvice =
   "Use the bootstrap address from the provider's console, and check that DNS, firewalls and private endpoints lead to each broker."
@@ -14,7 +13,6 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   records_truncated: `${resendAdvice} Open a support case.`,
   leaders_unprobed: addressAdvice,
   writes_unproven: providerAdvice,
-  request_unanswered: `${providerAdvice} ${noMoreRequests}`,
   broker_crash_loop: providerAdvice,
   controller_silent: providerAdvice,
   metadata_disputed: providerAdvice,
@@ -27,6 +25,8 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   canary_records_lost: 'Other topics may have lost records too. Open a support case.',
   canary_waiting: 'If these addresses are out of date, remove them from the configuration.',
   migration_left_over: '',
+  request_unanswered: own,
+  canary_unanswered: own,
   no_access: own,
   access_revoked: own,
   unclean_election: own,

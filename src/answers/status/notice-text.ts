@@ -21,7 +21,7 @@ import { managedAdvice } from './managed-notices.ts'
 import { partitionsIn, quorumHas } from './problem-text.ts'
 import { tooLargeText } from './size-limit.ts'
 import * as unknowns from './unknowns.ts'
-import { unansweredText } from './unanswered.ts'
+import { canaryUnansweredText, unansweredText } from './unanswered.ts'
 import { crashLoopText } from './failovers.ts'
 import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 import { complaintAdvice } from '../advice/complaint-text.ts'
@@ -76,6 +76,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   coordinator_loading: slowLoadTexts,
   transaction_hanging: (faults, state) =>
     detailsOf(faults).flatMap((blocked) => hangingTransactionText(blocked, toolsDuringFault(state))),
+  canary_unanswered: (faults) => faults.map(canaryUnansweredText),
   request_unanswered: (faults, state) => faults.map((fault) => unansweredText(fault, state)),
   outage_unresolved: each(unknowns.unresolvedOutageText),
   starting: each(unknowns.startingText),

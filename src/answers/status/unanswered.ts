@@ -1,9 +1,11 @@
 /** The sentences for a broker that responds to probes, but leaves a request unanswered. */
 import type { RequestSubject } from '../../model/facts/unanswered.ts'
-import { brokers, capitalize, durationText } from '../../model/text/text.ts'
+import { brokers, capitalize, durationText, list, nameText } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { unwatchedGroups } from '../../engine/questions/groups/unwatched.ts'
+import { providerAdvice } from '../advice/managed-steps.ts'
 import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
 import type { Wording } from './finding.ts'
 import { complaintAdvice } from '../advice/complaint-text.ts'
@@ -20,34 +22,54 @@ const subjects: Readonly<Record<RequestSubject, string>> = {
   configs: 'its configs',
 }
 
-export const noMoreRequests = 'The exporter sends no more such requests until the broker answers.'
+export const asksAgain = 'The exporter asks again by itself.'
+
+const mayBeLost = `The request may be delayed in the broker, or lost in the network. ${asksAgain}`
 
 export function unansweredText(fault: ShownFault<'request_unanswered'>, situation: Situation): Wording {
-  const { at, judgement } = situation
-  const complaint = complaintAdvice(situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])
-  const { subject, since, isLost } = fault.detail
-  const broker = brokers(fault.brokers)
-  const duration = durationText(Math.round((at.mono - since) / 1_000))
+  const { subject, since } = fault.detail
+  const broker = capitalize(brokers(fault.brokers))
+  const duration = durationText(Math.round((situation.at.mono - since) / 1_000))
   const doubt = fault.severity === 'unknown' ? ' Not known whether writes to its partitions succeed.' : ''
+  const unwatched = unwatchedText(situation, fault.brokers)
+  return {
+    text: `${broker} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}${unwatched}`,
+    advice: adviceOn(fault, situation),
+  }
+}
+
+function adviceOn(fault: ShownFault<'request_unanswered'>, situation: Situation): string {
+  const { subject, isStuck } = fault.detail
+  const { mode, service } = situation.judgement
+  const broker = brokers(fault.brokers)
+  if (service.isManaged) return isStuck ? `${providerAdvice} ${asksAgain}` : mayBeLost
+  if (lostQuorum(situation) !== undefined)
+    return `Restore the quorum first. ${noRestartWithoutQuorum(broker).text} ${asksAgain}`
+  if (!isStuck) return mayBeLost
+  const complaint = complaintAdvice(situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])
   const causes = [
     'the disk',
-    ...(judgement.mode === 'kraft' ? [] : ['ZooKeeper']),
+    ...(mode === 'kraft' ? [] : ['ZooKeeper']),
     ...(subject === 'record_times' ? ['remote storage'] : []),
   ]
-  const otherwise =
-    isLost === true
-      ? 'restart the exporter: the connection has closed, so no answer can come'
-      : "check the broker's load and the exporter's connection to it"
   const look =
     complaint === undefined
       ? `Check the disks of ${broker}, and take a thread dump (jstack).`
       : `${complaint} Take a thread dump (jstack).`
-  const todo =
-    lostQuorum(situation) === undefined
-      ? `${look} If no thread is blocked on ${causes.join(' or ')}, ${otherwise}.`
-      : `Restore the quorum first. ${noRestartWithoutQuorum(broker).text}`
+  return `${look} If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it. ${asksAgain}`
+}
+
+/** A sentence to append, with its leading space. Empty if these brokers hide no group. */
+export function unwatchedText(situation: Situation, unread: readonly number[]): string {
+  const { ids, isPartial } = unwatchedGroups(situation, unread)
+  if (ids.length === 0) return isPartial ? ` Consumer groups coordinated by ${brokers(unread)} may not be watched.` : ''
+  const names = list(ids.map((id) => nameText(id)))
+  return ` Consumer groups not watched: ${names}${isPartial ? ', and possibly others' : ''}.`
+}
+
+export function canaryUnansweredText(fault: ShownFault<'canary_unanswered'>): Wording {
   return {
-    text: `${capitalize(broker)} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}`,
-    advice: isLost === true ? todo : `${todo} ${noMoreRequests}`,
+    text: `Not known whether writes through ${brokers(fault.brokers)} succeed: a request of the canary is unanswered.`,
+    advice: mayBeLost,
   }
 }

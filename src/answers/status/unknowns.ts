@@ -9,6 +9,7 @@ import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tr
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
 import type { Wording } from './finding.ts'
+import { unwatchedText } from './unanswered.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
 import { listingAdvice } from './unlisted-zookeeper.ts'
@@ -76,8 +77,9 @@ export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writ
   const leaders = silent.length === 0 ? 'the leaders' : brokers(silent)
   const { omitted } = detail
   const unread = omitted === undefined ? leaders : subjectOf(omitted, omitted.includes).text
+  const unwatched = omitted === undefined ? unwatchedText(state, silent) : ''
   const wording = {
-    text: `Not known whether writes succeed: the exporter cannot read the offsets of ${unread}.`,
+    text: `Not known whether writes succeed: the exporter cannot read the offsets of ${unread}.${unwatched}`,
     advice:
       omitted === undefined
         ? `Check the disk and the request queue of ${leaders}.`

@@ -4,7 +4,7 @@ import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
 import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../engine/tracking/faults/doubts.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
-import { noMoreRequests } from '../../answers/status/unanswered.ts'
+import { asksAgain } from '../../answers/status/unanswered.ts'
 import { areAllTopicsHidden, mayTurnOutAlive } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
@@ -27,7 +27,8 @@ function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }:
 
 /** The exporter waits a few seconds before it shows these. A check has ended by then. */
 function lateRequests({ state }: Observation): readonly TypedFinding[] {
-  const late = faultsOf<NoticeKind>(state, ['request_unanswered']).filter(({ holds }) => holds === undefined)
+  const isUnnoticed = (id: number): boolean => state.judgement.brokers.get(id)?.unanswered?.isNoticed === false
+  const late = faultsOf<NoticeKind>(state, ['request_unanswered']).filter((fault) => fault.brokers?.some(isUnnoticed))
   return findingsOfFaults(
     state,
     late.map((fault) => ({ ...fault, brokers: fault.brokers ?? [] })),
@@ -39,7 +40,9 @@ function withRerunCaution(finding: TypedFinding, caution: string | undefined): T
   // Its only advice is to check again.
   if (finding.kind === 'brokers_unsettled') return { ...finding, advice: caution }
   if (finding.kind !== 'request_unanswered') return finding
-  return { ...finding, advice: finding.advice.replace(noMoreRequests, caution) }
+  // A check repeats nothing, so it cannot rule out that even a Fetch is blocked.
+  const severity = finding.severity === 'note' ? 'warning' : finding.severity
+  return { ...finding, severity, advice: finding.advice.replace(asksAgain, caution) }
 }
 
 /** The findings of the status, with those that only `check` has. Worst first. */

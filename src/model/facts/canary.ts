@@ -47,6 +47,8 @@ export interface CanaryAttempt {
   readonly pingMs?: number | undefined
   /** No write was sent in this interval, for the reason in `error`. */
   readonly isSkipped?: true
+  /** The only evidence of `error` is a missing response, which the network may have lost. */
+  readonly mayBeLost?: true
   /** Set if at least one of the leader's partitions took the record, whatever `error` says about the others. */
   readonly acknowledgement?: CanaryAcknowledgement | undefined
 }
@@ -64,6 +66,10 @@ export interface CanaryBroker {
   readonly attempts: readonly CanaryAttempt[]
   /** Set while a write is unanswered. No further write is sent to this broker until then. */
   readonly unansweredSince: Instant | undefined
+  /** A request is unanswered, and confirmed in the sense of `UnansweredRequest.isConfirmed`. */
+  readonly isConfirmed?: true
+  /** No write is sent, because too many of the exporter's other requests are unanswered. */
+  readonly isWithheld?: true
   /** The partitions that the attempts are for. Empty if the broker leads none any more, so that no attempt follows. */
   readonly partitions?: readonly number[]
 }

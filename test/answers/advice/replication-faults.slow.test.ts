@@ -390,8 +390,14 @@ describe('brokers that respond but do not work', () => {
     expect(stepsAfter(4_000)).toContain('check_broker 3 (canary_failing)')
   })
 
+  it("does not kill a broker on the canary's evidence alone", () => {
+    const situation = state(inSync, { degraded: { 3: 'not_writing' } })()
+    expect(stepsOf(situation)).toBe('check_broker 3 (not_writing)')
+    expect(headlineOf(situation).advice).toContain('only the canary shows this fault')
+  })
+
   it('says to wait while a broker may only be slow', () => {
-    const { advice } = headlineOf(state(inSync, { degraded: { 3: 'not_writing' }, details: recent })())
+    const { advice } = headlineOf(state(inSync, { stalled: [0], degraded: { 3: 'not_writing' }, details: recent })())
     expect(advice).toContain('Broker 3 may only be slow. If nothing has changed in ten seconds, stop it')
   })
 
@@ -495,7 +501,11 @@ describe('brokers that respond but do not work', () => {
 
   it('stops one degraded broker at a time', () => {
     const orders = [on(2, 1), on(3, 1)]
-    const situation = state(orders, { degraded: { 2: 'not_writing', 3: 'not_writing' } }, { minIsr: 1 })()
+    const situation = state(
+      orders,
+      { stalled: [0, 1], degraded: { 2: 'not_writing', 3: 'not_writing' } },
+      { minIsr: 1 },
+    )()
     expect(stepsOf(situation)).toBe('kill 2 (not_writing); check_broker 2 (not_writing); check_broker 3 (not_writing)')
   })
 

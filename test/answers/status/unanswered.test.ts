@@ -8,7 +8,7 @@ import { steadyUntil } from '../../../src/engine/steady.ts'
 import { isFiring, nextAlerts, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { wouldShowStuckReplicas } from '../../../src/engine/tracking/fault-ends.ts'
 import type { TargetState } from '../../../src/model/facts/liveness.ts'
-import type { RequestSubject, UnansweredByAddress } from '../../../src/model/facts/unanswered.ts'
+import type { RequestSubject, UnansweredByAddress, UnansweredRequest } from '../../../src/model/facts/unanswered.ts'
 import { addressText } from '../../../src/model/helpers/address.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
 import {
@@ -21,6 +21,7 @@ import {
   topology,
   up,
 } from '../../../testbed/scenes/facts.ts'
+import { groupsOf } from '../../../testbed/scenes/consumer-groups.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { everywhere, on, outcome } from '../../../testbed/scenes/stops.ts'
 import { withSymptoms } from '../../support/degraded.ts'
@@ -47,11 +48,21 @@ class Scene {
     return this.alerts.filter(isFiring).map(({ name }) => name)
   }
 
-  /** The request has just missed a deadline of 3 s. */
-  hang(subject: RequestSubject, ids: readonly number[] = [3]): this {
-    const requests = [{ subject, since: this.store.now.mono - 3_000 }]
+  /** The request has just missed a deadline of 3 s. By default a symptom confirms it at once. */
+  hang(
+    subject: RequestSubject,
+    ids: readonly number[] = [3],
+    more: Partial<UnansweredRequest> = { isConfirmed: true },
+  ): this {
+    const requests = [{ subject, since: this.store.now.mono - 3_000, ...more }]
     this.#unanswered = new Map(ids.map((id) => [addressText(addressOf(id)), requests]))
     this.#unread = subject === 'offsets' ? ids : []
+    return this
+  }
+
+  confirm(): this {
+    const confirmed = (request: UnansweredRequest): UnansweredRequest => ({ ...request, isConfirmed: true })
+    this.#unanswered = new Map([...(this.#unanswered ?? [])].map(([address, all]) => [address, all.map(confirmed)]))
     return this
   }
 
@@ -131,6 +142,55 @@ describe('the status', () => {
   })
 })
 
+describe('a request that is not confirmed', () => {
+  it('is only called unanswered, and blocks stops', () => {
+    const scene = new Scene().hang('offsets', [3], {}).run(60, 5)
+    expect(headlineOf(scene.state).level).toBe('unknown')
+    expect(
+      findingsOf(scene.state)
+        .flatMap(({ text, advice }) => [text, advice])
+        .join(),
+    ).not.toMatch(/disk|degraded/)
+    expect(scene.state.conditions.filter(({ holds }) => holds)).toEqual([])
+    expect(outcome(scene.store, 'broker=1')).toMatch(/^unknown/)
+    expect(changeBlocker(scene.state)).toEqual({ kind: 'request_unanswered', brokers: [3] })
+    expect(headlineOf(scene.answer().run(1).state).level).toBe('ok')
+  })
+
+  it('alerts 35 s after it was sent, once its repeat is unanswered', () => {
+    const scene = new Scene().hang('offsets', [3], {}).run(10).confirm()
+    expect(scene.run(21).firing).toEqual([])
+    expect(scene.run(1).firing).toEqual(['KafkaBrokerDegraded'])
+  })
+
+  it('is a note if it is a Fetch, and then gets the whole wait', () => {
+    const scene = new Scene().hang('records', [3], {}).run(200, 10)
+    expect([headlineOf(scene.state).level, outcome(scene.store, 'broker=1')]).toEqual(['ok', 'yes'])
+    expect(scene.confirm().run(30).firing).toEqual([])
+    expect(scene.run(1).firing).toEqual(['KafkaBrokerDegraded'])
+  })
+})
+
+it.each([
+  ['offsets', {}, 'coordinated and reader.'],
+  ['configs', { withholdsOffsets: true }, 'coordinated and reader.'],
+  ['coordinator', {}, 'coordinated.'],
+  ['log_dirs', {}, undefined],
+] as const)('names the groups that are not watched: %s %o', (subject, more, names) => {
+  const scene = new Scene()
+  const { store } = scene
+  const offset = { topic: 't', lag: 0 }
+  const reported = [
+    { id: 'other', offsets: [offset] },
+    { id: 'reader', offsets: [offset, offset, offset] },
+  ]
+  const all = groupsOf([...reported, { id: 'coordinated', coordinator: 3, offsets: [offset] }], store.now.mono)
+  store.receives('groups', all)
+  scene.hang(subject, [3], more).run(8)
+  store.receives('groups', groupsOf(reported, store.now.mono, { knownIds: all.knownIds }))
+  expect(headlineOf(scene.state).summary.split('Consumer groups not watched: ')[1]).toBe(names)
+})
+
 describe('the alert', () => {
   it('waits, has the finding as its text, and resolves after the answer', () => {
     const scene = new Scene().hang('offsets')
@@ -138,7 +198,7 @@ describe('the alert', () => {
     expect(scene.run(2).firing).toEqual(['KafkaBrokerDegraded'])
     const [words] = scene.alerts.map((alert) => alertTextOf(alert, scene.state))
     expect(words?.text).toContain('Broker 3 responds, but has not answered')
-    expect(words?.advice).toContain('sends no more such requests')
+    expect(words?.advice).toContain('asks again')
     expect(headlineOf(scene.answer().run(1).state).level).toBe('ok')
     expect(scene.run(80, 10).firing).toEqual([])
   })

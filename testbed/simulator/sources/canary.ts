@@ -9,6 +9,8 @@ const replicationDeadlineMs = 2_000
 const writeDeadlineMs = 3_000
 /** The canary retries a write that an old leader rejects, and counts a failure only after this long. */
 const leaderChangeMs = 2_000
+/** The gate repeats a write after 10 s, and waits 3 s for the response. */
+const confirmedAfterMs = 13_000
 const keptAttempts = 90
 
 interface Writer {
@@ -33,6 +35,7 @@ export class CanaryFacts {
   readonly #cluster: Cluster
   readonly #brokers: BrokerFacts
   readonly #writers = new Map<number, Writer>()
+  #now = 0
 
   constructor(cluster: Cluster, brokers: BrokerFacts) {
     this.#cluster = cluster
@@ -47,6 +50,7 @@ export class CanaryFacts {
   write(at: number): void {
     const leaders = this.#brokers.lastTopology?.partitions.leader
     if (leaders === undefined) return
+    this.#now = at
     this.hasLeaderMoved = false
     const partitions = this.#brokers.listed
     for (const { id } of this.#cluster.brokers) {
@@ -91,13 +95,20 @@ export class CanaryFacts {
     return write === 'ok' ? { partition, error: undefined, afterMs: 0 } : fails('storage_error')
   }
 
-  #finish(writer: Writer, { partition, error }: Outcome, at: number, acknowledged: readonly number[] = []): void {
+  #finish(
+    writer: Writer,
+    { partition, error, afterMs }: Outcome,
+    at: number,
+    acknowledged: readonly number[] = [],
+  ): void {
     const sentAt = writer.isOverdue ? at : (writer.sentAt ?? at)
     const isOk = error === undefined
     const attempt: CanaryAttempt = {
       partition,
       sentAt: instantAt(sentAt),
       error,
+      ...(afterMs === writeDeadlineMs && { mayBeLost: true }),
+      ...(writer.isOverdue && error === 'no_response' && { isSkipped: true }),
       produceMs: isOk ? at - sentAt + 5 : undefined,
       consumeMs: isOk ? 2 : undefined,
       pingMs: error === 'unreachable' ? undefined : 1,
@@ -119,7 +130,9 @@ export class CanaryFacts {
     const byBroker = new Map<number, CanaryBroker>()
     for (const [id, { attempts, partitions, sentAt }] of this.#writers) {
       if (attempts.length === 0 && partitions.length === 0) continue
-      byBroker.set(id, { attempts, partitions, unansweredSince: sentAt === undefined ? undefined : instantAt(sentAt) })
+      const unansweredSince = sentAt === undefined ? undefined : instantAt(sentAt)
+      const isConfirmed = sentAt !== undefined && this.#now - sentAt >= confirmedAfterMs
+      byBroker.set(id, { attempts, partitions, unansweredSince, ...(isConfirmed && { isConfirmed }) })
     }
     const topicState = this.#brokers.listed.some(({ topic }) => topic === canaryTopic) ? 'present' : 'missing'
     return { topic: canaryTopic, topicState, intervalMs: stepMs, byBroker, lostRecords: 0 }

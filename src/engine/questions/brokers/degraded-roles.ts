@@ -6,6 +6,7 @@ import { suspectedRows } from '../../subjects/partitions/stalls.ts'
 import type { Situation } from '../../situation.ts'
 import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
+import { hasStuckRequest } from '../../subjects/brokers/standing.ts'
 import { canaryRows } from '../canary/results.ts'
 
 export interface Roles {
@@ -26,6 +27,21 @@ export function rolesOf(situation: Situation, id: number, degraded: DegradedBrok
   const hangs = degraded.reason === 'not_writing' || downReasonOf(situation.judgement, id) === 'hung'
   const fails = hangs || roles.leadsStalled || roles.leadsUnderMinIsr
   return { hangs, leaderWrites: fails ? 'fail' : leaderWritesOf(situation, id, degraded), ...roles }
+}
+
+/** Whether only the canary's unanswered writes point to this broker. The network may have lost them all. */
+export function lacksSecondSign({ judgement, history }: Situation, id: number, roles: Roles): boolean {
+  const { brokers, canary, degradation, outOfSync } = judgement
+  if (degradation?.brokers.get(id)?.reason !== 'not_writing') return false
+  const isSeenByOthers =
+    roles.blocksOthers ||
+    roles.leadsStalled ||
+    history.degradation.causes.has(id) ||
+    (outOfSync?.get(id)?.dropped ?? 0) > 0 ||
+    [...(canary?.failing.values() ?? [])].some(({ followers }) => followers.includes(id))
+  const blocksOtherRequests = downReasonOf(judgement, id) === 'hung' || hasStuckRequest(brokers.get(id))
+  const reportsDiskError = history.canary.writes.get(id)?.last?.error === 'storage_error'
+  return !isSeenByOthers && !blocksOtherRequests && !reportsDiskError
 }
 
 /**

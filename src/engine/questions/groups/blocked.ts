@@ -2,7 +2,7 @@
  * Lists the groups that Kafka holds up: the stalled ones, and those whose consumers read a partition that takes no
  * writes. These are the diagnoses `stalled` and `waiting_for_kafka`, without the cost of judging every group.
  */
-import { findRow, topicsByName } from '../../../model/facts/topology.ts'
+import { findRow, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { partitionAt } from '../../subjects/groups/pasts.ts'
@@ -37,20 +37,26 @@ const withWaiting = memoize(
     stalled: readonly StalledGroup[] | undefined,
   ): readonly BlockedGroup[] | undefined => {
     const stalledIds = new Set(stalled?.map(({ id }) => id))
+    const isBlocked = (row: number): boolean => isUnwritable(health, row)
     const waiting: BlockedGroup[] = []
     for (const [id, use] of byId) {
       if (stalledIds.has(id) || use.usedAt === undefined || hasNoConsumers(use, use.seenAt)) continue
-      if (use.topics.some((topic) => readsUnwritable(topic, health))) waiting.push({ id })
+      if (use.topics.some((topic) => readsAny(topic, health.layout, isBlocked))) waiting.push({ id })
     }
     return waiting.length === 0 ? stalled : [...(stalled ?? []), ...waiting]
   },
 )
 
-function readsUnwritable({ topic, isDropped, pasts, firstRow, endRow }: TopicUse, health: PartitionHealth): boolean {
-  const current = topicsByName(health.layout).get(topic)
+/** Whether the group reads a partition of this topic whose row in `layout` passes the test. */
+export function readsAny(
+  { topic, isDropped, pasts, firstRow, endRow }: TopicUse,
+  layout: Layout,
+  includes: (row: number) => boolean,
+): boolean {
+  const current = topicsByName(layout).get(topic)
   if (current === undefined || isDropped) return false
   for (let row = firstRow; row < endRow; row++) {
-    if (isUnwritable(health, findRow(health.layout, current, partitionAt(pasts, row)))) return true
+    if (includes(findRow(layout, current, partitionAt(pasts, row)))) return true
   }
   return false
 }

@@ -8,7 +8,8 @@ import { hasStuckRequest, type Broker } from '../../subjects/brokers/standing.ts
 import { lostQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
-type BrokersKind = 'brokers_down' | 'brokers_unknown' | 'brokers_unregistered' | 'brokers_degraded'
+type BrokersKind =
+  'brokers_down' | 'brokers_unknown' | 'brokers_unregistered' | 'brokers_degraded' | 'request_unanswered'
 type CountedKind = 'reassigning' | 'leaderless' | 'offline_replicas' | 'under_replicated' | 'stalled'
 type PlainKind = 'quorum_lost' | 'quorum_suspect' | 'isr_unknown' | 'leaders_disputed' | 'turn'
 
@@ -46,6 +47,7 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
     counted('offline_replicas', replication?.offlineReplicas) ??
     counted('under_replicated', replication?.underReplicated) ??
     ofBrokers('brokers_degraded', (broker) => broker.degraded !== undefined || hasStuckRequest(broker)) ??
+    ofBrokers('request_unanswered', ({ unanswered }) => unanswered?.isNoticed === true && !unanswered.isLoneFetch) ??
     // All replicas still count as in sync during the first seconds of a stall.
     counted('stalled', stalls?.rows.length) ??
     when('turn', turns.some(isHeld))

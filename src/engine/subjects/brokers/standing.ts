@@ -117,9 +117,9 @@ export function hasStuckRequest(broker: Broker | undefined): boolean {
   return broker?.unanswered?.isStuck === true
 }
 
-/** Whether a stuck request explains why the broker's offsets are missing. */
-export function hasStuckOffsets(broker: Broker | undefined): boolean {
-  return hasStuckRequest(broker) && broker?.unanswered?.hidesOffsets === true
+/** Whether an unanswered request explains why the broker's offsets are missing. */
+export function hasUnansweredOffsets(broker: Broker | undefined): boolean {
+  return broker?.unanswered?.isNoticed === true && broker.unanswered.hidesOffsets
 }
 
 /** This function defines what "can take over" means, for the margins, may-stop, the restart plan and the next steps. */

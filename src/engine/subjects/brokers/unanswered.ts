@@ -3,18 +3,26 @@ import type { Liveness } from '../../../model/facts/liveness.ts'
 import { offsetsLaneSubjects, type RequestSubject, type UnansweredRequest } from '../../../model/facts/unanswered.ts'
 
 /** By then the probes have noticed a pause or a cut, which delays every request. */
-const stuckAfterMs = 5_000
+const noticeAfterMs = 5_000
 /** After a pause or a cut, a broker works off its queue, and each connection has its own retransmission timer. */
 const returnGraceMs = 10_000
 
 const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(offsetsLaneSubjects)
 
-/** A broker's oldest unanswered request. */
-export interface Unanswered extends UnansweredRequest {
+/** A broker's oldest unanswered request. A Fetch comes last, because it may have been lost long ago. */
+export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'> {
   /** The broker has kept responding to probes, so neither a pause nor a cut explains the wait. */
+  readonly isNoticed: boolean
+  /** Nor does a loss in the network explain it. */
   readonly isStuck: boolean
+  /** A Fetch is not repeated, so a lost one can stay for a day. By itself it says nothing about the broker. */
+  readonly isLoneFetch: boolean
+  /** `mono` ms from which the alert's wait counts, so that the time for the repeat does not delay the alert. */
+  readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */
   readonly hidesOffsets: boolean
+  /** The same for the groups that it coordinates. Before Kafka 4.1, `hidesOffsets` hides them too. */
+  readonly hidesGroups: boolean
 }
 
 /** `now` is in `mono` ms. */
@@ -24,13 +32,22 @@ export function judgeUnanswered(
   now: number,
 ): Unanswered | undefined {
   const requests = unanswered?.get(address) ?? []
-  const [oldest] = requests
+  const oldest = requests.find(({ subject }) => subject !== 'records') ?? requests[0]
   if (oldest === undefined) return undefined
   const target = targets.get(address)
-  const hasKeptResponding = target?.up === true && now - (target.returnedAt ?? -Infinity) >= returnGraceMs
+  const respondsFrom = target?.up === true ? (target.returnedAt ?? -Infinity) + returnGraceMs : Infinity
+  const noticedAt = Math.max(respondsFrom, oldest.since + noticeAfterMs)
+  const isNoticed = now >= noticedAt
+  const isConfirmed = requests.some((request) => request.isConfirmed)
+  const isFetch = oldest.subject === 'records'
   return {
-    ...oldest,
-    isStuck: hasKeptResponding && now - oldest.since >= stuckAfterMs,
-    hidesOffsets: requests.some(({ subject }) => inOffsetsLane.has(subject)),
+    subject: oldest.subject,
+    since: oldest.since,
+    isNoticed,
+    isStuck: isNoticed && isConfirmed,
+    isLoneFetch: isFetch && !isConfirmed,
+    heldSince: isNoticed && !isFetch ? noticedAt : undefined,
+    hidesOffsets: requests.some(({ subject, withholdsOffsets }) => withholdsOffsets ?? inOffsetsLane.has(subject)),
+    hidesGroups: requests.some(({ subject }) => subject === 'coordinator'),
   }
 }

@@ -36,6 +36,8 @@ export interface CanaryFailure {
   readonly since: number
   /** The state of the canary's own replicas explains the failure, so it says nothing about other topics. */
   readonly isOwn?: true
+  /** If the failure had to be confirmed: when it would otherwise have been reported, in `mono` ms. */
+  readonly heldSince?: number
 }
 
 export interface CanaryVerdict {
@@ -44,6 +46,8 @@ export interface CanaryVerdict {
   readonly verified: readonly number[]
   /** Leader's broker id -> why writes through it fail, for longer than an ordinary leader change takes. */
   readonly failing: ReadonlyMap<number, CanaryFailure>
+  /** The brokers that would be failing, but one request that the network has lost would explain it. Never empty. */
+  readonly unconfirmed?: readonly number[]
   /** Broker id -> Unix ms since which it has been much slower than its peers, for a minute or more. */
   readonly slow: ReadonlyMap<number, number>
   /** The brokers that are up and lead no partition of the topic. */
@@ -73,17 +77,21 @@ export function judgeCanary(
 ): CanaryVerdict | undefined {
   if (view.canary === undefined) return undefined
   const canary = view.canary.value
-  const outcomes = lastOutcomes(history, view, cluster, now)
+  const outcomes = observedOutcomes(history, view, cluster, now)
   const failing = new Map<number, CanaryFailure>()
+  const unconfirmed: number[] = []
   for (const [id, writes] of history.writes) {
     const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, cluster, now) : undefined
-    if (failure !== undefined) failing.set(id, failure)
+    if (failure === undefined) continue
+    if (writes.failures?.doubt === undefined) failing.set(id, failure)
+    else unconfirmed.push(id)
   }
   const isUp = (id: number): boolean => cluster.brokers.get(id)?.state === 'up'
   return {
     topic: canary.topic,
     verified: [...outcomes.keys()].filter((id) => outcomes.get(id) === true && isUp(id)).sort((a, b) => a - b),
     failing,
+    ...(unconfirmed.length > 0 && { unconfirmed }),
     slow: new Map([...slowBrokers(history.suspects, now)].filter(([id]) => isUp(id))),
     uncovered: uncoveredBrokers(view, cluster.brokers) ?? [],
     setupProblem: setupProblemOf(canary, history),
@@ -92,9 +100,20 @@ export function judgeCanary(
 
 /**
  * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it leads no
- * partition of the topic any more, if its outcome is outdated, or if a setup problem prevented the write.
+ * partition of the topic any more, if its outcome is outdated or in doubt, or if a setup problem or the gate prevented
+ * the write.
  */
 export function lastOutcomes(
+  history: CanaryHistory,
+  view: View,
+  cluster: ProbedCluster,
+  now: Instant,
+): ReadonlyMap<number, boolean> {
+  const observed = [...observedOutcomes(history, view, cluster, now)]
+  return new Map(observed.filter(([id]) => history.writes.get(id)?.failures?.doubt === undefined))
+}
+
+function observedOutcomes(
   { writes }: CanaryHistory,
   view: View,
   { topology, brokers }: ProbedCluster,
@@ -109,7 +128,7 @@ export function lastOutcomes(
     const isOverdue = unansweredSince !== undefined && at.mono - unansweredSince.mono >= minFailureMs
     const isRecent = last !== undefined && now.mono - last.sentAt.mono <= canary.intervalMs + maxOutcomeDelayMs
     if (isOverdue) outcomes.set(id, false)
-    else if (isRecent) outcomes.set(id, last.error === undefined)
+    else if (isRecent && canary.byBroker.get(id)?.isWithheld !== true) outcomes.set(id, last.error === undefined)
   }
   return outcomes
 }
@@ -135,7 +154,13 @@ function lastingFailure(
   const cause = causeOf(id, error, { view, cluster, now, wasHanging: failures?.isHanging === true, isDelayed })
   const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, cluster) : []
   const from = cause === 'leader_not_writing' ? (failures?.notWritingSince ?? since) : since
-  const failure = { cause, followers, since: from.wall + clockStepMs(from, now) }
+  const doubtedSince = failures?.cause === cause ? failures.doubtedSince : undefined
+  const failure = {
+    cause,
+    followers,
+    since: from.wall + clockStepMs(from, now),
+    ...(doubtedSince !== undefined && { heldSince: doubtedSince + minFailureMs }),
+  }
   return isOwnFailure(id, failure, last, view, cluster) ? { ...failure, isOwn: true } : failure
 }
 

@@ -12,6 +12,7 @@ import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/
 import type { Instant } from '../../../model/time/instant.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { canaryPartitions, causeOf, type CanaryCause, type OutageError, type ProbedCluster } from './causes.ts'
+import { isFaultConfirmed } from './confirmation.ts'
 import { nextSuspects, withSamples, type LatencySample, type Suspects } from './latency.ts'
 import { runsUnseen } from '../brokers/brokers.ts'
 
@@ -32,6 +33,10 @@ interface FailureRun {
   readonly isHanging: boolean
   /** `mono` ms until which a slow round trip explains that the last write has no response. */
   readonly delayedUntil: number
+  /** Set while one lost request would explain the whole run. Its skipped intervals count only once that is ruled out. */
+  readonly doubt: { readonly skipped: number } | undefined
+  /** `mono` ms at which the first attempt with this cause was sent, if the run was in doubt then. */
+  readonly doubtedSince: number | undefined
 }
 
 /** The recent writes through one broker. */
@@ -139,10 +144,13 @@ function withAttempts(
   const added = newAttempts(broker, totals)
   const failed = { ...totals.failed }
   let { failures } = writes
-  for (const attempt of added) {
-    failures = nextFailures(id, failures, attempt, inputs)
-    if (failures !== undefined) failed[failures.cause] = (failed[failures.cause] ?? 0) + 1
+  const advanceTo = (next: FailureRun | undefined): FailureRun | undefined => {
+    if (next !== undefined) failed[next.cause] = (failed[next.cause] ?? 0) + provenCount(next) - provenCount(failures)
+    return next
   }
+  for (const attempt of added) failures = advanceTo(nextFailures(id, failures, attempt, inputs))
+  if (failures?.doubt !== undefined && isFaultConfirmed(id, inputs.view, inputs.cluster))
+    failures = advanceTo({ ...failures, doubt: undefined })
   const succeeded = added.filter(({ error }) => error === undefined)
   const seconds = (step: 'produceMs' | 'consumeMs'): readonly number[] =>
     succeeded.flatMap(({ [step]: ms }) => (ms === undefined ? [] : [ms / 1_000]))
@@ -175,9 +183,10 @@ const slowPingMs = 1_000
 function nextFailures(
   id: number,
   before: FailureRun | undefined,
-  { error, sentAt, pingMs }: CanaryAttempt,
+  attempt: CanaryAttempt,
   inputs: Inputs,
 ): FailureRun | undefined {
+  const { error, sentAt, pingMs } = attempt
   if (error === undefined || isSetupError(error)) return undefined
   const { since = sentAt, count = 0, isHanging: wasHanging = false } = before ?? {}
   let delayedUntil = before?.delayedUntil ?? -Infinity
@@ -188,5 +197,18 @@ function nextFailures(
   // This write may have waited for the follower too, before the leader failed.
   const earliest = before?.cause === 'waiting_for_follower' ? inputs.now : sentAt
   const notWritingSince = mayNotWrite ? (before?.notWritingSince ?? earliest) : undefined
-  return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil }
+  const doubt = nextDoubt(before, attempt)
+  const doubtedSince = before?.cause === cause ? before.doubtedSince : doubt && sentAt.mono
+  return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil, doubt, doubtedSince }
+}
+
+/** An error that Kafka reports ends the doubt, and so does a second attempt that is sent and fails. */
+function nextDoubt(before: FailureRun | undefined, { mayBeLost, isSkipped }: CanaryAttempt): FailureRun['doubt'] {
+  if (mayBeLost !== true) return undefined
+  if (before === undefined) return { skipped: isSkipped === true ? 1 : 0 }
+  return before.doubt !== undefined && isSkipped === true ? { skipped: before.doubt.skipped + 1 } : undefined
+}
+
+function provenCount(run: FailureRun | undefined): number {
+  return run === undefined ? 0 : run.count - (run.doubt?.skipped ?? 0)
 }

@@ -66,7 +66,7 @@ export function nextConditions(
     if (reading.restartsTimer === true) return entry
     if (holds === undefined) return { ...entry, heldSince: previous?.heldSince, since: previous?.since }
     if (!holds) return entry
-    const heldSince = previous?.heldSince ?? now.mono
+    const heldSince = previous?.heldSince ?? Math.min(reading.heldSince ?? Infinity, now.mono)
     // A partition's start time is on the wall clock, and that clock may have been adjusted since. So use the start time
     // only if it lies between `heldSince` and now.
     const began = from === undefined ? heldSince : from - now.wall + now.mono

@@ -66,6 +66,8 @@ export interface Reading {
   readonly holds: boolean | undefined
   /** Unix ms at which the fault began, if known. */
   readonly from?: number | undefined
+  /** For a fault that had to be confirmed: when it was first observed (`mono` ms). Its wait counts from then. */
+  readonly heldSince?: number | undefined
   /** Replaces the wait of the kind. */
   readonly waitSeconds?: number
   /** Set if a fault that is overdue must remain so, although `waitSeconds` has not passed. */

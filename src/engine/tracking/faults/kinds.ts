@@ -909,6 +909,12 @@ export const faultKinds = {
     runbook: 'KafkaHaSourceStale',
     forStop: { coveredBy: 'replicating' },
   },
+  canary_unanswered: {
+    ...unknown,
+    detect: unknowns.canaryUnanswered,
+    runbook: 'KafkaBrokerDegraded',
+    forStop: { blocks: 'other_brokers', clause: 'a request of the canary is unanswered' },
+  },
   // These two are notes, because a permanent cause must not hide warnings from the headline.
   stalls_unwatched: {
     ...note,

@@ -68,13 +68,21 @@ export function brokerUnregistered({ view, judgement: { brokers, controller, reg
   })
 }
 
-export function brokerDegraded({ judgement: { brokers, degradation } }: Measured): Readings {
-  return [...brokers].map(([id, { unanswered }]) => {
+export function brokerDegraded({ judgement: { brokers, degradation, canary } }: Measured): Readings {
+  return [...brokers].map(([id, { unanswered }]): Reading => {
+    const broker = String(id)
     const isDegraded = degradation?.brokers.has(id)
-    if (unanswered === undefined || isDegraded === true) return { broker: String(id), holds: isDegraded }
-    // A broker that now misses its probes too has not recovered.
-    return { broker: String(id), holds: unanswered.isStuck ? true : undefined }
+    if (isDegraded === true || unanswered?.isStuck === true)
+      return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id)]) }
+    // A request that is not confirmed, or whose broker now misses its probes too, shows no recovery either.
+    const isInDoubt = unanswered?.isLoneFetch === false || canary?.unconfirmed?.includes(id) === true
+    return { broker, holds: isInDoubt ? undefined : isDegraded }
   })
+}
+
+function firstObserved(signs: readonly (Pick<Reading, 'heldSince'> | undefined)[]): number | undefined {
+  const times = signs.flatMap((sign) => sign?.heldSince ?? [])
+  return times.length === 0 ? undefined : Math.min(...times)
 }
 
 /** The wait while the replicas' progress cannot be read. It allows for a long catch-up. */
@@ -141,13 +149,15 @@ const canaryStallCauses: ReadonlySet<CanaryCause> = new Set([
  * kind, with its own waits and its own exemption during maintenance.
  */
 export function writesStalled({ judgement: { stalls, canary, health, partitions } }: Measured): Readings {
-  const isCanaryStalled = [...(canary?.failing.values() ?? [])].some(
+  const canaryStalls = [...(canary?.failing.values() ?? [])].filter(
     ({ cause, isOwn }) => canaryStallCauses.has(cause) && isOwn !== true,
   )
   const counts = (row: number): boolean =>
     health?.state[row] !== states.underMinIsr &&
     !(isRowOf(partitions?.canary, row) && health?.writes[row] === writeStates.ok)
-  return [{ holds: isCanaryStalled || stalls?.rows.some(counts) }]
+  const holds = canaryStalls.length > 0 || stalls?.rows.some(counts)
+  if (holds === false && canary?.unconfirmed !== undefined) return [{ holds: undefined }]
+  return [{ holds, heldSince: firstObserved(canaryStalls) }]
 }
 
 /** Leaves out partitions that never accepted writes with acks=all, which is a configuration and not an outage. */

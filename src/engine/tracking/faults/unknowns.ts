@@ -7,7 +7,7 @@ import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certi
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
-import { hasStuckOffsets } from '../../subjects/brokers/standing.ts'
+import { hasUnansweredOffsets } from '../../subjects/brokers/standing.ts'
 import type { Unanswered } from '../../subjects/brokers/unanswered.ts'
 import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
 import { minIsrUnknown, neededInSync } from '../../subjects/partitions/min-isr.ts'
@@ -171,22 +171,34 @@ export function writesUnproven(situation: Watched): readonly Detection<UnprovenW
   const brokers = situation.judgement.unreadLeaders
   const areFewSilent = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
   // `request_unanswered` then states the doubt, with its cause.
-  const isExplained = brokers.length > 0 && brokers.every((id) => hasStuckOffsets(situation.judgement.brokers.get(id)))
+  const isExplained =
+    brokers.length > 0 && brokers.every((id) => hasUnansweredOffsets(situation.judgement.brokers.get(id)))
   return [
     { holds: true, isShown: !isExplained, brokers, detail: { areFewSilent, omitted: omittedPartitions(situation) } },
   ]
 }
 
-/** A request that is late but not yet stuck is unknown: it blocks stops, and is not shown. */
+/** A request that is late but not yet stuck is unknown. It blocks stops even before it is shown. */
 export function requestUnanswered(situation: Watched): readonly Detection<Unanswered>[] {
   const { brokers, unreadLeaders } = situation.judgement
   return [...brokers].flatMap(([id, { state, unanswered }]): readonly Detection<Unanswered>[] => {
     if (state !== 'up' || unanswered === undefined) return []
     const hidesWrites = unanswered.hidesOffsets && unreadLeaders.includes(id) && writesGapOf(situation) === 'unread'
     const holds = unanswered.isStuck ? true : undefined
-    const severity = hidesWrites ? 'unknown' : 'warning'
-    return [{ subject: { broker: String(id) }, holds, severity, brokers: [id], detail: unanswered }]
+    const fault = {
+      subject: { broker: String(id) },
+      holds,
+      isShown: unanswered.isNoticed,
+      brokers: [id],
+      detail: unanswered,
+    } as const
+    if (unanswered.isLoneFetch) return [{ ...fault, severity: 'note', allowsStops: true }]
+    return [{ ...fault, severity: hidesWrites ? 'unknown' : 'warning' }]
   })
+}
+
+export function canaryUnanswered({ judgement: { canary } }: Situation): readonly Detection[] {
+  return canary?.unconfirmed === undefined ? [] : [{ ...present, brokers: canary.unconfirmed }]
 }
 
 export interface SomePartitions extends Pick<Partitions, 'layout'> {

@@ -1,0 +1,86 @@
+/** A request of the canary that gets no response: lost in the network, or blocked in the broker. */
+import { expect, it } from 'vitest'
+import { degradedAdvice } from '../../../src/answers/advice/replication-faults.ts'
+import { headlineOf } from '../../../src/answers/status/findings.ts'
+import { canaryOutcomes } from '../../../src/engine/questions/canary/results.ts'
+import { hasOutage } from '../../../src/engine/tracking/faults/faults.ts'
+import { lacksSecondSign, rolesOf } from '../../../src/engine/questions/brokers/degraded-roles.ts'
+import type { CanaryError } from '../../../src/model/facts/canary.ts'
+import { down } from '../../../testbed/scenes/facts.ts'
+import { CanaryScene, only } from '../../support/canary-scene.ts'
+
+/** One request to broker 2 fails, and the following intervals wait for it. */
+function lose(scene: CanaryScene, error: CanaryError, seconds: number): CanaryScene {
+  return wait(scene.play(1, only(2, { error, mayBeLost: true })), error, seconds - 1)
+}
+
+function wait(scene: CanaryScene, error: CanaryError, seconds: number): CanaryScene {
+  return scene.play(seconds, only(2, { error, mayBeLost: true, isSkipped: true }))
+}
+
+function confirmed(): CanaryScene {
+  const scene = lose(healthy(), 'no_response', 12)
+  scene.gates[2] = { isConfirmed: true }
+  return scene
+}
+
+const healthy = (): CanaryScene => new CanaryScene().play(20)
+const failures = ({ state }: CanaryScene) => state.history.canary.totals.get(2)?.failed
+const overdue = ({ state }: CanaryScene) =>
+  state.conditions.flatMap((each) => (each.isOverdue === true ? [each.condition] : []))
+
+it.each(['no_response', 'not_read_back', 'unreachable'] as const)(
+  'one lost request is unknown, however often: %s',
+  (error) => {
+    const scene = healthy()
+    for (let losses = 1; losses <= 7; losses++) {
+      const { state } = lose(scene, error, 11)
+      expect(headlineOf(state).level).toBe('unknown')
+      expect(scene.verdict).toMatchObject({ verified: [1, 3], unconfirmed: [2] })
+      expect([hasOutage(state), canaryOutcomes(state).get(2), degradedAdvice(state), overdue(scene)]).toEqual([
+        false,
+        undefined,
+        [],
+        [],
+      ])
+      expect(scene.play(1).verdict?.verified).toEqual([1, 2, 3])
+      expect(Object.values(failures(scene) ?? {})).toEqual([losses])
+    }
+  },
+)
+
+it('a confirmed hang alerts as if it had never been in doubt, and every interval counts', () => {
+  const scene = confirmed()
+  expect(overdue(wait(scene, 'no_response', 20))).toEqual([])
+  expect(overdue(wait(scene, 'no_response', 1))).toEqual(['broker_degraded'])
+  expect(overdue(wait(scene, 'no_response', 14))).toEqual(['broker_degraded'])
+  expect(overdue(wait(scene, 'no_response', 1))).toEqual(['broker_degraded', 'writes_stalled'])
+  expect(failures(scene)).toEqual({ leader_not_writing: 48 })
+})
+
+it('a second read that fails confirms the first', () => {
+  const scene = lose(lose(healthy(), 'not_read_back', 11), 'not_read_back', 1)
+  expect(scene.verdict?.failing.get(2)?.cause).toBe('not_read_back')
+  expect(failures(scene)).toEqual({ not_read_back: 12 })
+})
+
+it('a write that waits for the broker as a follower confirms it at once', () => {
+  const skipped = { error: 'no_response', mayBeLost: true, isSkipped: true } as const
+  const scene = lose(healthy(), 'no_response', 2).play(1, (id) => (id === 2 ? skipped : { error: 'not_replicated' }))
+  expect(scene.verdict?.failing.get(2)?.cause).toBe('leader_not_writing')
+})
+
+it('a withheld write is neither verified nor failed', () => {
+  const scene = healthy()
+  scene.gates[2] = { isWithheld: true }
+  expect(scene.play(1, only(2, 'none')).verdict).toMatchObject({ verified: [1, 3], failing: new Map() })
+})
+
+it("the canary's own repeat is no second sign, but a probe that hangs is", () => {
+  const scene = wait(confirmed(), 'no_response', 30)
+  const lacksSign = ({ state }: CanaryScene): boolean =>
+    lacksSecondSign(state, 2, rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 }))
+  expect(lacksSign(scene)).toBe(true)
+  scene.probes[2] = down('hung')
+  expect(lacksSign(wait(scene, 'no_response', 5))).toBe(false)
+})
