@@ -39,6 +39,8 @@ export interface Outcome {
   readonly attempt: CanaryAttempt
   /** The broker no longer leads some of the partitions. */
   readonly hasLeaderMoved?: boolean
+  /** The gate did not let the write or its read pass, so the attempt says nothing about the broker. */
+  readonly isWithheld?: boolean
   /** A quota was exceeded, and the broker ignores the connection for this long. */
   readonly throttleTimeMs?: number
 }
@@ -50,6 +52,7 @@ interface PartitionResult {
   readonly partition: number
   readonly error: CanaryError | undefined
   readonly detail?: string
+  readonly mayBeLost?: true
 }
 
 interface Written extends AcknowledgedRecord {
@@ -68,7 +71,8 @@ export async function attemptWrite(
   const prepared = await connection.prepare(deadlines.connectMs, deadlines.writeMs)
   if (!prepared.ok) {
     const { failure } = prepared
-    return { attempt: failedAttempt(partition, startedAt, errorOfFailure(failure, 'unreachable'), failure.detail) }
+    const error = errorOfFailure(failure, 'unreachable')
+    return { attempt: { ...failedAttempt(partition, startedAt, error, failure.detail), ...doubtOf(failure) } }
   }
 
   const sentAt = clock()
@@ -81,7 +85,10 @@ export async function attemptWrite(
     const { failure } = produced
     const isStuckInWrite = failure.reason === 'hung' && failure.isUnsent !== true
     const error = errorOfFailure(failure, isStuckInWrite ? 'no_response' : 'unreachable')
-    return { attempt: { ...failedAttempt(partition, sentAt, error, failure.detail), pingMs } }
+    return {
+      attempt: { ...failedAttempt(partition, sentAt, error, failure.detail), pingMs, ...doubtOf(failure) },
+      isWithheld: wasWithheld(failure, connection),
+    }
   }
 
   const times = { sentAt: sentAt.mono, acknowledgedAt: clock().mono }
@@ -126,8 +133,18 @@ export async function attemptWrite(
       ...(written.length > 0 && { acknowledgement }),
     },
     hasLeaderMoved: results.some(({ error }) => error === 'no_leader'),
+    isWithheld: read.isWithheld === true && refused.length === 0,
     throttleTimeMs: read.throttleTimeMs,
   }
+}
+
+/** A proxy or a firewall can drop or reset any one connection. */
+function doubtOf({ reason }: Failure): Pick<CanaryAttempt, 'mayBeLost'> {
+  return reason === 'hung' || reason === 'closed' ? { mayBeLost: true } : {}
+}
+
+function wasWithheld({ isUnsent }: Failure, connection: CanaryConnection): boolean {
+  return isUnsent === true && connection.isWithheld
 }
 
 export function failedAttempt(partition: number, sentAt: Instant, error: CanaryError, detail: string): CanaryAttempt {
@@ -151,6 +168,7 @@ async function readBack(
   readonly stored: readonly Written[]
   readonly results: readonly PartitionResult[]
   readonly throttleTimeMs: number
+  readonly isWithheld?: boolean
 }> {
   const allFailed = (error: CanaryError, detail: string, throttleTimeMs = 0) => ({
     stored: written,
@@ -162,10 +180,9 @@ async function readBack(
   const fetched = await fetch(setup, connection, written)
   if (!fetched.ok) {
     const { failure } = fetched
-    return allFailed(
-      errorOfFailure(failure, failure.reason === 'hung' ? 'not_read_back' : 'unreachable'),
-      failure.detail,
-    )
+    const error = errorOfFailure(failure, failure.reason === 'hung' ? 'not_read_back' : 'unreachable')
+    const results = written.map(({ partition }) => ({ partition, error, detail: failure.detail, ...doubtOf(failure) }))
+    return { stored: written, results, throttleTimeMs: 0, isWithheld: wasWithheld(failure, connection) }
   }
   const { partitions, throttleTimeMs } = fetched.value
   if (throttleTimeMs > 0 && partitions.length === 0)

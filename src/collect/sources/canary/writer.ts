@@ -3,7 +3,8 @@
  * independent, so a broker that hangs delays no other.
  *
  * An interval in which nothing can be sent counts as a failed attempt. Otherwise an outage of an hour would count as one
- * failure among the successes, and the availability would hardly change.
+ * failure among the successes, and the availability would hardly change. If the interval only waits for a response
+ * (`mayBeLost`), the engine counts it once the fault is confirmed.
  */
 import type { CanaryAttempt, CanaryBroker, CanaryError } from '../../../model/facts/canary.ts'
 import type { Instant } from '../../../model/time/instant.ts'
@@ -24,6 +25,7 @@ export interface Obstacle {
   readonly partition: number
   readonly error: CanaryError
   readonly detail: string
+  readonly mayBeLost?: true | undefined
 }
 
 export interface Writes {
@@ -59,6 +61,7 @@ export class CanaryWriter {
   #timer: NodeJS.Timeout | undefined
   #isRunning = false
   #isClosed = false
+  #isWithheld = false
   /** When the last attempt began. All times are in `mono` ms. */
   #startedAt = -Infinity
   #pause: (Obstacle & { readonly until: number }) | undefined
@@ -75,9 +78,12 @@ export class CanaryWriter {
     this.#dropOldAttempts()
     const task = this.#task
     if (task === undefined && this.#attempts.length === 0) return undefined
+    const connection = this.#link?.connection
     return {
       attempts: this.#attempts,
-      unansweredSince: this.#link?.connection.unansweredSince,
+      unansweredSince: connection?.unansweredSince,
+      ...(connection?.isConfirmed === true && { isConfirmed: true }),
+      ...(this.#isWithheld && { isWithheld: true }),
       partitions: task === undefined ? [] : 'error' in task ? [task.partition] : [...task.partitions.keys()],
     }
   }
@@ -111,6 +117,7 @@ export class CanaryWriter {
     const now = this.#setup.clock()
     this.#startedAt = now.mono
     this.#isRunning = true
+    this.#isWithheld = false
     try {
       if ('error' in task) this.#record([skipped(task, now)])
       else await this.#write(task, now)
@@ -131,8 +138,16 @@ export class CanaryWriter {
       return
     }
     if (connection.isBusy) return
-    const { attempt, hasLeaderMoved, throttleTimeMs = 0 } = await attemptWrite(this.#setup, connection, task.partitions)
-    if (this.#isClosed) return
+    this.#isWithheld = connection.isWithheld
+    if (this.#isWithheld) return
+    const {
+      attempt,
+      hasLeaderMoved,
+      isWithheld = false,
+      throttleTimeMs = 0,
+    } = await attemptWrite(this.#setup, connection, task.partitions)
+    this.#isWithheld = isWithheld
+    if (this.#isClosed || isWithheld) return
     const { partition, error, detail = '' } = attempt
     const endedAt = this.#setup.clock().mono
     if (error === 'denied') this.#pause = { partition, error, detail, until: endedAt + deniedPauseMs }
@@ -174,20 +189,26 @@ export class CanaryWriter {
   #obstacle(connection: CanaryConnection, { partitions }: Writes, now: Instant): Obstacle | undefined {
     const [partition = 0] = partitions.keys()
     if (connection.unansweredSince !== undefined)
-      return { partition, error: 'no_response', detail: 'an earlier write is still unanswered' }
+      return { partition, error: 'no_response', detail: 'an earlier write is still unanswered', mayBeLost: true }
     if (connection.isReadOverdue)
-      return { partition, error: 'not_read_back', detail: 'an earlier read is still unanswered' }
+      return { partition, error: 'not_read_back', detail: 'an earlier read is still unanswered', mayBeLost: true }
     return this.#pause !== undefined && now.mono < this.#pause.until ? this.#pause : undefined
   }
 
   /** The whole intervals that passed while a failed attempt was waiting. */
-  #missedDuring({ partition, sentAt, error, detail = '' }: CanaryAttempt, endedAt: number): readonly CanaryAttempt[] {
+  #missedDuring(
+    { partition, sentAt, error, detail = '', mayBeLost }: CanaryAttempt,
+    endedAt: number,
+  ): readonly CanaryAttempt[] {
     if (error === undefined) return []
     const intervalMs = this.#setup.intervalMs()
     const count = Math.floor(Math.min(endedAt - sentAt.mono, keepAttemptsMs) / intervalMs) - 1
     return Array.from({ length: Math.max(0, count) }, (_, i) => {
       const laterMs = (i + 1) * intervalMs
-      return skipped({ partition, error, detail }, { mono: sentAt.mono + laterMs, wall: sentAt.wall + laterMs })
+      return skipped(
+        { partition, error, detail, mayBeLost },
+        { mono: sentAt.mono + laterMs, wall: sentAt.wall + laterMs },
+      )
     })
   }
 
@@ -206,6 +227,6 @@ export class CanaryWriter {
   }
 }
 
-function skipped({ partition, error, detail }: Obstacle, at: Instant): CanaryAttempt {
-  return { ...failedAttempt(partition, at, error, detail), isSkipped: true }
+function skipped({ partition, error, detail, mayBeLost }: Obstacle, at: Instant): CanaryAttempt {
+  return { ...failedAttempt(partition, at, error, detail), isSkipped: true, ...(mayBeLost && { mayBeLost }) }
 }

@@ -229,9 +229,9 @@ describe('an unanswered write', () => {
 
   it('fails every interval, blocks further writes to that broker only, and ends with the late response', async () => {
     const attempts = (await hangs()).byBroker.get(1)?.attempts ?? []
-    expect(attempts[0]).toMatchObject({ error: 'no_response' })
+    expect(attempts[0]).toMatchObject({ error: 'no_response', mayBeLost: true })
     expect(attempts.filter(({ isSkipped }) => isSkipped).length, 'the intervals until the deadline').toBeGreaterThan(45)
-    expect((await nextAttempts(1, 5)).at(-1)).toMatchObject({ error: 'no_response', isSkipped: true })
+    expect((await nextAttempts(1, 5)).at(-1)).toMatchObject({ error: 'no_response', isSkipped: true, mayBeLost: true })
     await writesAgain(2)
     expect(held).toHaveLength(1)
     one.broker.behaviours = {}
