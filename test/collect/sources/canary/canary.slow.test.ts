@@ -251,6 +251,8 @@ describe('an unanswered write', () => {
   it('is followed by only one more if the broker keeps closing the connection, until the broker restarts', async () => {
     const closeAndWait = async (): Promise<void> => {
       await hangs()
+      // A connection that closes at once has refused the request, which holds no thread.
+      skippedMs += 5_000
       one.broker.dropAll()
       await nextAttempts(1, 5)
       skippedMs += 5_000
