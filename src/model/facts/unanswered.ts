@@ -19,8 +19,6 @@ export interface UnansweredRequest {
   readonly subject: RequestSubject
   /** When it was sent, in `mono` ms. */
   readonly since: number
-  /** Its connection has closed, so no response can come. */
-  readonly isLost?: true
   /** The network may lose any request. But a repeat is unanswered too, or the broker shows other trouble. */
   readonly isConfirmed?: true
   /** So many requests are unanswered that the broker is not asked for its offsets either. */

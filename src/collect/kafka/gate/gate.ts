@@ -110,12 +110,11 @@ export class Gate {
   get unanswered(): readonly UnansweredRequest[] {
     const found: UnansweredRequest[] = []
     for (const lane of this.#handlerLanes) {
-      const { subject, since = 0, closedAt } = this.#reported(lane) ?? {}
+      const { subject, since = 0 } = this.#reported(lane) ?? {}
       if (subject === undefined || !this.#isOld(since)) continue
       found.push({
         subject,
         since,
-        ...(closedAt !== undefined && !this.#setup.isOneShot && { isLost: true }),
         ...(this.isConfirmed(lane) && { isConfirmed: true }),
         ...(!this.#hasHandlerFor(this.lane('offsets'), 'takenBy') && { withholdsOffsets: true }),
       })

@@ -121,7 +121,7 @@ describe('through an hour', () => {
     await pollForAnHour(cluster, broker, [call])
     handlers.thaw()
     await cluster.pass(60)
-    expect(broker.gate.unanswered).toMatchObject([{ subject: 'offsets', isLost: true }])
+    expect(broker.gate.unanswered).toMatchObject([{ subject: 'offsets', isConfirmed: true }])
     cluster.isUnlisted = true
     cluster.interruptProbes(broker, 'refused')
     expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
