@@ -15,6 +15,9 @@ import { CatchUp } from '../collect/kafka/gate/catch-up.ts'
 import { isUnlisted, symptomsOf } from '../collect/kafka/gate/symptoms.ts'
 import type { View } from '../model/view.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
+import { Logins } from '../collect/kafka/logins.ts'
+import { advertisersOf } from '../model/facts/liveness.ts'
+import { addressText } from '../model/helpers/address.ts'
 import { tokenProvider } from '../collect/kafka/oauth-token.ts'
 import { saslAuthenticator } from '../collect/kafka/sasl.ts'
 import type { Clock } from '../model/time/instant.ts'
@@ -57,6 +60,7 @@ export interface SourceDeps {
   /** Requests an immediate poll of a source, and switches all sources to alert pace. */
   readonly alert: (name: FactName) => void
   readonly gates: Gates
+  readonly logins: Logins
   /** Set for `check`, which may be run again and again, and finds ZooKeeper by itself. */
   readonly isOneShot?: boolean | undefined
   readonly isZooKeeperLost: () => boolean
@@ -185,6 +189,14 @@ export function createGates(
   })
 }
 
+/** A bootstrap server that no broker advertises may lead to any of them. */
+export function createLogins(config: () => Config, view: () => View): Logins {
+  return new Logins((address) => {
+    const advertised = advertisersOf(view().knownBrokers)
+    return advertised.size > 0 && !advertised.has(address) && config().kafka.servers.map(addressText).includes(address)
+  })
+}
+
 /** Returns a factory for each source. Keep `settingsOf` in agreement with it. */
 export function creators(config: Config, access: Access, deps: SourceDeps): Creators {
   const { kafka, zookeeper, logs, canary, topics, groups } = config
@@ -193,7 +205,8 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
   const { tickets, allowance, frameBudget } = access
   const { kerberosService } = zookeeper
   const kerberos = tickets && kerberosService ? (host: string) => tickets(host, kerberosService) : undefined
-  const brokerSetup = { connection: { ...access.kafka, frameBudget }, gates: deps.gates, clock }
+  const logins = kafka.sasl && deps.logins
+  const brokerSetup = { connection: { ...access.kafka, frameBudget, logins }, gates: deps.gates, clock }
   const ensembleSetup = { ...zookeeper, tls: access.zookeeperTls, clock }
   const scheduling = (name: FactName) => ({
     pace: deps.paceOf?.(name) ?? sources[name].pace,
@@ -317,7 +330,8 @@ export function kafkaAccess(
   // With AWS IAM, brokers limit the rate of new connections. With the mechanism `awsiam`, the limiter applies that
   // limit from the start. With generic OAUTHBEARER, it applies the limit only after a broker rejects a connection.
   const limiter = sasl && new ConnectionLimiter({ isLimitKnown: sasl.mechanism === 'awsiam' })
-  const isLoginCostly = ['gssapi', 'oauthbearer', 'awsiam'].includes(sasl?.mechanism ?? '')
+  // A broker checks SCRAM in its memory, but may pass a PLAIN password on to LDAP or an OAuth server.
+  const isLoginCostly = ['plain', 'gssapi', 'oauthbearer', 'awsiam'].includes(sasl?.mechanism ?? '')
   return {
     clientId,
     tls: options,

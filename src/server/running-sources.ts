@@ -1,6 +1,6 @@
 /**
  * Runs the sources of one cluster. After a reload, it restarts only the sources whose settings have changed, and keeps
- * the brokers' gates.
+ * the brokers' gates and unanswered logins.
  */
 import { isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config } from '../config/config.ts'
@@ -16,6 +16,7 @@ import {
   Access,
   createCatchUp,
   createGates,
+  createLogins,
   creators,
   settingsOf,
   type Creators,
@@ -48,6 +49,7 @@ export class RunningSources {
   readonly #access: Access
   readonly #gates: SourceDeps['gates']
   readonly #catchUp = createCatchUp()
+  readonly #logins: SourceDeps['logins']
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
@@ -68,6 +70,10 @@ export class RunningSources {
       () => store.state.view,
       () => isZookeeperQuorumLost(store.state),
       this.#catchUp,
+    )
+    this.#logins = createLogins(
+      () => this.#config,
+      () => store.state.view,
     )
     this.#add(factNames, config)
   }
@@ -99,6 +105,7 @@ export class RunningSources {
     this.#access.allowance?.release()
     const stopped = [...this.#runners.values()].reverse().map((runner) => runner.stop())
     this.#gates.close()
+    this.#logins.close()
     await Promise.all(stopped)
   }
 
@@ -158,6 +165,7 @@ export class RunningSources {
       clock: this.#deps.clock,
       warn: this.#deps.warn,
       gates: this.#gates,
+      logins: this.#logins,
       isOneShot: this.#deps.isOneShot,
       paceOf: this.#deps.paceOf,
       trigger: (name) => this.trigger(name),

@@ -5,7 +5,7 @@
  */
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import { success, type Failure, type Result } from '../../model/helpers/result.ts'
-import { isThrottled, throttled } from '../../model/facts/throttling.ts'
+import { isRateLimited, throttled } from '../../model/facts/throttling.ts'
 import { Backoff } from '../net/backoff.ts'
 import { deadline } from '../net/deadline.ts'
 
@@ -67,7 +67,7 @@ export class ConnectionLimiter {
     return {
       ...unlimited,
       used: (failure) => {
-        if (failure === undefined || !isThrottled(failure)) return
+        if (failure === undefined || !isRateLimited(failure)) return
         this.#isLimitKnown = true
         this.take(address).used(failure)
       },
@@ -132,7 +132,7 @@ class BrokerPermits {
 
   #recordOutcome(failure: Failure | undefined): void {
     const now = performance.now()
-    if (failure !== undefined && isThrottled(failure)) {
+    if (failure !== undefined && isRateLimited(failure)) {
       this.#refusal = failure
       this.#backoff.failed(now)
       for (const { settle } of this.#waiters.splice(0)) settle({ ok: false, failure })

@@ -4,7 +4,7 @@
  */
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
-import { isRejection, type Failure } from '../../model/helpers/result.ts'
+import { failed, isRejection, type Failure } from '../../model/helpers/result.ts'
 import { isThrottled } from '../../model/facts/throttling.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 
@@ -23,10 +23,12 @@ const failuresToReport = 3
 const confirmAfterMs = 5_000
 /** Each attempt stays in the accept backlog of a broker that takes no connections. */
 const whileFailingMs = 20_000
-/** With Kerberos and OAuth, each authentication costs a line in the broker's log or a request to the identity provider. */
+/** Such an authentication costs a line in the broker's log, or a network thread's wait for the identity provider. */
 const costlyLoginIntervalMs = 600_000
 /** Clients wait longer for a new connection than the probe waits for a response. */
 const deadlineFactor = 3
+
+const loginsHang = failed('hung', 'no answer to SaslAuthenticate, several times in a row').failure
 
 export class ConnectionTrial {
   /** Why new connections fail, once that is confirmed. */
@@ -50,8 +52,9 @@ export class ConnectionTrial {
     const startedAt = clock().mono
     if (startedAt < this.#dueAt) return
     this.#dueAt = Infinity
+    const doLoginsHang = connection.logins?.keepsTimingOut(this.#address) === true
     const authenticates =
-      connection.isLoginCostly !== true || startedAt - this.#authenticatedAt >= costlyLoginIntervalMs
+      doLoginsHang || connection.isLoginCostly !== true || startedAt - this.#authenticatedAt >= costlyLoginIntervalMs
     const options = authenticates ? connection : { ...connection, authenticator: undefined }
     const opened = await Connection.open(this.#address, options, { sent }, deadlineMs * deadlineFactor)
     if (opened.ok) {
@@ -62,6 +65,9 @@ export class ConnectionTrial {
     } else if (!isThrottled(opened.failure)) {
       this.#setup.failed(opened.failure)
       if (++this.#failures >= failuresToReport) this.failure = opened.failure
+    } else if (doLoginsHang) {
+      // The trial's own login was withheld, but the earlier ones show what a new client meets.
+      if (++this.#failures >= failuresToReport) this.failure = loginsHang
     }
     this.#dueAt = startedAt + this.#pauseMs
   }

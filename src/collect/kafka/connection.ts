@@ -7,6 +7,7 @@
  */
 import type net from 'node:net'
 import type tls from 'node:tls'
+import { loginWithheld } from '../../model/facts/throttling.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { blameOwnCertificate } from '../net/certificate-chain.ts'
@@ -15,8 +16,9 @@ import { frameLimit, Framer, type FrameBudget } from '../net/framer.ts'
 import { RequestConnection } from '../net/request-connection.ts'
 import { openSocket } from '../net/socket.ts'
 import { apiKeys, type ApiName, type ApiVersions, type Call } from './api.ts'
-import { negotiateVersions } from './api-versions.ts'
+import { apiVersionsCall, negotiateVersions } from './api-versions.ts'
 import type { ConnectionLimiter } from './connection-limiter.ts'
+import type { LoginPermit, Logins } from './logins.ts'
 import { Writer } from '../net/writer.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
 
@@ -35,10 +37,12 @@ export interface ConnectionOptions {
   /** Options for `tls.connect`, or undefined for plain TCP. */
   readonly tls: tls.ConnectionOptions | undefined
   readonly authenticator: Authenticator | undefined
-  /** Set if an authentication involves more than the broker's check of a password. */
+  /** Set if an authentication may involve another server, such as a directory or an identity provider. */
   readonly isLoginCostly?: boolean
   /** Set if brokers may limit the rate of new connections. */
   readonly limiter?: ConnectionLimiter | undefined
+  /** Shared by all connections to one cluster. */
+  readonly logins?: Logins | undefined
   /** Largest frame accepted after the handshake, in bytes. Default: `frameLimit`. */
   readonly maxFrameBytes?: number
   /** Shared by the connections to one cluster of a fleet. */
@@ -64,6 +68,9 @@ const maxHandshakeMs = 10_000
 
 /** Some firewalls and load balancers silently drop connections that are idle for 30 s. */
 const maxIdleMs = 25_000
+/** Replacing an authenticated connection costs a login, so it gets a ping after this idle time. */
+const keepAliveMs = 20_000
+const keepAlive = 'keep-alive'
 
 /** A connection is replaced after this fraction of its SASL session lifetime. */
 const renewalFraction = 0.85
@@ -99,6 +106,11 @@ export class Connection extends RequestConnection {
   #responseCount = 0
   /** How many responses the version negotiation took. */
   #negotiationResponseCount = 1
+  /** Set while a login on this connection counts as unanswered. */
+  #login: LoginPermit | undefined
+  /** Whether the owner has called `destroy`. */
+  #isAbandoned = false
+  #keepAliveTimer: NodeJS.Timeout | undefined
 
   private constructor(socket: net.Socket, target: Address, options: ConnectionOptions, events: ConnectionEvents) {
     super(socket, new Framer())
@@ -116,6 +128,7 @@ export class Connection extends RequestConnection {
     deadlineMs: number,
   ): Promise<Result<Connection>> {
     const socket = await openSocket(target, options.tls, deadlineMs)
+    if (!socket.ok && socket.failure.reason === 'refused') options.logins?.forgetOverdue(target)
     return socket.ok
       ? success(new Connection(socket.value, target, options, events))
       : blameOwnCertificate(socket, options.tls)
@@ -128,6 +141,7 @@ export class Connection extends RequestConnection {
     events: ConnectionEvents,
     deadlineMs: number,
   ): Promise<Result<Connection>> {
+    if (options.authenticator !== undefined && options.logins?.isWithholding(target) === true) return loginWithheld
     const startedAt = unblockedNow()
     const permit = options.limiter && (await options.limiter.acquire(target, Math.min(maxPermitWaitMs, deadlineMs / 2)))
     if (permit?.ok === false) return permit
@@ -146,7 +160,8 @@ export class Connection extends RequestConnection {
 
   /** Negotiates the API versions and authenticates. `deadlineMs` applies to each round trip. */
   async handshake(deadlineMs: number): Promise<Result<undefined>> {
-    const until = unblockedNow() + Math.max(deadlineMs, maxHandshakeMs)
+    const dueAt = unblockedNow() + deadlineMs
+    let until = unblockedNow() + Math.max(deadlineMs, maxHandshakeMs)
     const remainingMs = (): number => Math.max(1, Math.min(deadlineMs, until - unblockedNow()))
     const negotiated = await negotiateVersions((call) => this.request(call, remainingMs()))
     // With TLS 1.3, the client's handshake ends before the server has checked its certificate.
@@ -155,8 +170,22 @@ export class Connection extends RequestConnection {
     this.versions = versions.value
     this.#negotiationResponseCount = this.#responseCount
     const authenticatedAt = performance.now()
-    const authenticated = (await this.#options.authenticator?.(this, this.#target, remainingMs)) ?? success(undefined)
+    const request = async <T>(call: Call<T>, timeoutMs: number): Promise<Result<T>> => {
+      if (call.api !== 'SaslAuthenticate') return this.request(call, timeoutMs)
+      const queuedAt = unblockedNow()
+      const admitted = await this.#queueForLogin(dueAt, deadlineMs)
+      // The time in our own queue is not the broker's delay.
+      until += unblockedNow() - queuedAt
+      return admitted.ok ? this.#sendLogin(call, timeoutMs) : admitted
+    }
+    const { authenticator, logins } = this.#options
+    const channel = { request, versions: this.versions }
+    const authenticated = (await authenticator?.(channel, this.#target, remainingMs)) ?? success(undefined)
     if (!authenticated.ok) return authenticated
+    if (authenticator !== undefined) {
+      logins?.forgetOverdue(this.#target)
+      this.#keepAlive()
+    }
     if (authenticated.value !== undefined) {
       this.#renewAt = authenticatedAt + authenticated.value * renewalFraction
       this.#expiresAt = authenticatedAt + authenticated.value * expiryFraction
@@ -164,6 +193,49 @@ export class Connection extends RequestConnection {
     this.framer.limit = this.#options.maxFrameBytes ?? frameLimit
     this.framer.budget = this.#options.frameBudget
     return success(undefined)
+  }
+
+  async #queueForLogin(dueAt: number, deadlineMs: number): Promise<Result<unknown>> {
+    const released = (): void => {
+      this.#login = undefined
+      if (this.#isAbandoned) this.destroy()
+    }
+    const permit = await this.#options.logins?.acquire(this.#target, { dueAt, deadlineMs, released })
+    if (permit?.ok === true) this.#login = permit.value
+    if (this.closure === undefined) return permit ?? success(undefined)
+    this.#login?.disconnected()
+    return { ok: false, failure: this.closure }
+  }
+
+  async #sendLogin<T>(call: Call<T>, deadlineMs: number): Promise<Result<T>> {
+    const response = await this.request(call, deadlineMs)
+    if (this.#login !== undefined) {
+      this.#login.timedOut()
+      this.#keepAlive()
+    }
+    return response
+  }
+
+  /**
+   * Pings an idle connection, and one whose login is overdue. A thread that the login blocks cannot react to the ping,
+   * so a reaction shows that the login was lost. The pings also keep a proxy from closing the connection.
+   */
+  #keepAlive(): void {
+    if (this.closed) return
+    const leftMs = this.#login === undefined ? keepAliveMs - this.silentMs : 0
+    const isIdle = leftMs <= 0 && this.pending.size === 0 && this.usable
+    if (isIdle || this.#login !== undefined) {
+      this.#events.sent?.(apiVersionsCall.api)
+      // Without a response, the connection stops `working` after `maxIdleMs`.
+      void this.exchange(keepAlive, Infinity, (id) => frame(apiVersionsCall, id, this.#options.clientId))
+    }
+    this.#keepAliveTimer = setTimeout(() => this.#keepAlive(), leftMs > 0 ? leftMs : keepAliveMs).unref()
+  }
+
+  /** With an unanswered login, the connection closes later: only its response shows that the broker's thread is free. */
+  override destroy(): void {
+    this.#isAbandoned = true
+    if (this.#login === undefined) super.destroy()
   }
 
   /** Whether the connection is `working` and not yet due for re-authentication. */
@@ -178,9 +250,9 @@ export class Connection extends RequestConnection {
     return now < this.#expiresAt && (this.hasPendingRequest || now - this.receivedAt < maxIdleMs)
   }
 
-  /** Whether any request is still waiting for its response. Requests that have timed out are ignored. */
+  /** Whether any request is still waiting for its response. Keep-alive pings and timed-out requests are ignored. */
   get hasPendingRequest(): boolean {
-    return [...this.pending.values()].some(({ isExpired }) => !isExpired)
+    return [...this.pending.values()].some(({ isExpired, what }) => !isExpired && what !== keepAlive)
   }
 
   /** The time since the last bytes arrived. */
@@ -226,7 +298,9 @@ export class Connection extends RequestConnection {
 
   protected onFrame(response: Buffer): void {
     this.#responseCount++
-    if (this.settle(response.readInt32BE(0), response)?.isExpired === true) this.#events.late?.()
+    const request = this.settle(response.readInt32BE(0), response)
+    this.#login?.answered()
+    if (request?.isExpired === true && !this.#isAbandoned) this.#events.late?.()
   }
 
   protected closeHint(): string {
@@ -238,7 +312,9 @@ export class Connection extends RequestConnection {
   }
 
   protected onClosed(failure: Failure, byPeer: boolean): void {
-    if (byPeer) this.#events.closed?.(failure)
+    clearTimeout(this.#keepAliveTimer)
+    this.#login?.disconnected()
+    if (byPeer && !this.#isAbandoned) this.#events.closed?.(failure)
   }
 }
 

@@ -4,14 +4,16 @@
  * - The address is up whenever a probe gets a response.
  * - It is down as soon as the connection closes and a new connection fails.
  * - It is `hung` if requests time out on both the existing connection and a new one.
+ * - It is unknown if it responds, but the login for a new connection is unanswered or withheld.
  *
  * A connection whose SASL session is about to expire stays in use until its replacement has authenticated.
  */
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
-import { isThrottled } from '../../model/facts/throttling.ts'
+import { isRateLimited, isThrottled } from '../../model/facts/throttling.ts'
 import { Backoff } from '../net/backoff.ts'
+import { probeAnonymously } from './anonymous-probe.ts'
 import { ConnectionTrial } from './connection-trial.ts'
 import { Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
 import { unauthenticatedFrameLimit } from '../net/framer.ts'
@@ -136,7 +138,7 @@ export class Prober<V> {
 
   async #probe(): Promise<void> {
     const now = this.#setup.clock().mono
-    const isBackingOff = this.#isThrottled && this.#backoff.isWaiting(now)
+    const isBackingOff = this.#isRateLimited && this.#backoff.isWaiting(now)
     if (isBackingOff && this.#unauthenticated?.closed === false) return
     this.unansweredSince ??= now
     this.#useReplacement()
@@ -166,7 +168,7 @@ export class Prober<V> {
   }
 
   async #probeNewConnection(): Promise<void> {
-    const connection = await this.#reconnect()
+    const connection = await this.#reconnectUnlessWithheld()
     const result = connection.ok ? await this.#sendProbe(connection.value) : connection
     if (this.#closed) return
     if (result.ok) {
@@ -182,8 +184,19 @@ export class Prober<V> {
     return this.state?.up === false && this.state.failure.reason === 'hung' && !this.#wasReset
   }
 
-  get #isThrottled(): boolean {
-    return this.state?.up === false && isThrottled(this.state.failure)
+  get #isRateLimited(): boolean {
+    return this.state?.up === false && isRateLimited(this.state.failure)
+  }
+
+  /** While a login may block one network thread, a single connection that hangs does not show a hung broker. */
+  async #reconnectUnlessWithheld(): Promise<Result<Connection>> {
+    const isWithheld = (): boolean => this.#setup.connection.logins?.isWithholding(this.#address) === true
+    if (!isWithheld()) {
+      const connected = await this.#reconnect()
+      if (connected.ok || this.#closed || !isWithheld()) return connected
+    }
+    this.#lastConnectAt = this.#setup.clock().mono
+    return { ok: false, failure: await probeAnonymously(this.#address, this.#setup) }
   }
 
   /** Opens a new connection without waiting for the rate limiter, so that a broker's exit is reported immediately. */
@@ -205,7 +218,7 @@ export class Prober<V> {
       this.#backoff.reset()
       return connected
     }
-    if (isThrottled(ready.failure)) this.#backoff.failed(this.#setup.clock().mono)
+    if (isRateLimited(ready.failure)) this.#backoff.failed(this.#setup.clock().mono)
     this.#drop(connected.value, ready.failure)
     return ready
   }
@@ -338,7 +351,7 @@ export class Prober<V> {
     // hung process has exited.
     if (this.#isHung && failure.reason === 'timeout') return
     this.#wasReset = false
-    // A rate-limit refusal is a response, so the broker is alive.
+    // A rate-limit refusal is a response, and a withheld login follows one, so the broker is alive.
     if (isThrottled(failure)) this.unansweredSince = undefined
     else this.#wasDown = true
     const previous = this.state

@@ -1,6 +1,6 @@
 /**
- * A connection that failed only because the broker limits the rate of new connections, as Amazon MSK does with IAM.
- * That is neither a broker failure nor a problem with the credentials.
+ * A connection that failed only because the broker limits the rate of new connections, as Amazon MSK does with IAM,
+ * or because the exporter limits its own logins. That is neither a broker failure nor a problem with the credentials.
  */
 import { failed, type Failure, type Result } from '../helpers/result.ts'
 
@@ -13,6 +13,21 @@ export function throttled(cause: string): Result<never> {
   const { failure: plain } = failed('auth', `the broker limits the rate of new connections: ${cause}`)
   const failure: ThrottledFailure = { ...plain, isExporterSide: true, isThrottled: true }
   return { ok: false, failure }
+}
+
+const withheld: ThrottledFailure = {
+  reason: 'auth',
+  detail: 'the exporter postpones its authentication, because an earlier one is unanswered',
+  sign: 'login_withheld',
+  isExporterSide: true,
+  isThrottled: true,
+}
+
+export const loginWithheld = { ok: false, failure: withheld } as const
+
+/** Whether the limit is the broker's. */
+export function isRateLimited(failure: Failure): boolean {
+  return isThrottled(failure) && failure.sign !== 'login_withheld'
 }
 
 export function isThrottled(failure: Failure): boolean {

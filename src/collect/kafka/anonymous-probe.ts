@@ -1,0 +1,32 @@
+/** Probes a broker while its logins are withheld. A broker responds to ApiVersions before the authentication. */
+import { loginWithheld } from '../../model/facts/throttling.ts'
+import type { Address } from '../../model/helpers/address.ts'
+import type { Failure, Result } from '../../model/helpers/result.ts'
+import { firstAnswer } from '../net/first-answer.ts'
+import { Connection, type ConnectionOptions } from './connection.ts'
+
+/** A broker assigns new connections to its network threads in turn, and our logins may block two of them. */
+const maxAttempts = 3
+const nextAttemptMs = 50
+
+interface Setup {
+  readonly connection: ConnectionOptions
+  readonly deadlineMs: number
+  readonly sent: (api: string) => void
+}
+
+/** Returns why the broker cannot be read: the withheld login if the broker responds, and otherwise its own failure. */
+export async function probeAnonymously(address: Address, { connection, deadlineMs, sent }: Setup): Promise<Failure> {
+  const options = { ...connection, authenticator: undefined, limiter: undefined }
+  const failures: Failure[] = []
+  const attempt = async (): Promise<Result<Connection>> => {
+    const opened = await Connection.open(address, options, { sent }, deadlineMs)
+    if (opened.ok) opened.value.destroy()
+    else failures.push(opened.failure)
+    return opened
+  }
+  const attempts = Array.from({ length: maxAttempts }, () => address)
+  const response = await firstAnswer(attempts, nextAttemptMs, attempt)
+  const [failure] = failures
+  return response === undefined && failure !== undefined ? failure : loginWithheld.failure
+}

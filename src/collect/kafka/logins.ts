@@ -1,0 +1,165 @@
+/**
+ * Limits the unanswered SaslAuthenticate requests ("logins") of all connections to one cluster. A broker checks a login
+ * on one of its three network threads, which serves no client while it waits for an identity provider. A timeout ends
+ * our waiting, and not the login.
+ *
+ *     unanswered logins   the next one is sent
+ *     none                at once
+ *     one                 after `providerTimeoutMs`, or once its connection has closed: it may have been lost
+ *     two                 when one of them no longer counts
+ *
+ * A login counts until its connection has a response, another authentication succeeds, or the broker's port closes.
+ * Without such evidence, it counts for `providerTimeoutMs` after its connection has closed, or else for `maxCountedMs`.
+ */
+import { loginWithheld } from '../../model/facts/throttling.ts'
+import { addressText, type Address } from '../../model/helpers/address.ts'
+import { success, type Result } from '../../model/helpers/result.ts'
+import { deadline, unblockedNow } from '../net/deadline.ts'
+
+/** Longer than a broker usually waits for its identity provider. Strimzi's default is 60 s. */
+const providerTimeoutMs = 90_000
+const maxCountedMs = 3_600_000
+
+/** A connection that wants to send a login. */
+export interface Applicant {
+  /** The queue's order, so that a probe does not wait behind sources that have more time. */
+  readonly dueAt: number
+  /** How long it waits for each login ahead of it. On a slow link, the whole queue takes longer. */
+  readonly deadlineMs: number
+  /** Called when its login no longer counts. The connection must stay open until then. */
+  readonly released: () => void
+}
+
+/** How a connection reports what became of its login. */
+export interface LoginPermit {
+  answered(): void
+  timedOut(): void
+  disconnected(): void
+}
+
+interface Login {
+  readonly address: string
+  readonly sentAt: number
+  readonly released: () => void
+  state: 'awaited' | 'overdue' | 'disconnected'
+  countsUntil: number
+}
+
+interface Waiter extends Applicant {
+  readonly address: string
+  readonly settle: (permit: Result<LoginPermit>) => void
+}
+
+export class Logins {
+  readonly #unanswered = new Set<Login>()
+  readonly #waiters = new Set<Waiter>()
+  /** Address -> the timeouts since its last successful authentication. */
+  readonly #timeouts = new Map<string, number>()
+  readonly #isAlias: (address: string) => boolean
+  #isClosed = false
+
+  /** An alias is an address that may lead to any broker, such as a load balancer for bootstrapping. */
+  constructor(isAlias: (address: string) => boolean = () => false) {
+    this.#isAlias = isAlias
+  }
+
+  /** Whether overdue logins rule out another one. */
+  isWithholding(target: Address): boolean {
+    return this.#isWithholding(addressText(target))
+  }
+
+  /** Whether several logins in a row have timed out. A single one may have been lost. */
+  keepsTimingOut(target: Address): boolean {
+    return (this.#timeouts.get(addressText(target)) ?? 0) > 1
+  }
+
+  async acquire(target: Address, applicant: Applicant): Promise<Result<LoginPermit>> {
+    const address = addressText(target)
+    let settle: Waiter['settle'] = () => undefined
+    const settled = new Promise<Result<LoginPermit>>((resolve) => (settle = resolve))
+    const waiter = { ...applicant, address, settle }
+    this.#waiters.add(waiter)
+    this.#advance(address)
+    while (this.#waiters.has(waiter)) {
+      const leftMs = (this.#awaitedAt(address)?.sentAt ?? -Infinity) + applicant.deadlineMs - unblockedNow()
+      if (leftMs > 0) await deadline(settled, leftMs)
+      else this.#settle(waiter, loginWithheld)
+    }
+    return settled
+  }
+
+  /** Call this when no earlier login can be blocked: an authentication has succeeded, or the broker has exited. */
+  forgetOverdue(target: Address): void {
+    const address = addressText(target)
+    this.#timeouts.delete(address)
+    for (const login of this.#unanswered) if (login.address === address && login.state !== 'awaited') this.#drop(login)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const waiter of this.#waiters) this.#settle(waiter, loginWithheld)
+    for (const login of this.#unanswered) this.#drop(login)
+  }
+
+  #isWithholding(address: string): boolean {
+    if (this.#isClosed) return true
+    const now = unblockedNow()
+    for (const login of this.#unanswered) if (now >= login.countsUntil) this.#drop(login)
+    const overdue = [...this.#unanswered].filter(({ state }) => state !== 'awaited')
+    const own = overdue.filter((login) => login.address === address || this.#isAlias(address))
+    // One login through an alias must not make every broker unreadable, so it only counts towards the limit of two.
+    const throughAliases = overdue.filter((login) => !own.includes(login) && this.#isAlias(login.address))
+    if (own.length + throughAliases.length >= 2) return true
+    return own.some(({ state, sentAt }) => state === 'overdue' && now - sentAt < providerTimeoutMs)
+  }
+
+  #awaitedAt(address: string): Login | undefined {
+    return [...this.#unanswered].find((login) => login.address === address && login.state === 'awaited')
+  }
+
+  #advance(address: string): void {
+    const queue = [...this.#waiters].filter((waiter) => waiter.address === address).sort((a, b) => a.dueAt - b.dueAt)
+    const [first] = queue
+    if (this.#isWithholding(address)) {
+      for (const waiter of queue) this.#settle(waiter, loginWithheld)
+    } else if (first !== undefined && this.#awaitedAt(address) === undefined) {
+      this.#settle(first, success(this.#permit(first)))
+    }
+  }
+
+  #permit({ address, released }: Waiter): LoginPermit {
+    const sentAt = unblockedNow()
+    const login: Login = { address, released, sentAt, state: 'awaited', countsUntil: sentAt + maxCountedMs }
+    this.#unanswered.add(login)
+    const answered = (): void => {
+      this.#drop(login)
+      this.#advance(address)
+    }
+    return {
+      answered,
+      timedOut: () => {
+        login.state = 'overdue'
+        this.#timeouts.set(address, (this.#timeouts.get(address) ?? 0) + 1)
+        this.#advance(address)
+      },
+      disconnected: () => {
+        // A prompt close is the broker's rejection or exit. A late one may be a proxy's timeout.
+        if (login.state === 'awaited') {
+          answered()
+          return
+        }
+        login.state = 'disconnected'
+        login.countsUntil = unblockedNow() + providerTimeoutMs
+      },
+    }
+  }
+
+  #settle(waiter: Waiter, permit: Result<LoginPermit>): void {
+    this.#waiters.delete(waiter)
+    waiter.settle(permit)
+  }
+
+  #drop(login: Login): void {
+    if (this.#unanswered.delete(login)) login.released()
+  }
+}
