@@ -12,7 +12,7 @@ import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { SizeSums } from './size-sums.ts'
 import { inSlices, requestMarginMs, type Poll, type Source } from './source.ts'
 import { UploadWatch } from './uploads.ts'
-import { withheld } from '../kafka/gate/gate.ts'
+import { withheld } from '../kafka/gate/lane.ts'
 
 /** Only success and KAFKA_STORAGE_ERROR reveal the state of a disk. */
 const hasKnownState = ({ errorCode }: { readonly errorCode: number }): boolean =>

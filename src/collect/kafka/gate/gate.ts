@@ -9,7 +9,7 @@ import type { Clock } from '../../../model/time/instant.ts'
 import { isOlderThan27, type ApiVersions } from '../api.ts'
 import type { Connection } from '../connection.ts'
 import type { Sender } from './lane-connection.ts'
-import { Lane, unsent, type LaneRequest, type Unanswered } from './lane.ts'
+import { Lane, unsent, withheld, type LaneRequest, type Unanswered } from './lane.ts'
 import type { LaneName, Route } from './requests.ts'
 import { dayMs, isRepeatDue, maxUnanswered, repeatPauseMs } from './schedule.ts'
 import { hasSymptom, type Symptoms } from './symptoms.ts'
@@ -26,9 +26,6 @@ export interface GateSetup {
   /** The process repeats nothing. It may exit before a request's deadline, so it reports the request sooner. */
   readonly isOneShot: boolean
 }
-
-/** The result of a request that was left out as a precaution. It is no error of the broker. */
-export const withheld = unsent(failed('hung', 'not requested, because it could block a thread of the broker'))
 
 /** A broker expires a forwarded request after 60 s. Until then, another would only wait in the same queue. */
 export const forwardedRequestMs = 65_000
@@ -83,15 +80,14 @@ export class Gate {
     return lane
   }
 
-  request<T>(route: Route, request: LaneRequest<T>): Promise<Result<T>> {
+  async request<T>(route: Route, request: LaneRequest<T>): Promise<Result<T>> {
     this.#latestSender = request.sender
     const refusal = this.refusal(route)
-    if (refusal !== undefined) {
-      this.#turnedAway.set(request.sender, route)
-      return Promise.resolve(refusal)
-    }
-    if (route.takesNoLock !== true) this.#tried.add(route.lane)
-    return this.lane(route.lane, route.broker).request({ ...request, subject: route.subject })
+    if (refusal === undefined && route.takesNoLock !== true) this.#tried.add(route.lane)
+    const lane = this.lane(route.lane, route.broker)
+    const result = refusal ?? (await lane.request({ ...request, subject: route.subject }))
+    if (result === refusal || result === withheld) this.#turnedAway.set(request.sender, route)
+    return result
   }
 
   /** Why such a request would not be sent now. */
@@ -162,7 +158,9 @@ export class Gate {
   probeFailed({ reason }: Failure): void {
     // A later failure, such as a long garbage collection, neither explains the wait nor shows its end.
     const sentAt = [...this.#repeatTimes, ...this.#handlerLanes.flatMap(({ unanswered }) => unanswered?.since ?? [])]
-    if (this.#now - Math.max(...sentAt) < togetherMs) this.#symptomAt = this.#now
+    // A sick broker misses probes too, so that must not bring a fourth request beside a repeat.
+    const isAffordable = this.#repeatTimes.length === 0 || this.#count('unanswered') < maxUnanswered
+    if (isAffordable && this.#now - Math.max(...sentAt) < togetherMs) this.#symptomAt = this.#now
     this.#outage ??= { wasPortClosed: false, wasUnlisted: false }
     // A proxy closes the connection where the broker's host would refuse it.
     this.#outage.wasPortClosed ||= reason === 'refused' || reason === 'closed'
@@ -223,9 +221,18 @@ export class Gate {
   }
 
   get #laneToRepeat(): Lane | undefined {
-    const lane = this.#takenLanes.find(({ takenBy }) => takenBy?.api !== 'Fetch')
-    if (lane?.takenBy === undefined || !this.#mayRiskThread) return undefined
+    // After the offsets lane, the others take turns, so that a blocked request cannot starve a lost one.
+    const rankOf = ({ name, repeats }: Lane): number => (name === 'offsets' ? -1 : repeats.times.length)
+    const [lane] = this.#takenLanes
+      .filter(({ takenBy }) => takenBy?.api !== 'Fetch')
+      .sort((a, b) => rankOf(a) - rankOf(b))
+    if (lane?.takenBy === undefined) return undefined
     const { since, closedAt = Infinity } = lane.takenBy
+    // The replicas of a restarted broker are behind, and only the offsets lane can show that they advance.
+    const isFirstSinceRestart = this.#mayHaveRestartedAt > Math.max(since, ...this.#repeatTimes)
+    const mayAskRestarted =
+      isFirstSinceRestart && this.#outage === undefined && this.#count('unanswered') < maxUnanswered
+    if (!this.#mayRiskThread && !mayAskRestarted) return undefined
     // Many exporters cannot reach ZooKeeper, so only another broker shows them that it is back.
     const zookeeperAt = lane.name === 'zookeeper' ? this.#setup.zookeeperRecoveredAt() : -Infinity
     const recoveredAt = Math.max(this.#mayHaveRestartedAt, zookeeperAt > closedAt ? zookeeperAt : -Infinity)

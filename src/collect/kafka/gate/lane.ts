@@ -71,9 +71,12 @@ const throttledMs = 20_000
 /** A request may follow a ping, whose response does not announce its throttle time. */
 const unannouncedThrottleMs = 2_500
 
-export function unsent({ failure }: { readonly failure: Failure }): Result<never> {
+export function unsent({ failure }: { readonly failure: Failure }): { readonly ok: false; readonly failure: Failure } {
   return { ok: false, failure: { ...failure, isUnsent: true } }
 }
+
+/** The result of a request that was left out as a precaution. It is no error of the broker. */
+export const withheld = unsent(failed('hung', 'not requested, because it could block a thread of the broker'))
 
 export class Lane {
   readonly name: LaneName
@@ -156,6 +159,7 @@ export class Lane {
     if (inTime !== undefined || entry.isAnswered === true) return (await response) as Result<T>
     entry.overdueAt = this.#now
     this.#queued = this.#queued.filter((other) => other !== entry)
+    if (this.#sent.length === 0 && !this.#setup.hasHandler()) return withheld
     const timeout = failed('hung', `no answer to ${api} within ${Math.round(deadlineMs)} ms`)
     return this.#sent.includes(entry) ? timeout : unsent(timeout)
   }
@@ -168,7 +172,7 @@ export class Lane {
     const callIfDue = ({ versions }: Connection) =>
       this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined
     const outcome = await this.repeats.send({ ...sender, options }, callIfDue)
-    if (outcome === 'answered') this.recoveredAt = this.#now
+    if (outcome === 'answered') this.recoveredAt = this.answeredAt = this.#now
     // A service that has always refused this API never handled the request.
     const isAlwaysRefused = outcome === 'refused' && this.#limits.wasRefused(api) && !this.hasAnswered(api)
     if (this.#sent[0] === first && (outcome === 'answered' || isAlwaysRefused)) this.release()

@@ -1,8 +1,8 @@
 /** The canary's way to one broker: its lane in the broker's gate. Each record is sent once. */
 import type { ApiVersions, Call } from '../../kafka/api.ts'
 import type { ConnectionOptions } from '../../kafka/connection.ts'
-import { withheld, type Gate } from '../../kafka/gate/gate.ts'
-import type { Lane, LaneRequest } from '../../kafka/gate/lane.ts'
+import type { Gate } from '../../kafka/gate/gate.ts'
+import { withheld, type Lane, type LaneRequest } from '../../kafka/gate/lane.ts'
 import type { Gates } from '../../kafka/gate/gates.ts'
 import type { Sender } from '../../kafka/gate/lane-connection.ts'
 import { wallOf, type Clock, type Instant } from '../../../model/time/instant.ts'

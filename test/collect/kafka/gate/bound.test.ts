@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys, type ApiName, type Call } from '../../../../src/collect/kafka/api.ts'
-import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
+import { withheld } from '../../../../src/collect/kafka/gate/lane.ts'
 import { routeOf } from '../../../../src/collect/kafka/gate/requests.ts'
 import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
 import { handlerCount } from '../../../../testbed/fake-kafka/request-handlers.ts'

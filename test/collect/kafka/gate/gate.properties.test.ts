@@ -40,6 +40,7 @@ class Story {
   /** The requests that were lost or blocked since all lanes were last read. */
   missed: ApiName[] = []
   missedFetches = 0
+  hasRepeatedInSymptom = false
   readonly #cluster: GatedBrokers
   readonly #broker: GatedBroker
   readonly #toLose = new Set<ApiName>()
@@ -69,7 +70,7 @@ class Story {
     if (kind === 'symptom') cluster.symptoms = { ...noSymptoms, isOutOfSync: cluster.symptoms?.isOutOfSync !== true }
     if (kind === 'symptom' && wasBlocked && cluster.symptoms?.isOutOfSync === false) this.hasSecondEvent = true
     if (kind === 'pause') cluster.interruptProbes(broker, 'hung')
-    if (kind === 'restart') cluster.interruptProbes(broker, 'refused')
+    if (kind === 'restart') this.#restart()
     if (kind === 'reload') {
       this.#pool.close()
       this.#pool = cluster.pool()
@@ -77,7 +78,10 @@ class Story {
     }
     await cluster.settle()
     await this.poll()
+    const heldAfterPoll = broker.handlers.held.length
     await cluster.pass(seconds)
+    if (cluster.symptoms?.isOutOfSync === true && broker.handlers.held.length > heldAfterPoll)
+      this.hasRepeatedInSymptom = true
     // A connection that closes at once is a refusal, and a probe that fails at once explains a loss. Both have their own tests.
     await cluster.passWithoutProbes(5)
     if (kind === 'delay' && !wasBlocked) this.#thaw()
@@ -104,6 +108,13 @@ class Story {
     this.hasSecondEvent ||= this.missed.length > 0
     this.#blocked = affected
     this.#broker.handlers.block(({ api }) => affected.includes(api))
+  }
+
+  /** The schedule begins anew, because no earlier request holds a thread. */
+  #restart(): void {
+    this.#cluster.interruptProbes(this.#broker, 'refused')
+    this.missed = []
+    this.missedFetches = 0
   }
 
   #thaw(): void {
@@ -135,6 +146,7 @@ async function forAllStories(judge: (story: Story, broker: GatedBroker, cluster:
 it('holds three handlers in one fault, and a fourth only after a second event', async () => {
   await forAllStories((story, { handlers }) => {
     expect(handlers.maxHeld).toBeLessThanOrEqual(story.hasSecondEvent ? 4 : 3)
+    expect(story.hasRepeatedInSymptom).toBe(false)
   })
 })
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
+import { withheld } from '../../../../src/collect/kafka/gate/lane.ts'
 import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
 import { callOf, GatedBrokers } from '../../../support/gated-brokers.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Call } from '../../../../src/collect/kafka/api.ts'
-import { withheld } from '../../../../src/collect/kafka/gate/gate.ts'
+import { withheld } from '../../../../src/collect/kafka/gate/lane.ts'
 import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
 import type { ReceivedRequest } from '../../../../testbed/fake-kafka/broker.ts'
 import { callOf, deadlineMs, GatedBrokers } from '../../../support/gated-brokers.ts'
@@ -150,6 +150,52 @@ it("asks for topic configs again when another broker's wait for ZooKeeper ends",
   for (const each of [handlers, other.handlers]) each.thaw()
   await cluster.pass(1)
   expect(await isRead(call)).toBe(true)
+})
+
+it('takes no fourth handler if a probe fails together with a repeat', async () => {
+  const { cluster, broker, handlers, send } = await scene()
+  handlers.block(({ api }) => api !== 'ApiVersions')
+  for (const call of [logDirs, offsets]) await send(call)
+  await cluster.pass(10)
+  cluster.interruptProbes(broker, 'hung')
+  for (const seconds of [5, 300, 3_600]) await cluster.pass(seconds)
+  expect(handlers.maxHeld).toBe(3)
+})
+
+it('repeats a lost request beside a blocked one', async () => {
+  const { cluster, handlers, send, lose, isRead } = await scene()
+  handlers.block(({ api }) => api === logDirs.api)
+  await send(logDirs)
+  await cluster.pass(10)
+  await lose(callOf('ListGroups'))
+  for (const seconds of [day, 1]) await cluster.pass(seconds)
+  expect([await isRead(callOf('ListGroups')), handlers.maxHeld]).toEqual([true, 3])
+})
+
+it.each([
+  ['a broker', true, 1],
+  ['a proxy, however often', false, 3],
+])('repeats during a symptom after the restart of %s, which stayed listed', async (_, isFree, maxHeld) => {
+  const { cluster, broker, handlers, fake, send, isRead } = await scene()
+  handlers.block(({ api }) => api === offsets.api)
+  await send(offsets)
+  cluster.symptoms = { ...noSymptoms, isOutOfSync: true }
+  await cluster.pass(60)
+  for (let restarts = 0; restarts < 4; restarts++) {
+    fake.dropAll()
+    if (isFree) handlers.thaw()
+    cluster.interruptProbes(broker, 'refused', undefined, 8_000)
+    await cluster.pass(6)
+  }
+  expect([await isRead(offsets), handlers.maxHeld]).toEqual([isFree, maxHeld])
+})
+
+it('does not blame the broker for a request that waited for a handler in vain', async () => {
+  const { cluster, broker, handlers } = await scene(true)
+  handlers.block(({ api }) => api !== 'ApiVersions')
+  for (const call of [logDirs, callOf('ListGroups')]) void cluster.pool().request(broker.address, () => call, 10_000)
+  await cluster.settle()
+  expect(await cluster.ask(broker, offsets)).toBe(withheld)
 })
 
 it('lets check hold two handlers, and repeat nothing', async () => {
