@@ -34,6 +34,7 @@ const credentials: Readonly<Partial<Record<AccessCause, string>>> = {
   unknown_ca: 'CA certificates',
   sasl_not_offered: 'SASL settings',
   wrong_mechanism: 'SASL mechanism',
+  login_unanswered: 'identity provider',
   no_credentials: 'source of tokens or tickets',
   kerberos: 'keytab and clock',
   aws_iam: 'AWS credentials',

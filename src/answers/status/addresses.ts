@@ -34,6 +34,8 @@ const remedies = (option: OptionName, { isManaged }: ServiceTraits): Readonly<Re
   wrong_mechanism: `Set ${option('sasl.mechanism')} to one that the broker offers.`,
   throttled:
     'The credentials are not the cause. If this lasts, raise reconnect.backoff.ms of clients that reconnect often, or use larger brokers.',
+  login_unanswered:
+    "Check the brokers' identity provider, such as LDAP or the OAuth server. The exporter tries again by itself.",
   no_credentials: "Fix the exporter's authentication. Until then, the state of Kafka is not known.",
   kerberos:
     "The KDC accepted the principal. Check that the clocks of this host, the KDC and the broker agree, and that the broker's keytab has the newest keys.",

@@ -107,9 +107,9 @@ export class Logins {
     for (const login of this.#unanswered) if (now >= login.countsUntil) this.#drop(login)
     const overdue = [...this.#unanswered].filter(({ state }) => state !== 'awaited')
     const own = overdue.filter((login) => login.address === address || this.#isAlias(address))
-    // One login through an alias must not make every broker unreadable, so it only counts towards the limit of two.
-    const throughAliases = overdue.filter((login) => !own.includes(login) && this.#isAlias(login.address))
-    if (own.length + throughAliases.length >= 2) return true
+    // Logins through aliases must not make a healthy broker unreadable, so together they count as one of the two.
+    const isAnyThroughAlias = overdue.some((login) => !own.includes(login) && this.#isAlias(login.address))
+    if (own.length + Number(isAnyThroughAlias) >= 2) return true
     return own.some(({ state, sentAt }) => state === 'overdue' && now - sentAt < providerTimeoutMs)
   }
 

@@ -4,7 +4,7 @@
 import type { Instant } from '../../model/time/instant.ts'
 import type { Failure } from '../../model/helpers/result.ts'
 import type { OverLimit, SourceStatus } from '../../model/source-status.ts'
-import { isThrottled } from '../../model/facts/throttling.ts'
+import { isRateLimited } from '../../model/facts/throttling.ts'
 import type { Report } from './runner.ts'
 import type { Counters } from './source.ts'
 
@@ -49,7 +49,7 @@ export class SourceCounters implements Counters {
 
   failed(target: string, failure: Failure): void {
     // Count throttling separately from `auth`: a rate limit is neither wrong credentials nor a missing ACL.
-    const reason = isThrottled(failure) ? 'throttled' : failure.reason
+    const reason = isRateLimited(failure) ? 'throttled' : failure.reason
     this.#count(target, reason)
     if (reason === 'auth') this.#refusal = `${target}: ${failure.detail}`
   }

@@ -25,9 +25,13 @@ const withheld: ThrottledFailure = {
 
 export const loginWithheld = { ok: false, failure: withheld } as const
 
+export function isLoginWithheld({ sign }: Failure): boolean {
+  return sign === 'login_withheld'
+}
+
 /** Whether the limit is the broker's. */
 export function isRateLimited(failure: Failure): boolean {
-  return isThrottled(failure) && failure.sign !== 'login_withheld'
+  return isThrottled(failure) && !isLoginWithheld(failure)
 }
 
 export function isThrottled(failure: Failure): boolean {

@@ -158,10 +158,13 @@ it('on a slow link, the queue may take longer than any deadline', async () => {
   expect((await openMany(12)).filter(({ ok }) => ok)).toHaveLength(12)
 })
 
-it('a login through an alias counts for every broker, but withholds none by itself', async () => {
-  const logins = new Logins((address) => address === 'alias:1')
-  for (const host of ['alias', 'a'])
-    valueOf(await logins.acquire({ host, port: 1 }, { dueAt: 0, deadlineMs, released: ignore })).timedOut()
+it('logins through aliases count for every broker, but withhold none by themselves', async () => {
+  const logins = new Logins((address) => address.startsWith('alias'))
+  const sent = ['alias', 'alias2'].map((host) =>
+    logins.acquire({ host, port: 1 }, { dueAt: 0, deadlineMs, released: ignore }),
+  )
+  for (const permit of await Promise.all(sent)) valueOf(permit).timedOut()
+  valueOf(await logins.acquire({ host: 'a', port: 1 }, { dueAt: 0, deadlineMs, released: ignore })).timedOut()
   await pass(100_000, 10_000)
   expect(['alias', 'a', 'b'].map((host) => logins.isWithholding({ host, port: 1 }))).toEqual([true, true, false])
 })

@@ -4,10 +4,11 @@
  */
 import { errorCodes, errorName } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type Fetched, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
+import { withheld } from '../../kafka/gate/lane.ts'
 import { isCanarySetupError, type CanaryAttempt, type CanaryError } from '../../../model/facts/canary.ts'
 import type { Clock, Instant } from '../../../model/time/instant.ts'
 import type { Failure, Result } from '../../../model/helpers/result.ts'
-import { isThrottled } from '../../../model/facts/throttling.ts'
+import { isLoginWithheld, isThrottled } from '../../../model/facts/throttling.ts'
 import { canaryRecord, type CanaryConnection } from './connection.ts'
 import type { AcknowledgedRecord, CanaryLedger, Found, Leadership, RecordId } from './ledger.ts'
 
@@ -72,7 +73,10 @@ export async function attemptWrite(
   if (!prepared.ok) {
     const { failure } = prepared
     const error = errorOfFailure(failure, 'unreachable')
-    return { attempt: { ...failedAttempt(partition, startedAt, error, failure.detail), ...doubtOf(failure) } }
+    return {
+      attempt: { ...failedAttempt(partition, startedAt, error, failure.detail), ...doubtOf(failure) },
+      isWithheld: wasWithheld(failure, connection),
+    }
   }
 
   const sentAt = clock()
@@ -143,8 +147,10 @@ function doubtOf({ reason }: Failure): Pick<CanaryAttempt, 'mayBeLost'> {
   return reason === 'hung' || reason === 'closed' ? { mayBeLost: true } : {}
 }
 
-function wasWithheld({ isUnsent }: Failure, connection: CanaryConnection): boolean {
-  return isUnsent === true && connection.isWithheld
+function wasWithheld(failure: Failure, connection: CanaryConnection): boolean {
+  return (
+    failure === withheld.failure || isLoginWithheld(failure) || (failure.isUnsent === true && connection.isWithheld)
+  )
 }
 
 export function failedAttempt(partition: number, sentAt: Instant, error: CanaryError, detail: string): CanaryAttempt {

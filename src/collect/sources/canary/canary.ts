@@ -18,6 +18,7 @@ import { findRow, noLeader, topicsByName, type Topic, type Topology } from '../.
 import type { View } from '../../../model/view.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from '../broker-source.ts'
+import { isLoginWithheld } from '../../../model/facts/throttling.ts'
 import { canaryDeadlines, errorOfFailure, type CanaryDeadlines } from './attempt.ts'
 import { CanaryLedger } from './ledger.ts'
 import { CanaryTopic, type TopicSetup } from './topic.ts'
@@ -194,12 +195,12 @@ function writesTo(
   return { broker, partitions, highWatermarks }
 }
 
-/** Why a leader that does not respond at its address gets no write. undefined: the leader has not been probed yet. */
+/** Why a leader that does not respond at its address gets no write. undefined: no probe has shown that yet. */
 function unreachable(id: number, partition: number, { knownBrokers, liveness }: View): Obstacle | undefined {
   const address = knownBrokers.get(id)?.address
   if (address === undefined) return { partition, error: 'unreachable', detail: 'the leader has no known address' }
   const state = liveness?.value.targets.get(addressText(address))
-  if (state === undefined) return undefined
+  if (state === undefined || (!state.up && isLoginWithheld(state.failure))) return undefined
   if (state.up) return { partition, error: 'unreachable', detail: "another broker responds at the leader's address" }
   return { partition, error: errorOfFailure(state.failure, 'unreachable'), detail: state.failure.detail }
 }

@@ -1,7 +1,7 @@
 /** Decides why an exporter has not reached any broker yet, or why every broker rejects it. Kafka may be healthy. */
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import { tlsMessages, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
-import { isThrottled } from '../../../model/facts/throttling.ts'
+import { isLoginWithheld, isRateLimited } from '../../../model/facts/throttling.ts'
 import { isClosedInHandshake, type Watched } from '../../situation.ts'
 import { rejectedCertificates } from '../../questions/servers/certificates.ts'
 import type { Detection } from './fault.ts'
@@ -27,7 +27,8 @@ const causes = {
   tls: failed('tls'),
   sasl_not_offered: ({ sign }) => sign === 'no_sasl',
   wrong_mechanism: ({ sign }) => sign === 'other_mechanism',
-  throttled: isThrottled,
+  throttled: isRateLimited,
+  login_unanswered: isLoginWithheld,
   no_credentials: ({ isExporterSide }) => isExporterSide === true,
   kerberos: failed('auth', /GSSAPI/),
   aws_iam: failed('auth', /AWS|Access denied/),
