@@ -10,6 +10,8 @@ import { pausedMs, pollMs } from './times.ts'
 
 /** Twice the time for which a broker gets no Fetch after a lost one. A stuck consumer is unnoticed for at most this long. */
 const maxDoubtMs = 600_000
+/** A choice. A larger aborted transaction is rare at the end of a log, because its application writes the records again. */
+const maxAbortedRecords = 10_000
 
 /** The rows that await a Fetch, without those in which Kafka shows that no aborted transaction ends the log. */
 export function rowsInDoubt(commits: Commits, blocked: readonly BlockedPartition[] = []): ReadonlySet<number> {
@@ -34,5 +36,6 @@ export function hasCounted(past: Past, maxLagMs: number): boolean {
 export function mayHaveReadAll(past: Past, lag: number): boolean {
   const hasGrown = Math.fround(lag) > past.lag
   const isYoung = past.ageMs < 0.9 * pollMs
-  return !hasGrown && !isYoung && !past.mayTrail && !past.leftBacklog && past.waitedMs < maxDoubtMs
+  const isPlausible = lag <= maxAbortedRecords && past.waitedMs < maxDoubtMs
+  return isPlausible && !hasGrown && !isYoung && !past.mayTrail && !past.leftBacklog
 }

@@ -41,6 +41,7 @@ it.for<readonly [string, string, () => Story]>([
     () => waiting(undefined, ['__consumer_offsets', '__transaction_state']).runQuietly(60),
   ],
   ['the cluster uses none', 'alerts', () => waiting(undefined, ['__consumer_offsets']).runQuietly(45)],
+  ['the lag is too large', 'alerts', () => waiting().set({ end: 30_000 }).runQuietly(45)],
   ['ten minutes pass', 'alerts', () => waiting().runQuietly(600)],
   ['records keep arriving', 'alerts', () => waiting().run(45)],
   ['more records have arrived once', 'alerts', () => inDoubt().run(15).runQuietly(60)],
