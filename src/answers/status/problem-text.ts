@@ -380,6 +380,7 @@ export function noFailoverText(situation: Situation): string {
   const doWritesProgress =
     stalls?.rows.length === 0 &&
     (canary?.failing.size ?? 0) === 0 &&
+    canary?.unconfirmed === undefined &&
     degradedAdvice(situation).every(({ leads, leaderWrites }) => leads === 0 || leaderWrites === 'succeed')
   const effect = judgement.brokers.size === 1 ? 'topics and leaders cannot change' : 'failover is impossible'
   return areLeadersUp && !areWritesStalled && doWritesProgress ? `Kafka is serving, but ${effect}` : capitalize(effect)

@@ -11,7 +11,7 @@ const steps = ['produce', 'consume'] as const
 export const canaryFamilies: readonly Family[] = [
   gauge(
     'kafka_ha_canary_up',
-    `1 if the canary's last write through this leader was acknowledged and read back, otherwise 0. Absent during a setup problem. ${aggregation.max}`,
+    `1 if the canary's last write through this leader was acknowledged and read back, otherwise 0. Absent during a setup problem, and while the outcome is not known. ${aggregation.max}`,
     ['broker'],
     (state) => perKey('broker', sorted(canaryOutcomes(state)), Number),
   ),

@@ -5,6 +5,7 @@ import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { canaryOutcomes } from '../../../src/engine/questions/canary/results.ts'
 import { hasOutage } from '../../../src/engine/tracking/faults/faults.ts'
 import { lacksSecondSign, rolesOf } from '../../../src/engine/questions/brokers/degraded-roles.ts'
+import { changeBlocker } from '../../../src/engine/questions/risks/change-blockers.ts'
 import type { CanaryError } from '../../../src/model/facts/canary.ts'
 import { down } from '../../../testbed/scenes/facts.ts'
 import { CanaryScene, only } from '../../support/canary-scene.ts'
@@ -74,6 +75,17 @@ it('a withheld write is neither verified nor failed', () => {
   const scene = healthy()
   scene.gates[2] = { isWithheld: true }
   expect(scene.play(1, only(2, 'none')).verdict).toMatchObject({ verified: [1, 3], failing: new Map() })
+})
+
+it('a withheld write does not end a failure', () => {
+  const scene = healthy().play(50, only(2, { error: 'not_replicated' }))
+  scene.gates[2] = { isWithheld: true }
+  const { state } = scene.play(30, only(2, 'none'))
+  expect([headlineOf(state).level, changeBlocker(state)]).toEqual([
+    'unknown',
+    { kind: 'request_unanswered', brokers: [2] },
+  ])
+  expect(state.conditions.find(({ condition }) => condition === 'writes_stalled')?.holds).toBeUndefined()
 })
 
 it("the canary's own repeat is no second sign, but a probe that hangs is", () => {

@@ -165,7 +165,8 @@ describe('a request that is not confirmed', () => {
 
   it('is a note if it is a Fetch, and then gets the whole wait', () => {
     const scene = new Scene().hang('records', [3], {}).run(200, 10)
-    expect([headlineOf(scene.state).level, outcome(scene.store, 'broker=1')]).toEqual(['ok', 'yes'])
+    expect([headlineOf(scene.state).level, outcome(scene.store, 'broker=1')]).toEqual(['ok', 'unknown open-fault'])
+    expect(outcome(scene.run(100, 10).store, 'broker=1')).toBe('yes')
     expect(scene.confirm().run(30).firing).toEqual([])
     expect(scene.run(1).firing).toEqual(['KafkaBrokerDegraded'])
   })

@@ -6,7 +6,6 @@ import { suspectedRows } from '../../subjects/partitions/stalls.ts'
 import type { Situation } from '../../situation.ts'
 import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
-import { hasStuckRequest } from '../../subjects/brokers/standing.ts'
 import { canaryRows } from '../canary/results.ts'
 
 export interface Roles {
@@ -29,19 +28,28 @@ export function rolesOf(situation: Situation, id: number, degraded: DegradedBrok
   return { hangs, leaderWrites: fails ? 'fail' : leaderWritesOf(situation, id, degraded), ...roles }
 }
 
-/** Whether only the canary's unanswered writes point to this broker. The network may have lost them all. */
+/**
+ * Whether only the canary's unanswered writes point to this broker. The network may have lost them all, so other
+ * unanswered requests are no second sign. Nor is any replica that is out of sync: it may have a fault of its own.
+ */
 export function lacksSecondSign({ judgement, history }: Situation, id: number, roles: Roles): boolean {
-  const { brokers, canary, degradation, outOfSync } = judgement
+  const { canary, degradation } = judgement
   if (degradation?.brokers.get(id)?.reason !== 'not_writing') return false
   const isSeenByOthers =
     roles.blocksOthers ||
     roles.leadsStalled ||
     history.degradation.causes.has(id) ||
-    (outOfSync?.get(id)?.dropped ?? 0) > 0 ||
+    hasDroppedCanaryReplica(judgement, id) ||
     [...(canary?.failing.values() ?? [])].some(({ followers }) => followers.includes(id))
-  const blocksOtherRequests = downReasonOf(judgement, id) === 'hung' || hasStuckRequest(brokers.get(id))
   const reportsDiskError = history.canary.writes.get(id)?.last?.error === 'storage_error'
-  return !isSeenByOthers && !blocksOtherRequests && !reportsDiskError
+  return !isSeenByOthers && !reportsDiskError && downReasonOf(judgement, id) !== 'hung'
+}
+
+function hasDroppedCanaryReplica({ partitions }: Situation['judgement'], id: number): boolean {
+  const { first = 0, count = 0 } = partitions?.canary ?? {}
+  for (let row = first; partitions !== undefined && row < first + count; row++)
+    if (listHas(partitions.replicas, row, id) && !listHas(partitions.isr, row, id)) return true
+  return false
 }
 
 /**

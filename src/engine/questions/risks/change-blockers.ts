@@ -24,8 +24,8 @@ export type ChangeBlocker =
 export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
   const { view, judgement, turns } = situation
   const { brokers, moves, disks, leaderless, replication, stalls } = judgement
-  const ofBrokers = (kind: BrokersKind, holds: (broker: Broker) => boolean): ChangeBlocker | undefined => {
-    const ids = [...brokers].flatMap(([id, broker]) => (holds(broker) ? [id] : []))
+  const ofBrokers = (kind: BrokersKind, holds: (broker: Broker, id: number) => boolean): ChangeBlocker | undefined => {
+    const ids = [...brokers].flatMap(([id, broker]) => (holds(broker, id) ? [id] : []))
     return ids.length === 0 ? undefined : { kind, brokers: ids }
   }
   const counted = (kind: CountedKind, count = 0): ChangeBlocker | undefined => (count > 0 ? { kind, count } : undefined)
@@ -47,7 +47,8 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
     counted('offline_replicas', replication?.offlineReplicas) ??
     counted('under_replicated', replication?.underReplicated) ??
     ofBrokers('brokers_degraded', (broker) => broker.degraded !== undefined || hasStuckRequest(broker)) ??
-    ofBrokers('request_unanswered', ({ unanswered }) => unanswered?.isNoticed === true && !unanswered.isLoneFetch) ??
+    ofBrokers('request_unanswered', ({ unanswered }) => unanswered?.isNoticed === true && unanswered.blocksStops) ??
+    ofBrokers('request_unanswered', (_, id) => judgement.canary?.unconfirmed?.includes(id) === true) ??
     // All replicas still count as in sync during the first seconds of a stall.
     counted('stalled', stalls?.rows.length) ??
     when('turn', turns.some(isHeld))

@@ -6,6 +6,8 @@ import { offsetsLaneSubjects, type RequestSubject, type UnansweredRequest } from
 const noticeAfterMs = 5_000
 /** After a pause or a cut, a broker works off its queue, and each connection has its own retransmission timer. */
 const returnGraceMs = 10_000
+/** For this long, a Fetch may still turn out to be blocked: the gate then allows another. */
+const fetchDoubtMs = 300_000
 
 const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(offsetsLaneSubjects)
 
@@ -17,6 +19,8 @@ export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'>
   readonly isStuck: boolean
   /** A Fetch is not repeated, so a lost one can stay for a day. By itself it says nothing about the broker. */
   readonly isLoneFetch: boolean
+  /** Whether the broker must not be relied on to take over partitions or replicas. */
+  readonly blocksStops: boolean
   /** `mono` ms from which the alert's wait counts, so that the time for the repeat does not delay the alert. */
   readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */
@@ -46,6 +50,7 @@ export function judgeUnanswered(
     isNoticed,
     isStuck: isNoticed && isConfirmed,
     isLoneFetch: isFetch && !isConfirmed,
+    blocksStops: !isFetch || isConfirmed || now - oldest.since < fetchDoubtMs,
     heldSince: isNoticed && !isFetch ? noticedAt : undefined,
     hidesOffsets: requests.some(({ subject, withholdsOffsets }) => withholdsOffsets ?? inOffsetsLane.has(subject)),
     hidesGroups: requests.some(({ subject }) => subject === 'coordinator'),

@@ -46,7 +46,7 @@ export interface CanaryVerdict {
   readonly verified: readonly number[]
   /** Leader's broker id -> why writes through it fail, for longer than an ordinary leader change takes. */
   readonly failing: ReadonlyMap<number, CanaryFailure>
-  /** The brokers that would be failing, but one request that the network has lost would explain it. Never empty. */
+  /** The brokers that would be failing, but one lost request would explain it, or no write may be sent. Never empty. */
   readonly unconfirmed?: readonly number[]
   /** Broker id -> Unix ms since which it has been much slower than its peers, for a minute or more. */
   readonly slow: ReadonlyMap<number, number>
@@ -82,6 +82,9 @@ export function judgeCanary(
   const unconfirmed: number[] = []
   for (const [id, writes] of history.writes) {
     const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, cluster, now) : undefined
+    // Only a write that succeeds ends a failure.
+    if (writes.failures !== undefined && canary.byBroker.get(id)?.isWithheld === true && !outcomes.has(id))
+      unconfirmed.push(id)
     if (failure === undefined) continue
     if (writes.failures?.doubt === undefined) failing.set(id, failure)
     else unconfirmed.push(id)

@@ -66,7 +66,7 @@ export function nextConditions(
     if (reading.restartsTimer === true) return entry
     if (holds === undefined) return { ...entry, heldSince: previous?.heldSince, since: previous?.since }
     if (!holds) return entry
-    const heldSince = previous?.heldSince ?? Math.min(reading.heldSince ?? Infinity, now.mono)
+    const heldSince = Math.min(previous?.heldSince ?? now.mono, reading.heldSince ?? Infinity)
     // A partition's start time is on the wall clock, and that clock may have been adjusted since. So use the start time
     // only if it lies between `heldSince` and now.
     const began = from === undefined ? heldSince : from - now.wall + now.mono
@@ -111,7 +111,7 @@ function withRecurrence(
   const { holds, heldSince } = entry
   const recent = (previous?.periods ?? []).filter(({ to }) => now - to < recurrenceWindowMs)
   const began = heldSince ?? previous?.heldSince
-  const earlier = recent.filter(({ from }) => from !== began)
+  const earlier = recent.filter(({ from }) => from < (began ?? Infinity))
   if (holds === true && heldSince !== undefined) {
     const periods = [...earlier, { from: heldSince, to: now }]
     const totalMs = periods.reduce((sum, { from, to }) => sum + to - Math.max(from, now - recurrenceWindowMs), 0)

@@ -192,7 +192,7 @@ export function requestUnanswered(situation: Watched): readonly Detection<Unansw
       brokers: [id],
       detail: unanswered,
     } as const
-    if (unanswered.isLoneFetch) return [{ ...fault, severity: 'note', allowsStops: true }]
+    if (unanswered.isLoneFetch) return [{ ...fault, severity: 'note', allowsStops: !unanswered.blocksStops }]
     return [{ ...fault, severity: hidesWrites ? 'unknown' : 'warning' }]
   })
 }
