@@ -396,6 +396,22 @@ describe('brokers that respond but do not work', () => {
     expect(headlineOf(situation).advice).toContain('only the canary shows this fault')
   })
 
+  it('takes a replica that was stuck long before for no second sign', () => {
+    const situation = state(
+      [on(3, 1, 2), { ...on(1, 2, 3), isr: [1, 2] }],
+      { degraded: { 3: 'not_writing' } },
+      { minIsr: 1 },
+    )()
+    const stuckFor = (ms: number) => {
+      const stuck = { holds: true, heldSince: situation.at.mono - ms }
+      const conditions = situation.conditions.map((each) =>
+        each.condition === 'under_replicated' && each.broker === '3' ? { ...each, ...stuck } : each,
+      )
+      return stepsOf({ ...situation, conditions }).includes('kill 3')
+    }
+    expect([stuckFor(0), stuckFor(3_600_000)]).toEqual([true, false])
+  })
+
   it('says to wait while a broker may only be slow', () => {
     const { advice } = headlineOf(state(inSync, { stalled: [0], degraded: { 3: 'not_writing' }, details: recent })())
     expect(advice).toContain('Broker 3 may only be slow. If nothing has changed in ten seconds, stop it')

@@ -1,5 +1,6 @@
 /** Decides what a degraded broker does to clients: whether writes succeed where it leads, and whether it blocks others. */
 import { listHas } from '../../../model/helpers/int-lists.ts'
+import { wallOf } from '../../../model/time/instant.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import { suspectedRows } from '../../subjects/partitions/stalls.ts'
@@ -7,6 +8,9 @@ import type { Situation } from '../../situation.ts'
 import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import { canaryRows } from '../canary/results.ts'
+
+/** A failing disk can reach a broker's replicas this long before it reaches the canary. */
+const sameFaultMs = 300_000
 
 export interface Roles {
   /** The broker accepts requests, but does not finish them. */
@@ -30,26 +34,28 @@ export function rolesOf(situation: Situation, id: number, degraded: DegradedBrok
 
 /**
  * Whether only the canary's unanswered writes point to this broker. The network may have lost them all, so other
- * unanswered requests are no second sign. Nor is any replica that is out of sync: it may have a fault of its own.
+ * unanswered requests are no second sign. Nor is a replica that was stuck long before.
  */
-export function lacksSecondSign({ judgement, history }: Situation, id: number, roles: Roles): boolean {
+export function lacksSecondSign(situation: Situation, id: number, roles: Roles): boolean {
+  const { judgement, history } = situation
   const { canary, degradation } = judgement
-  if (degradation?.brokers.get(id)?.reason !== 'not_writing') return false
+  const degraded = degradation?.brokers.get(id)
+  if (degraded?.reason !== 'not_writing') return false
   const isSeenByOthers =
     roles.blocksOthers ||
     roles.leadsStalled ||
     history.degradation.causes.has(id) ||
-    hasDroppedCanaryReplica(judgement, id) ||
+    hasFallenBehindSince(situation, id, degraded.since) ||
     [...(canary?.failing.values() ?? [])].some(({ followers }) => followers.includes(id))
   const reportsDiskError = history.canary.writes.get(id)?.last?.error === 'storage_error'
   return !isSeenByOthers && !reportsDiskError && downReasonOf(judgement, id) !== 'hung'
 }
 
-function hasDroppedCanaryReplica({ partitions }: Situation['judgement'], id: number): boolean {
-  const { first = 0, count = 0 } = partitions?.canary ?? {}
-  for (let row = first; partitions !== undefined && row < first + count; row++)
-    if (listHas(partitions.replicas, row, id) && !listHas(partitions.isr, row, id)) return true
-  return false
+/** `since` is in Unix ms. */
+function hasFallenBehindSince({ judgement, conditions, at }: Situation, id: number, since: number): boolean {
+  const stuck = conditions.find(({ condition, broker }) => condition === 'under_replicated' && broker === String(id))
+  const wasStuckBefore = stuck?.holds === true && wallOf(stuck.heldSince ?? at.mono, at) < since - sameFaultMs
+  return (judgement.outOfSync?.get(id)?.dropped ?? 0) > 0 && !wasStuckBefore
 }
 
 /**
