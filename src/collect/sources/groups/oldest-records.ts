@@ -181,9 +181,10 @@ export class OldestRecords {
     await forEachRowInSlices(counters, rows, (n) => {
       const i = (first + n) % rows
       const query = this.#fillRow(columns, commits, i, mono)
-      if (query === undefined || !this.#isWorthFetching(query, last?.committed[i] === commits.committed[i], mono))
-        return
-      wanted.push(i)
+      if (query === undefined) return
+      if (this.#isWorthFetching(query, last?.committed[i] === commits.committed[i], mono)) wanted.push(i)
+      // A new group or topic renumbers the rows, so only the next poll shows which offsets are stalled.
+      else if (last === undefined && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
     })
     const until = clock().mono + pace.deadlineMs / 4
     for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)

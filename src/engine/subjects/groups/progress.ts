@@ -118,7 +118,7 @@ export class Progress {
     // the other 9,500 are still lost.
     past.isLost &&= step >= 0 && step < past.deleted
     this.#countDeleted(past, row, step, facts)
-    const isInDoubt = this.#rowsInDoubt.has(row) && !hasCounted(past, facts.maxLagMs)
+    const isInDoubt = this.#rowsInDoubt.has(row) && !(step > 0) && !hasCounted(past, facts.maxLagMs)
     this.#date(past, row, step, facts)
     if (!Number.isNaN(lag)) past.mayBeAborted = isInDoubt && mayHaveReadAll(past, lag)
     if (past.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)

@@ -228,6 +228,21 @@ describe('the age of the oldest unconsumed record', () => {
     for (let poll = 0; poll < 2; poll++) expect((await setup.poll())?.commits.awaitsFetch).toEqual(new Set())
   })
 
+  it('keeps awaiting a withheld Fetch when a new group renumbers the rows', async () => {
+    const { broker, fake } = await laggingGroups({ 40: { secondsAgo: 600 } }, [40, 40])
+    const gates = new Gates({ symptomsOf: () => ({ ...noSymptoms, isOutOfSync: true }) })
+    onTestFinished(() => gates.close())
+    const setup = new Setup([broker], { gates })
+    for (const end of [40n, 45n, 45n]) {
+      broker.offsetOf = () => ({ offset: end })
+      await setup.poll()
+      setup.now += 15_000
+    }
+    fake.listed = [...fake.listed, { id: 'zebra' }]
+    fake.commits = [...fake.commits, committed('zebra', 45)]
+    expect((await setup.poll())?.commits.awaitsFetch).toEqual(new Set([0, 1]))
+  })
+
   it.each([29, 76])('is not fetched again in every poll after a permanent error: %i', async (error) => {
     const { ages, broker } = await laggingGroups({ 40: { error }, 50: { error } })
     expect(await ages()).toEqual([Number.NaN, Number.NaN])
