@@ -23,10 +23,9 @@ const withZookeeper: Service = {
   namesController: true,
   brokerConfigs: { ...commonConfigs, 'process.roles': '' },
 }
-const outOfSync: Service = {
-  ...kraft,
-  topics: { ...kraft.topics, audit: { configs: topicConfigs, place: () => ({ ...inSync([2, 3, 1]), isr: [2, 3] }) } },
-}
+const audit = { configs: topicConfigs, place: () => ({ ...inSync([2, 3, 1]), isr: [2, 3] }) }
+const catchingUp: Service = { ...kraft, topics: { ...kraft.topics, audit } }
+const outOfSync: Service = { ...kraft, topics: { ...kraft.topics, audit: { ...audit, stuckOn: 1 } } }
 
 const anyOf =
   (...apis: readonly ApiName[]): RequestFilter =>
@@ -272,6 +271,7 @@ describe('consumer lag is dated', () => {
     ['with a Fetch from a healthy broker', kraft, anyOf(), true],
     ['without a Fetch while a write is stuck', kraft, needsLog, false],
     ['without a Fetch from a broker that is out of sync', outOfSync, anyOf(), false],
+    ['with a Fetch from a broker that catches up', catchingUp, anyOf(), true],
   ])('%s', async (_, service, blocks, isFetched) => {
     const { handlers, start, run, last } = await prepare(service)
     handlers.block(blocks)

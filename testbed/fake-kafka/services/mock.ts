@@ -222,6 +222,7 @@ export class ServiceMock {
     const serves = leader === id || this.#service.isStateless === true || (isReplica && replicas.includes(id))
     const refuses = this.#service.outage === 'refusal' && this.#isOffline(topic, partition)
     if (!serves || refuses || this.#hasLostMajority) return { offset: -1n, error: errorCodes.notLeaderOrFollower }
+    if (this.#service.topics[topic]?.stuckOn === id) return { offset: 0n, leaderEpoch: epoch }
     const end = (leader < 0 ? this.#offlineAt : this.#logs.get(topic)?.[partition]?.length) ?? this.#end
     return { offset: timestamp === -2 ? 0n : BigInt(end), leaderEpoch: epoch }
   }

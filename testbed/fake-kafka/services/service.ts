@@ -15,6 +15,8 @@ export interface Topic {
   readonly configs: Values
   /** `response` counts the Metadata responses, for services whose answer varies. */
   readonly place: (partition: number, brokers: readonly number[], response: number) => Placement
+  /** This broker's replicas copy nothing. */
+  readonly stuckOn?: number
 }
 
 export interface Service {
