@@ -7,9 +7,9 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { ClientFiles } from '../../model/settings/client-files.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import type { Failure } from '../../model/helpers/result.ts'
-import { list } from '../../model/text/text.ts'
+import { brokers, capitalize, list } from '../../model/text/text.ts'
 import type { WrongChroot } from '../../model/facts/znodes.ts'
-import type { AccessCause, NoAccess } from '../../engine/tracking/faults/no-access.ts'
+import type { AccessCause, NoAccess, ReportedBrokers } from '../../engine/tracking/faults/no-access.ts'
 import type { WrongQuorumAddress } from '../../engine/tracking/faults/setup.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { Wording } from './finding.ts'
@@ -64,7 +64,8 @@ function storeHint(cause: AccessCause, files: ClientFiles | undefined): string {
   return ` In ${files.ofExporter}, see ${keys}.`
 }
 
-export function noAccessText({ worst, isTotalOutage }: NoAccess, option: OptionName, situation: Situation): Wording {
+export function noAccessText(noAccess: NoAccess, option: OptionName, situation: Situation): Wording {
+  const { worst, isTotalOutage, reported, isAnyUnlisted, isOnlyAddress } = noAccess
   const { judgement, clientFiles } = situation
   const registered = isTotalOutage ? ' No broker is registered in ZooKeeper.' : ''
   if (worst === undefined) return { text: `No broker has answered yet.${registered}` }
@@ -78,10 +79,29 @@ export function noAccessText({ worst, isTotalOutage }: NoAccess, option: OptionN
     const steps = adviceOf(recoverQuorum(situation, lost), situation, option)
     return { text, advice: `${steps} ${noRestartWithoutQuorum('running brokers').text}` }
   }
-  return {
-    text: `${text}${registered}`,
-    advice: remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles),
+  const remedy = remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles)
+  if (!isProof && reported !== undefined) {
+    const them = reported.ids.length === 1 ? 'it' : 'them'
+    return isAnyUnlisted
+      ? {
+          text: `No listed broker answers: ${noAnswerText(address, failure)}. ${reportedText(reported)}`,
+          advice: `List ${them} in ${option('kafka.server')}, with the address of a listener that the exporter can reach.`,
+        }
+      : {
+          text: `${text} ${reportedText(reported)}`,
+          advice: `If ${option('kafka.server')} lacks ${brokers(reported.ids)}, add ${them}. Otherwise: ${remedy}`,
+        }
   }
+  const mayOthersRun = !isProof && isOnlyAddress && !isTotalOutage && !judgement.service.isManaged
+  const advice = mayOthersRun
+    ? `Only this address is listed. If other brokers run, add them to ${option('kafka.server')}. Otherwise: ${remedy}`
+    : remedy
+  return { text: `${text}${registered}`, advice }
+}
+
+function reportedText({ by, ids }: ReportedBrokers): string {
+  const where = by === 'zookeeper' ? 'registered in ZooKeeper' : 'fetching metadata from the controllers'
+  return `${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} ${where}.`
 }
 
 function noAnswerText(address: string, { reason, detail }: Failure): string {

@@ -4,6 +4,9 @@ import { tlsMessages, type Failure, type FailureReason } from '../../../model/he
 import { isLoginWithheld, isRateLimited } from '../../../model/facts/throttling.ts'
 import { isClosedInHandshake, type Watched } from '../../situation.ts'
 import { rejectedCertificates } from '../../questions/servers/certificates.ts'
+import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
+import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
+import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Detection } from './fault.ts'
 import { unreachableBrokers } from './outages.ts'
 
@@ -66,10 +69,22 @@ export interface NoAccess {
   readonly worst: BootstrapFailure | undefined
   /** A total outage began before any broker responded to the exporter: ZooKeeper has partitions, but no broker. */
   readonly isTotalOutage: boolean
+  /** The brokers that the quorum reports, while no broker has responded yet. */
+  readonly reported: ReportedBrokers | undefined
+  /** They outnumber the bootstrap servers, so one was never probed. Otherwise the listed ones may just have died. */
+  readonly isAnyUnlisted: boolean
+  /** Only one bootstrap server is listed, so its failure says nothing about the other brokers. */
+  readonly isOnlyAddress: boolean
+}
+
+export interface ReportedBrokers {
+  readonly by: QuorumKind
+  /** Sorted, and not empty. */
+  readonly ids: readonly number[]
 }
 
 export function noAccess(situation: Watched): readonly Detection<NoAccess>[] {
-  const { judgement, view, history } = situation
+  const { judgement, view, history, bootstrapServers } = situation
   if (judgement.reachable === undefined || (judgement.reachable && !lacksCredentials(history.liveness))) return []
   // That is an outage for new clients, and no mistake in the exporter's settings.
   if (rejectedCertificates(situation).some(({ kind }) => kind === 'broker')) return []
@@ -79,8 +94,25 @@ export function noAccess(situation: Watched): readonly Detection<NoAccess>[] {
   if (view.knownBrokers.size > 0 && !isRejected) return []
   const worst = worstFailure(situation)
   const isTotalOutage = view.knownBrokers.size === 0 && unreachableBrokers(situation).length > 0
-  const severity = isTotalOutage || worst?.isProof === false ? 'critical' : 'unknown'
-  return [{ holds: true, severity, detail: { worst, isTotalOutage } }]
+  const reported = view.knownBrokers.size === 0 ? reportedBrokers(situation) : undefined
+  const isAnyUnlisted = (reported?.ids.length ?? 0) > bootstrapServers.length
+  const severity = isTotalOutage || (worst?.isProof === false && !isAnyUnlisted) ? 'critical' : 'unknown'
+  const isOnlyAddress = bootstrapServers.length === 1
+  return [{ holds: true, severity, detail: { worst, isTotalOutage, reported, isAnyUnlisted, isOnlyAddress } }]
+}
+
+/**
+ * The brokers that are registered in ZooKeeper, or that fetch KRaft's metadata log as observers. Without a quorum no
+ * session expires, so only a working one counts. A voter may be no broker, so combined nodes are left out.
+ */
+function reportedBrokers({ view, judgement }: Watched): ReportedBrokers | undefined {
+  const { observers = [] } = (view.quorum && newestDescription(descriptions(view.quorum.value))) ?? {}
+  const found: readonly ReportedBrokers[] = [
+    { by: 'zookeeper', ids: [...(view.znodes?.value.brokers?.keys() ?? [])] },
+    { by: 'kraft', ids: observers.map(({ id }) => id).filter((id) => metadataFetchOf(view, id) === 'fetching') },
+  ]
+  const first = found.find(({ by, ids }) => ids.length > 0 && judgement.quorums.get(by)?.available === true)
+  return first && { ...first, ids: [...new Set(first.ids)].sort((a, b) => a - b) }
 }
 
 function worstFailure({ bootstrapServers, history }: Watched): BootstrapFailure | undefined {
