@@ -1,6 +1,7 @@
 /**
  * Topic and broker configs, as the source `configs` reads them with DescribeConfigs.
  */
+import { isIPv6 } from 'node:net'
 import type { Address } from '../helpers/address.ts'
 import type { ControllerSettings } from './controller-settings.ts'
 import { listLength } from '../helpers/int-lists.ts'
@@ -226,11 +227,18 @@ export function parseServerList(setting: string): readonly Address[] {
     .split(',', maxListedServers + 1)
     .filter((entry) => entry.trim() !== '')
   const addresses = entries.flatMap((entry) => {
-    const [, ipv6, name, port] = /^(?:\[([\da-f:.]{2,45})\]|([\w.-]{1,253}))(?::(\d{1,5}))?$/i.exec(entry.trim()) ?? []
+    const [, ipv6, name, port] =
+      /^(?:\[([\da-f:.]{2,45})\]|([\w.-]{1,253}))(?::(\d{1,5}))?$/i.exec(withBrackets(entry.trim())) ?? []
     const host = ipv6 ?? name
     return host === undefined ? [] : [{ host, port: port === undefined ? zookeeperClientPort : Number(port) }]
   })
   return addresses.length === entries.length && entries.length <= maxListedServers ? addresses : []
+}
+
+/** ZooKeeper and Kafka take the port from the last colon, so they read `::1:2181` as `[::1]:2181`. */
+function withBrackets(entry: string): string {
+  const colon = entry.lastIndexOf(':')
+  return isIPv6(entry.slice(0, colon)) ? `[${entry.slice(0, colon)}]${entry.slice(colon)}` : entry
 }
 
 /** The session timeout that the broker requests from ZooKeeper. ZooKeeper may grant a different one. */

@@ -88,7 +88,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    */
   #dueBefore: number | undefined
   #retryMs = firstRetryMs
-  #quorumTest: 'due' | 'no_quorum' | 'passed' = 'due'
+  /** `guess_refused` holds back the requests as `no_quorum` does, but is not reported as a sign of a fault. */
+  #quorumTest: 'due' | 'no_quorum' | 'guess_refused' | 'passed' = 'due'
 
   async observe({ view, refreshAt }: Poll): Promise<Configs | undefined> {
     const before = view.configs?.value
@@ -118,7 +119,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // waiting for ZooKeeper, because the fact includes that.
     const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
     // The quorum's return is news too: until it is reported, the gates repeat no request.
-    const concernsQuorum = this.#quorumTest === 'no_quorum' || before?.awaitsQuorum === true
+    const isHeldBack = this.#quorumTest === 'no_quorum' || this.#quorumTest === 'guess_refused'
+    const concernsQuorum = isHeldBack || before?.awaitsQuorum === true
     const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || concernsQuorum
     if (hasRequested && !hasNews) return undefined
     const resolvedHosts = await this.#resolveHosts(view, draft, limits)
@@ -186,8 +188,12 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       // A client certificate goes only to servers that the user has named.
       const found = { servers: zookeeperOf(draft.brokers, view.knownBrokers)?.servers ?? [], tls: undefined }
       const isNew = clock().mono - this.#startedAt < newProcessMs
-      if (await showsNoQuorum(ensemble.servers.length > 0 ? ensemble : found, isNew, counters)) {
-        this.#quorumTest = 'no_quorum'
+      const isListed = ensemble.servers.length > 0
+      const sign = await showsNoQuorum(isListed ? ensemble : found, isNew, counters)
+      if (sign !== false) {
+        // The brokers' addresses need not work from here, so a refusal alone says nothing about ZooKeeper.
+        const isOnlyGuess = sign === 'refused' && !isListed && this.#topics.unansweredSince === undefined
+        this.#quorumTest = isOnlyGuess ? 'guess_refused' : 'no_quorum'
         return false
       }
     }

@@ -22,13 +22,14 @@ const maxServers = 9
 
 /**
  * Whether ZooKeeper shows that it has no quorum. A firewall can refuse connections too, and one server can be cut off from
- * the others. So such partial signs count only while the process is new, and silence never does.
+ * the others. So such partial signs count only while the process is new, and silence never does. `refused` is the weaker sign:
+ * no server has said anything.
  */
 export async function showsNoQuorum(
   { servers, tls }: EnsembleAccess,
   isNewProcess: boolean,
   counters: Counters,
-): Promise<boolean> {
+): Promise<'not_serving' | 'refused' | false> {
   const asked = servers.slice(0, maxServers)
   let [notServing, refused] = [0, 0]
   const ask = async (address: Address): Promise<Result<unknown>> => {
@@ -45,5 +46,6 @@ export async function showsNoQuorum(
   }
   if ((await firstAnswer(asked, nextServerAfterMs, ask)) !== undefined) return false
   const isMajorityDown = 2 * (notServing + refused) > asked.length
-  return isNewProcess ? notServing > 0 || isMajorityDown : notServing > 0 && isMajorityDown
+  if (notServing > 0) return (isNewProcess || isMajorityDown) && 'not_serving'
+  return isNewProcess && isMajorityDown && 'refused'
 }

@@ -43,7 +43,7 @@ class Setup {
   zookeeper: Ensemble | undefined
   readonly #brokers: readonly FakeBroker[]
 
-  constructor(brokers: readonly FakeBroker[], deadlineMs = longTimeoutMs, server?: FakeZooKeeper) {
+  constructor(brokers: readonly FakeBroker[], deadlineMs = longTimeoutMs, servers?: readonly FakeZooKeeper[]) {
     this.#brokers = brokers
     for (const broker of brokers) broker.configOf = defaultConfigs
     this.gates = probedGates(brokers, () => ({ mono: this.now, wall: 0 }))
@@ -54,7 +54,7 @@ class Setup {
       counters: this.counters,
       pollAgain: () => this.polls++,
       isQuorumLost: () => this.quorumLost,
-      ensemble: server && { servers: [server.address], tls: undefined },
+      ensemble: servers && { servers: servers.map(({ address }) => address), tls: undefined },
       random: () => this.random,
       pace: paceOf({ deadlineMs, calmMs: 15_000, alertMs: 15_000 }),
     })
@@ -384,12 +384,31 @@ describe('when a request for topic configs blocks a broker thread while it waits
     expect(setup.known?.brokers.size).toBe(3)
   })
 
+  it.each<[why: string, isListed: boolean, refuses: boolean, isReported: boolean]>([
+    ['a listed address refuses', true, true, true],
+    ["the brokers' address refuses, as a firewall may", false, true, false],
+    ["the server at the brokers' address is not serving", false, false, true],
+  ])('a new process requests no topic configs if %s', async (_, isListed, refuses, isReported) => {
+    const server = await FakeZooKeeper.start({ srvr: lacksQuorum })
+    const broker = await startBroker()
+    if (refuses) await server.kill()
+    else onTestFinished(() => server.kill())
+    const setup = new Setup([broker], longTimeoutMs, isListed ? [server] : [])
+    const values = { 'zookeeper.connect': `${server.address.host}:${server.address.port}` }
+    broker.configOf = (asked) => (asked.type === 2 ? defaultConfigs(asked) : { values })
+    await setup.poll()
+    expect((await setup.poll(1_000))?.awaitsQuorum).toBe(isReported || undefined)
+    expect(setup.topicsAsked()).toEqual([[]])
+    // Only a server's own word holds back an older process.
+    expect(minIsr(await setup.poll(30_000))).toEqual(refuses ? { t: 2 } : {})
+  })
+
   it('the return of the quorum is reported, even if no broker responds in that poll', async () => {
     let reply = sends('Mode: leader\n')
     const server = await FakeZooKeeper.start({ srvr: (...request) => reply(...request) })
     onTestFinished(() => server.kill())
     const broker = await startBroker()
-    const setup = new Setup([broker], 500, server)
+    const setup = new Setup([broker], 500, [server])
     broker.behaviours = { DescribeConfigs: withoutZooKeeper([]) }
     await setup.poll()
     reply = lacksQuorum

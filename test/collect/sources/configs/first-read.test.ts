@@ -18,13 +18,13 @@ const behaviours = {
   down: silence,
 }
 
-it.each<readonly [readonly (keyof typeof behaviours)[], boolean, boolean]>([
+it.each<readonly [readonly (keyof typeof behaviours)[], string | false, string | false]>([
   [[], false, false],
   [['down', 'notServing', 'follower'], false, false],
-  [['down', 'down', 'notServing'], true, true],
-  [['down', 'down', 'readOnly'], true, true],
-  [['down', 'down', 'down'], true, false],
-  [['silent', 'silent', 'notServing'], true, false],
+  [['down', 'down', 'notServing'], 'not_serving', 'not_serving'],
+  [['down', 'down', 'readOnly'], 'not_serving', 'not_serving'],
+  [['down', 'down', 'down'], 'refused', false],
+  [['silent', 'silent', 'notServing'], 'not_serving', false],
   [['silent', 'silent', 'down'], false, false],
   [['notWhitelisted', 'notWhitelisted', 'notWhitelisted'], false, false],
 ])('%j show a lost quorum to a new process: %s, and later: %s', async (states, whenNew, later) => {
@@ -42,6 +42,10 @@ it.each([
   [['zk1:2181/kafka', 'zk1:2181,zk2:2181/kafka'], 'kafka1', 'zk1:2181,zk2:2181/kafka'],
   [['localhost:2181/kafka'], '127.0.0.1', 'localhost:2181/kafka'],
   [['localhost:2181'], 'kafka1', undefined],
+  [['::1:2181/kafka'], '::1', '[::1]:2181/kafka'],
+  [['2001:db8::1:2181,[2001:db8::2]:2181/kafka'], 'kafka1', '[2001:db8::1]:2181,[2001:db8::2]:2181/kafka'],
+  [['::1:2181'], 'kafka1', undefined],
+  [['2001:db8::1'], 'kafka1', undefined],
   [[''], 'kafka1', undefined],
 ])('from zookeeper.connect %j of brokers on %s, takes %s', (settings, host, expected) => {
   const { brokers } = configs(
