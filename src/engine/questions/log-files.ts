@@ -2,6 +2,7 @@
 import type { LogFile, Logs } from '../../model/facts/logs.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../situation.ts'
+import type { ServerLog } from '../subjects/lives/server-logs.ts'
 import { processesOn } from './servers/processes.ts'
 
 /** A smaller lag is normal, because servers keep writing to their logs while the exporter reads them. */
@@ -43,4 +44,20 @@ export function withUnreadOrigins({ files, origins = [] }: Logs): readonly LogFi
   const nothing = { up: false, lagBytes: 0, bytes: 0, rotations: 0, truncations: 0, cutLines: 0 }
   const unread = origins.filter(({ name, failure }) => failure !== undefined && !withFiles.has(name))
   return [...files, ...unread.map(({ name, failure }) => ({ ...nothing, path: name, failure: failure?.text }))]
+}
+
+export type LogAccess = 'current' | 'behind' | 'unreadable'
+
+/** Whether the exporter would have seen a server's next line. A missing line is evidence only in a `current` log. */
+export function accessTo({ history: { logs } }: Situation, log: ServerLog | undefined): LogAccess {
+  if (log === undefined) return 'unreadable'
+  const origin = logs?.origins?.find(({ host }) => host === log.host)
+  if (origin?.up === false) return 'unreadable'
+  const listed = (logs?.files ?? []).filter((file) => file.origin === origin?.name)
+  if (listed.length === 0) return origin?.failure === undefined ? 'current' : 'unreadable'
+  // Other files of the same host, such as another server's, say nothing about this log.
+  const own = listed.filter(({ path }) => log.lines.some(({ event }) => event.file === path))
+  const isStillFollowed = own.some(({ path }) => path === log.lines.at(-1)?.event.file)
+  if (!isStillFollowed || own.some(({ up }) => !up)) return 'unreadable'
+  return own.some(({ lagBytes }) => lagBytes > minLagBytes) ? 'behind' : 'current'
 }

@@ -1,6 +1,7 @@
 /** Gathers the evidence about each server, and advances its record (subjects/lives/life.ts). */
 import { isDeepStrictEqual } from 'node:util'
 import { wallOf } from '../../../model/time/instant.ts'
+import { accessTo } from '../../questions/log-files.ts'
 import { controllerReach, kraftVoters } from '../../questions/servers/controllers.ts'
 import { podOfServer, podReportsOf } from '../../questions/servers/pod-causes.ts'
 import { ownLogOf, allProcesses, lossesOf, type Process } from '../../questions/servers/processes.ts'
@@ -132,7 +133,7 @@ function evidenceOf(
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined)
     return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
-  const isLogReadable = situation.history.logs?.origins?.find(({ host }) => host === own?.host)?.up !== false
+  const logAccess = accessTo(situation, own)
   return {
     kind,
     id,
@@ -143,13 +144,13 @@ function evidenceOf(
     outage,
     ownCause: ownCauseOf(server, log, situation) ?? inferred.cause,
     podReport: podReportOf(server, outage, situation),
-    isLogReadable,
+    isLogReadable: logAccess !== 'unreadable',
     isPortClosed: isPortClosed(server.reason),
     isQuorumLost: lostQuorum(situation) !== undefined,
     ...(kind === 'broker'
       ? {
           ...brokerSigns(Number(id), outage, situation),
-          stop: brokerStop({ id: Number(id), outage, log, isLogReadable, situation, previous }),
+          stop: brokerStop({ id: Number(id), outage, log, logAccess, situation, previous }),
           isStopSettled: isStopSettled(Number(id), log, situation),
         }
       : { stop: outage.stop ?? voterStop(server, outage, situation) }),

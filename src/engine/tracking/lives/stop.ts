@@ -5,6 +5,7 @@
 import { probeResponsesOf } from '../../../model/facts/liveness.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import type { Judgement } from '../../judgement.ts'
+import type { LogAccess } from '../../questions/log-files.ts'
 import { lifeOf } from '../../questions/servers/exits.ts'
 import { lossesOf, type Process } from '../../questions/servers/processes.ts'
 import type { LostMember } from '../../records/failovers.ts'
@@ -25,7 +26,7 @@ interface SilentBroker {
   readonly id: number
   readonly outage: Outage
   readonly log: ExitEvidence
-  readonly isLogReadable: boolean
+  readonly logAccess: LogAccess
   readonly situation: Situation
   readonly previous: Judgement
 }
@@ -108,8 +109,10 @@ const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(
 const lastLineMs = 15_000
 
 /** With ZooKeeper, a broker deregisters at the very end of its shutdown. If no last line follows, its session has expired. */
-const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { log, isLogReadable, situation }) => {
-  const isUnfinished = isLogReadable && (isShuttingDown(log) || log.wasShutdownCut === true)
+const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { outage, log, logAccess, situation }) => {
+  // A log that becomes unreadable later does not take back the crash that it has shown.
+  const wouldShowLastLine = logAccess === 'current' || outage.stop === 'unclean'
+  const isUnfinished = wouldShowLastLine && (isShuttingDown(log) || log.wasShutdownCut === true)
   return situation.history.mode === 'zookeeper' && isUnfinished && situation.at.wall - givenUpAt > lastLineMs
 }
 

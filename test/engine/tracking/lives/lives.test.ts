@@ -5,7 +5,8 @@ import { exitOfServer, lifeOf } from '../../../../src/engine/questions/servers/e
 import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
 import type { PodReport } from '../../../../src/model/facts/pod-state.ts'
 import { dead, ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'
-import { logsOf } from '../../../../testbed/scenes/logs.ts'
+import type { LogFile } from '../../../../src/model/facts/logs.ts'
+import { logFile, logsOf } from '../../../../testbed/scenes/logs.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
 import { parseText } from '../../../collect/logs/lines.ts'
 import { statusIn } from '../../../support/outages.ts'
@@ -259,6 +260,15 @@ describe.each(['zookeeper', 'kraft'] as const)('with %s', (mode) => {
     expect(stateOf(cluster.receives('logs', logsOf({ ...cluster.state.history.logs, origins })))).toBe('down')
   })
 
+  it.each<[string, Partial<LogFile>, string]>([
+    ['cannot be read', { up: false }, 'down'],
+    ['is behind', { lagBytes: 1e6 }, 'starting'],
+  ])('a logged start whose file %s', (_, more, state) => {
+    const cluster = recovering()
+    const files = [logFile('kafka1:server.log', { origin: 'kafka1', ...more })]
+    expect(stateOf(cluster.receives('logs', logsOf({ ...cluster.state.history.logs, files })))).toBe(state)
+  })
+
   it('a kill after a signal is a crash, and no maintenance', () => {
     const cluster = logs(running(mode).turn([1]), [started, signal])
     for (let second = 0; second < 30; second++) cluster.poll(1_000)
@@ -362,4 +372,35 @@ it('a ZooKeeper server of unknown myid is still starting once it has loaded its 
     cluster.receives('logs', logsOf({ newest: events.map((event) => ({ ...line, event })) }))
     expect(lifeOf(cluster.state, 'zookeeper', 'zk1:2181')?.state, events.join()).toBe('starting')
   }
+})
+
+describe.each([undefined, 'kafka1'])('a slow stop without its last line, in the log of host %s', (host) => {
+  const file = (name: string, more: Partial<LogFile> = {}) => logFile(`${host}:${name}`, { origin: host, ...more })
+  const withFiles = (cluster: Restarts, files: readonly LogFile[]) =>
+    cluster.receives('logs', logsOf({ ...cluster.state.history.logs, files }))
+  function stopsSlowly(files: readonly LogFile[]): Restarts {
+    const cluster = withFiles(logs(running().poll(9_000).turn([1]).poll(), [started, signal], { host }), files)
+    for (let second = 0; second < 70; second++)
+      cluster.poll(1_000, second < 45 ? { ...killed, outOfSync: [1] } : stopped)
+    return cluster
+  }
+
+  it.each<[why: string, files: readonly LogFile[], isCrash: boolean]>([
+    ['the file is read', [file('server.log')], true],
+    ['only another file cannot be read', [file('server.log'), file('zookeeper.log', { up: false })], true],
+    ['the file cannot be read', [file('server.log', { up: false })], false],
+    ['the file is no longer followed', [file('zookeeper.log')], false],
+    ['the line may be among the unread ones', [file('server.log', { lagBytes: 1e6 })], false],
+  ])('%s', (_, files, isCrash) => {
+    const cluster = stopsSlowly(files)
+    expect(lossOf(cluster)?.cause === 'crash').toBe(isCrash)
+    expect(cluster.maintenance).toEqual(isCrash ? [] : [1])
+  })
+
+  it('is a crash once the file can be read again, and stays one', () => {
+    const unreadable = [file('server.log', { up: false })]
+    const cluster = withFiles(stopsSlowly(unreadable), [file('server.log')]).poll(1_000, stopped)
+    expect(lossOf(cluster)?.cause).toBe('crash')
+    expect(lifeOf(withFiles(cluster, unreadable).poll(1_000, stopped).state, 'broker', 1)?.outage?.stop).toBe('unclean')
+  })
 })
