@@ -45,7 +45,7 @@ import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
-import { cannotStart, mayBeStarting } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, mayBeStarting, wasSeenToExit } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/life-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
 
@@ -530,7 +530,7 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
   const mayHaveProcess = (id: number): boolean => isDegraded(id) || mayBeStarting(state, 'broker', id)
   if (ids.every((id) => presenceOf(state, id) === 'down' && !mayHaveProcess(id))) {
-    return `Yes. ${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} already down.`
+    return ['Yes.', ...absenceText(state, ids), ...noStartWarning(state, stop)].join(' ')
   }
   const isStalled = (state.judgement.stalls?.rows.length ?? 0) > 0 || degradedAdvice(state).length > 0
   const isHealthy =
@@ -539,6 +539,31 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
   return state.judgement.service.replication === 'shared'
     ? 'Yes. Other brokers can take over every partition from the shared storage.'
     : 'Yes. Every partition keeps a leader and accepts writes.'
+}
+
+function absenceText(state: State, ids: readonly number[]): readonly string[] {
+  const exited = ids.filter((id) => wasSeenToExit(state, 'broker', id))
+  const others = ids.filter((id) => !exited.includes(id))
+  const stillListed = others.filter((id) => state.judgement.brokers.get(id)?.isListed === true)
+  const left = others.filter((id) => !stillListed.includes(id))
+  const sentence = (some: readonly number[], singular: string, plural: string): readonly string[] =>
+    some.length === 0 ? [] : [`${capitalize(brokers(some))} ${some.length === 1 ? singular : plural}.`]
+  return [
+    ...sentence(exited, 'is already down', 'are already down'),
+    ...sentence(left, 'has left the cluster, but may still run', 'have left the cluster, but may still run'),
+    ...sentence(
+      stillListed,
+      'has lost contact with the cluster, but may still run',
+      'have lost contact with the cluster, but may still run',
+    ),
+  ]
+}
+
+/** A combined KRaft node gets no such warning, because its start is what restores the quorum. */
+function noStartWarning(state: State, { controllers }: StopVerdict['stop']): readonly string[] {
+  const lost = lostQuorum(state)
+  if (lost === undefined || (lost === 'kraft' && controllers.size > 0)) return []
+  return [`No broker can start until ${quorumNames[lost]} has a majority again.`]
 }
 
 /** A clean shutdown flushes every log, so it never finishes on a disk that hangs. */

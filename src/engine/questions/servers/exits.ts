@@ -41,6 +41,12 @@ export function mayBeStarting(known: Known, kind: Life['kind'], id: string | num
   return isRetried === true || attempt !== undefined
 }
 
+/** Whether anything shows that the process has exited. A server that is cut off or paused leaves the cluster too. */
+export function wasSeenToExit(known: Known, kind: Life['kind'], id: string | number): boolean {
+  const { hasExited, cause, stop } = outageOf(known, kind, id) ?? {}
+  return hasExited === true || cause !== undefined || stop === 'clean'
+}
+
 /** How long a server that was seen to stop cleanly has shown no start. undefined for any other server. */
 export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'kind' | 'id'>): number | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}
