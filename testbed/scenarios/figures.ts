@@ -1,7 +1,7 @@
 /** Counts the words and the changes of one phase, and puts them beside what the producer saw. */
 import type { Witness } from '../clients/witness/witness.ts'
 import { isSameVerdict } from '../demo/watched.ts'
-import { linksOf, proseOf } from '../monitoring/transcripts/message.ts'
+import { linksOf, proseOf, type Message } from '../monitoring/transcripts/message.ts'
 import type { Reader, Sample } from './reader.ts'
 
 /** The producer writes twice a second. */
@@ -14,6 +14,13 @@ export interface Phase {
   readonly until: number
 }
 
+/** What a user has read by the end of a phase. */
+export interface Texts {
+  readonly status: string
+  readonly reports: readonly string[]
+  readonly messages: readonly Message[]
+}
+
 export const HEADER = [
   '| phase | build | words: first line | words: status | chat: messages | words | links | changes: headline | first step |',
   '|---|---|---|---|---|---|---|---|---|',
@@ -24,7 +31,11 @@ const timeIn = ({ from }: Phase, at: number): string => `+${((at - from) / 1_000
 const isIn = ({ from, until }: Phase, at: number): boolean => from <= at && at < until
 
 /** A countdown is no change. */
-function changesOf(phase: Phase, samples: readonly Sample[], key: 'headline' | 'firstStep'): readonly string[] {
+function changesOf(
+  phase: Phase,
+  samples: readonly Sample[],
+  key: 'headline' | 'firstStep' | 'alerts',
+): readonly string[] {
   return samples
     .filter((sample, index) => isIn(phase, sample.at) && !isSameVerdict(samples[index - 1]?.[key] ?? '', sample[key]))
     .map((sample) => `  ${timeIn(phase, sample.at)} (${wordsIn(sample[key])} words) ${sample[key]}`)
@@ -44,11 +55,12 @@ function gapsOf(phase: Phase, { writes }: Witness): readonly string[] {
 export function figuresOf(
   phase: Phase,
   reader: Reader,
-  status: string,
+  texts: Texts,
   producers: readonly Witness[],
 ): { readonly row: string; readonly text: string } {
+  const { status, reports } = texts
   const [firstLine = ''] = status.split('\n')
-  const messages = reader.messages().filter(({ at }) => isIn(phase, at))
+  const messages = texts.messages.filter(({ at }) => isIn(phase, at))
   const headlines = changesOf(phase, reader.samples, 'headline')
   const steps = changesOf(phase, reader.samples, 'firstStep')
   const chat = [messages.length, wordsIn(messages.map(proseOf).join(' ')), messages.flatMap(linksOf).length]
@@ -62,9 +74,15 @@ export function figuresOf(
     ...headlines,
     'First step',
     ...steps,
+    'Steps at the end',
+    ...(reader.samples.findLast(({ at }) => isIn(phase, at))?.steps ?? []).map((step) => `  ${step}`),
+    'Alerts of this exporter',
+    ...changesOf(phase, reader.samples, 'alerts'),
+    'Reports',
+    ...reports.map((report) => `  ${report}`),
     'Chat',
     ...messages.map((message) => {
-      const size = `${wordsIn(proseOf(message))} words, ${linksOf(message).length} links`
+      const size = `to ${message.receiver}, ${wordsIn(proseOf(message))} words, ${linksOf(message).length} links`
       return `  ${timeIn(phase, message.at)} (${size}) ${message.text.replaceAll('\n', '\n    ')}`
     }),
   ]

@@ -22,6 +22,8 @@ Needs root, Prometheus, Alertmanager and Chromium. A chain takes about 3 minutes
   npm run trial -- scenarios [LETTER]... [OPTION]...
 
   --kraft         Kafka ${defaultVersion('kraft')} with combined controllers, without D and E
+  --on-nodes      one exporter runs on node 1, which fails, and one on node 3, which survives. Prometheus scrapes both from
+                  outside, with the full rules. Takes no screenshots. Default: G, H and I, held for 100 s
   --checkout DIR  tests another built checkout
   --beside DIR    also runs this built checkout, with the same sidecars. Not for I with 1.5.0, which blocks broker 3
   --hold SECONDS  how long each fault lasts before it is read; default 60
@@ -38,7 +40,16 @@ function refuse(message: string): never {
 
 function readArguments() {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
-  const options = { kraft: flag, checkout: text, beside: text, hold: text, resolved: flag, out: text, help: flag }
+  const options = {
+    kraft: flag,
+    checkout: text,
+    beside: text,
+    hold: text,
+    resolved: flag,
+    out: text,
+    help: flag,
+    'on-nodes': flag,
+  }
   try {
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
@@ -47,14 +58,17 @@ function readArguments() {
 }
 
 const { values, positionals } = readArguments()
-const { kraft = false, resolved = false, hold = '60', checkout = '.', beside } = values
+const { kraft = false, resolved = false, 'on-nodes': isOnNodes = false, checkout = '.', beside } = values
+// The alert on an exporter that cannot be scraped waits 75 s.
+const { hold = isOnNodes ? '100' : '60' } = values
 if (values.help === true) {
   console.log(HELP)
   process.exit(0)
 }
 if (!/^[1-9]\d*$/.test(hold)) refuse('--hold takes a number of seconds')
 const playable = chains.filter(({ needsZookeeper }) => !(kraft && needsZookeeper))
-const named = positionals.map(
+if (isOnNodes && beside !== undefined) refuse('--on-nodes takes only one build')
+const named = (isOnNodes && positionals.length === 0 ? ['G', 'H'] : positionals).map(
   (letter) => playable.find(({ name }) => name.includes(letter)) ?? refuse(`unknown scenario: ${letter}`),
 )
 const builds = [{ name: 'tested', checkout: resolve(checkout) }]
@@ -66,7 +80,7 @@ const code = await reexecInObserver([kafka])
 if (code !== undefined) process.exit(code)
 
 const out = values.out ?? evidenceDirectory('scenarios')
-const browser = await openBrowser()
+const browser = isOnNodes ? undefined : await openBrowser()
 const cluster = await startCluster({
   kafka,
   mode: kraft ? 'kraft' : 'zookeeper',
@@ -81,12 +95,12 @@ try {
   await createTestTopic(cluster)
   await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, [], mainOf(resolve(checkout)))))
   for (const chain of new Set(named.length > 0 ? named : playable)) {
-    const settings = { builds, holdMs: Number(hold) * 1_000, awaitsResolved: resolved, out, browser }
+    const settings = { builds, holdMs: Number(hold) * 1_000, awaitsResolved: resolved, isOnNodes, out, browser }
     table.push(...(await play(cluster, chain, settings)))
     writeFileSync(join(out, 'table.md'), `${table.join('\n')}\n`)
   }
 } finally {
-  await Promise.all([browser.close(), cluster.destroy()])
+  await Promise.all([browser?.close(), cluster.destroy()])
 }
 console.log([...table, '', `Texts and screenshots: ${out}`].join('\n'))
 process.exit()

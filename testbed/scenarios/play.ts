@@ -5,8 +5,9 @@ import { TEST_TOPIC } from '../clients/test-topic.ts'
 import { clientOf } from '../clients/witness/witness.ts'
 import { startTraffic } from '../harm/writes.ts'
 import { waitUntil, withDeadline } from '../helpers/wait.ts'
-import type { Cluster } from '../types.ts'
+import type { Cluster, Unit } from '../types.ts'
 import type { Chain } from './chains.ts'
+import { startChat, type Chat } from './chat.ts'
 import { figuresOf } from './figures.ts'
 import { startReader, type Build, type Reader } from './reader.ts'
 
@@ -14,13 +15,30 @@ const DEADLINE_MS = 300_000
 const CLIENT_TIMEOUT_MS = 10_000
 /** Long enough for the first scrape, and for the preferred leaders to return. */
 const CALM_MS = 8_000
+/** Node 1 fails first in every chain, and node 3 never does. */
+const EXPORTER_NODES = [1, 3]
 
 export interface Settings {
   readonly builds: readonly Build[]
   readonly holdMs: number
   readonly awaitsResolved: boolean
   readonly out: string
-  readonly browser: Browser
+  /** Each build has exporters on two of the nodes, and the full rules. */
+  readonly isOnNodes: boolean
+  readonly browser: Browser | undefined
+}
+
+/** The exporters of one build, and the chat that they feed together. */
+interface Site {
+  readonly readers: readonly Reader[]
+  readonly chat: Chat
+}
+
+async function startSite(cluster: Cluster, build: Build, { isOnNodes, out }: Settings): Promise<Site> {
+  const nodes = isOnNodes ? EXPORTER_NODES : [undefined]
+  const readers = await Promise.all(nodes.map((node) => startReader(cluster, build, out, node)))
+  const targets = readers.map(({ target }) => target)
+  return { readers, chat: await startChat(cluster, build.checkout, targets, isOnNodes ? 'full' : 'plain') }
 }
 
 function isCalm({ samples }: Reader): boolean {
@@ -28,10 +46,8 @@ function isCalm({ samples }: Reader): boolean {
   return lastUnrest !== undefined && Date.now() - lastUnrest.at > CALM_MS
 }
 
-function isResolved(reader: Reader): boolean {
-  const lastOfGroups = new Map(
-    reader.messages().map((message) => [`${message.receiver} ${message.chatGroup}`, message]),
-  )
+function isResolved({ chat }: Site): boolean {
+  const lastOfGroups = new Map(chat.messages().map((message) => [`${message.receiver} ${message.chatGroup}`, message]))
   return [...lastOfGroups.values()].every(({ firing }) => firing.length === 0)
 }
 
@@ -41,22 +57,26 @@ export async function play(
   { name, verb, phases }: Chain,
   settings: Settings,
 ): Promise<readonly string[]> {
-  const { builds, holdMs, awaitsResolved, out, browser } = settings
+  const { builds, holdMs, awaitsResolved, browser } = settings
   const producers = startTraffic(cluster, TEST_TOPIC)
   const stopConsumer = await startConsumer(cluster)
-  const readers = await Promise.all(builds.map((build) => startReader(cluster, build, out)))
+  const sites = await Promise.all(builds.map((build) => startSite(cluster, build, settings)))
+  const readers = sites.flatMap((site) => site.readers)
+  const diesWith = (unit: Unit): readonly Reader[] =>
+    verb === 'cut' ? [] : readers.filter(({ node }) => node !== undefined && unit === `node${node}`)
   const calm = () => waitUntil('a steady OK', () => readers.every(isCalm), DEADLINE_MS)
   const rows: string[] = []
   const measure = async (phase: string, act: () => Promise<unknown>): Promise<void> => {
     const from = Date.now()
     await act()
     const statuses = await Promise.all(readers.map((reader) => reader.status(phase)))
-    await Promise.all(readers.map((reader) => reader.saveOutputs(phase, browser)))
+    const reports = await Promise.all(readers.map((reader) => reader.saveOutputs(phase, browser)))
     for (const [index, reader] of readers.entries()) {
+      const messages = sites.find((site) => site.readers.includes(reader))?.chat.messages() ?? []
       const { row, text } = figuresOf(
         { name: phase, from, until: Date.now() },
         reader,
-        statuses[index] ?? '',
+        { status: statuses[index] ?? '', reports: reports[index] ?? [], messages },
         producers,
       )
       reader.save(`${phase}-summary.txt`, text)
@@ -67,24 +87,31 @@ export async function play(
 
   await calm()
   for (const [phase, unit] of Object.entries(phases))
-    await measure(phase, () => Promise.all([cluster.act(verb, unit), sleep(holdMs)]))
+    await measure(phase, () =>
+      Promise.all([...diesWith(unit).map((reader) => reader.kill()), cluster.act(verb, unit), sleep(holdMs)]),
+    )
   await measure(`${name}-recovery`, async () => {
-    await Promise.all(Object.values(phases).map((unit) => cluster.act(verb === 'cut' ? 'heal' : 'start', unit)))
+    const units = Object.values(phases)
+    await Promise.all([
+      ...units.map((unit) => cluster.act(verb === 'cut' ? 'heal' : 'start', unit)),
+      ...units.flatMap(diesWith).map((reader) => reader.restart()),
+    ])
     try {
       await calm()
-      if (awaitsResolved) await waitUntil('all alerts to resolve', () => readers.every(isResolved), DEADLINE_MS, 1_000)
+      if (awaitsResolved) await waitUntil('all alerts to resolve', () => sites.every(isResolved), DEADLINE_MS, 1_000)
     } catch (error) {
       // The texts of a recovery that does not end are still worth saving.
       console.log(`FAILED: ${String(error)}`)
       process.exitCode = 1
     }
   })
-  await Promise.allSettled([stopConsumer(), ...[...readers, ...producers].map((each) => each.stop())])
+  const chats = sites.map(({ chat }) => chat)
+  await Promise.allSettled([stopConsumer(), ...[...chats, ...readers, ...producers].map((each) => each.stop())])
   return rows
 }
 
 /** The group makes Kafka create `__consumer_offsets`, with the reference test's single replica. */
-async function startConsumer({ bootstrap }: Cluster): Promise<() => Promise<void>> {
+export async function startConsumer({ bootstrap }: Cluster): Promise<() => Promise<void>> {
   const retry = { retries: 30, maxRetryTime: 1_000 }
   const client = clientOf(bootstrap, { connectionTimeout: 2_000, requestTimeout: CLIENT_TIMEOUT_MS, retry })
   const consumer = client.consumer({ groupId: 'app', maxWaitTimeInMs: 1_000, retry })

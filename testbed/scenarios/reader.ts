@@ -1,25 +1,27 @@
-/** What the user of one build reads: its exporter, and a chat behind its own rules and Alertmanager file. */
+/** What the user of one exporter reads: its status, its alerts and its reports. */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright-core'
-import { parse, stringify } from 'yaml'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import { sidecarPort } from '../../src/model/facts/sidecar-page.ts'
+import type { IncidentListJson } from '../../src/outputs/report/json.ts'
 import { readStatus } from '../demo/watch.ts'
 import { flagsOf } from '../exporter/exporter-flags.ts'
 import { commandOf, Exporter, mainOf } from '../exporter/exporter.ts'
-import { MissingTool } from '../helpers/missing-tool.ts'
+import { firingAlertsIn } from '../exporter/firing-alerts.ts'
 import { freePorts } from '../helpers/ports.ts'
 import { withDeadline } from '../helpers/wait.ts'
-import { startMonitoring } from '../monitoring/monitoring.ts'
-import { messageOf, type Message } from '../monitoring/transcripts/message.ts'
-import { redirected, startReceivers, type AlertmanagerFile } from '../monitoring/transcripts/receivers.ts'
 import type { Cluster } from '../types.ts'
+import { onNode, openConsole } from './console.ts'
 
 const DEADLINE_MS = 120_000
 const SAMPLE_EVERY_MS = 500
+/** A scrape costs more than the status, and alerts wait for many seconds. */
+const SAMPLES_PER_SCRAPE = 4
 const PHONE = { width: 390, height: 750 }
+const NODE_PORT = 9308
+const NOT_RUNNING = '(the exporter is not running)'
 
 export interface Build {
   readonly name: string
@@ -31,98 +33,140 @@ export interface Sample {
   readonly level: Status['level']
   readonly headline: string
   readonly firstStep: string
+  readonly steps: readonly string[]
+  /** The alerts that this exporter has decided to fire. */
+  readonly alerts: string
 }
 
 export interface Reader {
   readonly name: string
+  /** The node on which the exporter runs. Undefined: it has a host of its own. */
+  readonly node: number | undefined
+  /** The `host:port` that Prometheus scrapes. */
+  readonly target: string
   readonly samples: readonly Sample[]
-  messages(): readonly Message[]
   save(file: string, text: string): void
   /** Saves the output of `status`, and returns it. */
   status(phase: string): Promise<string>
-  /** Saves the page, the newest report, the metrics and the output of `check`. */
-  saveOutputs(phase: string, browser: Browser): Promise<void>
+  /** Saves the page, the newest report, the metrics and the output of `check`. Returns the opening of each report. */
+  saveOutputs(phase: string, browser: Browser | undefined): Promise<readonly string[]>
+  /** The exporter dies with its node, and starts again with its state file. */
+  kill(): Promise<unknown>
+  restart(): Promise<void>
   stop(): Promise<void>
 }
 
-/** The shipped routes. Pages go to the chat too, so that all messages have one format. */
-function routingOf(checkout: string, url: string): string {
-  const shipped = parse(readFileSync(join(checkout, 'alerts/alertmanager.yaml'), 'utf8')) as AlertmanagerFile
-  const chat = shipped.receivers.find(({ name }) => name === 'chat')
-  const receivers = shipped.receivers.map((each) => (each.name === 'page' ? { ...chat, name: each.name } : each))
-  return stringify({ ...shipped, receivers: receivers.map((each) => redirected(each, url)) })
+async function readAlerts(exporter: Exporter): Promise<string> {
+  const firing = firingAlertsIn(await exporter.text('/metrics'))
+  return firing.map(({ name, labels }) => [name, ...Object.values(labels)].join(' ')).join(', ') || '(none)'
 }
 
-async function sampleUntilExit(exporter: Exporter, samples: Sample[]): Promise<void> {
-  while (exporter.isRunning) {
-    const status = await readStatus(exporter.url).catch(() => undefined)
-    if (status !== undefined) {
-      const { level, summary, advice, nextSteps } = status
-      const headline = `${level.toUpperCase()}: ${summary} ${status.brief?.action ?? advice}`.trim()
-      samples.push({ at: Date.now(), level, headline, firstStep: nextSteps[0]?.text ?? '(none)' })
-    }
-    await sleep(SAMPLE_EVERY_MS)
+/** `alerts`: those of the last scrape, if no scrape is due. */
+async function sampleOf(exporter: Exporter, alerts: string | undefined): Promise<Sample> {
+  if (!exporter.isRunning)
+    return { at: Date.now(), level: 'unknown', headline: NOT_RUNNING, firstStep: '(none)', steps: [], alerts: '(none)' }
+  const { level, summary, advice, brief, nextSteps } = await readStatus(exporter.url)
+  const steps = nextSteps.map(({ text }) => text)
+  const headline = `${level.toUpperCase()}: ${summary} ${brief?.action ?? advice}`.trim()
+  return {
+    at: Date.now(),
+    level,
+    headline,
+    firstStep: steps[0] ?? '(none)',
+    steps,
+    alerts: alerts ?? (await readAlerts(exporter)),
   }
 }
 
-export async function startReader(cluster: Cluster, { name, checkout }: Build, out: string): Promise<Reader> {
+export async function startReader(cluster: Cluster, build: Build, out: string, node?: number): Promise<Reader> {
+  const name = node === undefined ? build.name : `${build.name}-node${node}`
   const directory = join(out, name)
   mkdirSync(directory, { recursive: true })
   const [port = 0] = await freePorts(1)
   const origin = `http://127.0.0.1:${port}`
-  const command = commandOf(mainOf(checkout))
+  const target = node === undefined ? `127.0.0.1:${port}` : `${cluster.brokers[node - 1]?.host}:${NODE_PORT}`
+  const command = commandOf(mainOf(build.checkout))
+  const placedCommand = node === undefined ? command : [...onNode(cluster, node), ...command]
+  const closeConsole = node === undefined ? undefined : await openConsole(cluster, node, NODE_PORT, port)
   const servers = flagsOf(cluster, { withoutLogs: true })
-  const exporter = await Exporter.launch(
-    [
-      ...servers,
-      `--logs.sidecar=http://{host}:${sidecarPort}`,
-      '--kafka.labels=kafka_cluster=shop',
-      `--web.external-url=${origin}`,
-    ],
-    { command, port, output: join(directory, 'exporter.log'), ledger: cluster.directory },
-  )
-  await exporter.waitUntilReady(() => exporter.text('/-/ready'), DEADLINE_MS)
-  const chat = await startReceivers()
-  const monitoring = await startMonitoring({
-    directory: cluster.directory,
-    files: mkdtempSync(join(cluster.directory, 'monitoring-')),
-    exporters: [`127.0.0.1:${port}`],
-    every: '5s',
-    ruleFile: join(checkout, 'alerts/plain/kafka-ha.rules.yaml'),
-    routing: routingOf(checkout, chat.url),
-  })
-  if (monitoring?.alertmanager === undefined) throw new MissingTool('Install Prometheus and Alertmanager.')
+  const flags = [
+    ...servers,
+    `--logs.sidecar=http://{host}:${sidecarPort}`,
+    '--kafka.labels=kafka_cluster=shop',
+    `--web.external-url=http://${target}`,
+    `--web.listen-address=${node === undefined ? target : `0.0.0.0:${NODE_PORT}`}`,
+    ...(node === undefined
+      ? []
+      : [`--state.file=${join(mkdtempSync(join(cluster.directory, 'state-')), 'state.json')}`]),
+  ]
+  const launch = async (): Promise<Exporter> => {
+    const output = join(directory, 'exporter.log')
+    const launched = await Exporter.launch(flags, {
+      command: placedCommand,
+      port,
+      hasListenFlag: false,
+      output,
+      ledger: cluster.directory,
+    })
+    await launched.waitUntilReady(() => launched.text('/-/ready'), DEADLINE_MS, 500)
+    return launched
+  }
+  let exporter = await launch()
+
   const samples: Sample[] = []
-  const sampling = sampleUntilExit(exporter, samples)
+  const stopped = new AbortController()
+  const sampleUntilStop = async (): Promise<void> => {
+    while (!stopped.signal.aborted) {
+      const alerts = samples.length % SAMPLES_PER_SCRAPE === 0 ? undefined : samples.at(-1)?.alerts
+      const sample = await sampleOf(exporter, alerts).catch(() => undefined)
+      if (sample !== undefined) samples.push(sample)
+      await sleep(SAMPLE_EVERY_MS)
+    }
+  }
+  const sampling = sampleUntilStop()
 
   const save = (file: string, text: string): void => writeFileSync(join(directory, file), text)
-  const saveCommand = async (file: string, args: readonly string[]): Promise<string> => {
+  const saveCommand = async (file: string, program: readonly string[], args: readonly string[]): Promise<string> => {
     const output = join(directory, file)
     save(file, '')
-    const { exited } = await Exporter.launch(args, { command, hasListenFlag: false, output })
+    const { exited } = await Exporter.launch(args, { command: program, hasListenFlag: false, output })
     await withDeadline(file, exited, DEADLINE_MS)
     return readFileSync(output, 'utf8')
   }
+  let isKilled = false
   return {
     name,
+    node,
+    target,
     samples,
     save,
-    messages: () => chat.received.map(messageOf),
-    status: (phase) => saveCommand(`${phase}-status.txt`, ['status', origin]),
+    status: async (phase) => (isKilled ? NOT_RUNNING : saveCommand(`${phase}-status.txt`, command, ['status', origin])),
     async saveOutputs(phase, browser) {
-      const { incidents } = (await exporter.json('/api/v1/incidents')) as { incidents: readonly { id: string }[] }
+      if (isKilled) return []
+      const { incidents } = (await exporter.json('/api/v1/incidents')) as IncidentListJson
       if (incidents[0] !== undefined)
         save(`${phase}-report.md`, await exporter.text(`/incidents/${incidents[0].id}.md`))
       save(`${phase}-metrics.txt`, await exporter.text('/metrics'))
       save(`${phase}-page.html`, await exporter.text('/'))
       await Promise.all([
-        screenshot(browser, origin, join(directory, `${phase}-phone.png`)),
-        saveCommand(`${phase}-check.txt`, ['check', ...servers]),
+        browser && screenshot(browser, origin, join(directory, `${phase}-phone.png`)),
+        saveCommand(`${phase}-check.txt`, placedCommand, ['check', ...servers]),
       ])
+      return incidents.map(
+        ({ id, kind, title, summary }) => `${id} (${kind}) ${title}. ${summary.impact} ${summary.cause} ${summary.end}`,
+      )
+    },
+    kill() {
+      isKilled = true
+      return exporter.stop('SIGKILL')
+    },
+    async restart() {
+      exporter = await launch()
+      isKilled = false
     },
     async stop() {
-      await Promise.all([monitoring.stop(), exporter.stop(), sampling])
-      chat.stop()
+      stopped.abort()
+      await Promise.all([exporter.stop(), sampling, closeConsole?.()])
     },
   }
 }
