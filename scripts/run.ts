@@ -11,7 +11,7 @@ const task = named.get(name)
 if (task === undefined) {
   if (name !== '--help') console.error(`unknown ${kind}: ${name}`)
   console.log(`usage: npm run ${kind} -- NAME [ARGUMENT]...\n`)
-  for (const [key, { about }] of named) console.log(`  ${key.padEnd(14)}${about}`)
+  for (const [key, { about }] of named) console.log(`  ${key.padEnd(17)}${about}`)
   process.exit(name === '--help' ? 0 : 2)
 }
 
