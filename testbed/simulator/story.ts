@@ -29,6 +29,10 @@ export interface Setup {
   readonly answersLate?: boolean
   /** The exporter has neither `--zookeeper.server` nor `--kafka.controller`. */
   readonly withoutQuorumAddresses?: boolean
+  /** Each voter runs on the host of the broker with its number. */
+  readonly sharesHosts?: boolean
+  /** ZooKeeper's default whitelist: no count of followers, no server ids, no `conf`, and no `dump` of the sessions. */
+  readonly allowsOnlySrvr?: boolean
   /** The exporter follows the brokers' logs. */
   readonly followsLogs?: boolean
   /** Decides when in each second the sources poll, and when the outputs are read. */

@@ -34,6 +34,9 @@ export function heartbeatMsOf(mode: Setup['mode'], sessionMs: number): number {
   return mode === 'zookeeper' ? sessionMs / 3 : 2_000
 }
 
+/** How only the exporter's connections fail. `network`: packets are lost. `hung`: each response misses its deadline. */
+export type LinkFailure = 'network' | 'refused' | 'closed' | 'hung'
+
 export interface Broker {
   readonly id: number
   readonly rack: string | undefined
@@ -64,7 +67,7 @@ export interface Broker {
   blockedFrom: readonly number[]
   /** Since when the exporter cannot reach the broker. */
   hiddenSince: number | undefined
-  hiddenBy: 'network' | 'login'
+  hiddenBy: LinkFailure | 'login'
 }
 
 export interface Partition extends Leadership {
@@ -90,6 +93,8 @@ export interface Voter {
   since: number
   /** When the voter last fetched from a leader. */
   contactAt: number
+  /** The exporter cannot reach the voter. Brokers and other voters can. */
+  hidden?: { readonly since: number; readonly by: LinkFailure } | undefined
 }
 
 /** What a broker logs about its process. */

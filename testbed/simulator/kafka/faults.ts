@@ -1,6 +1,15 @@
 /** What an operator or a fault does to the simulated cluster. An act that is impossible in the current state does nothing. */
-import type { BrokerAction, StartError } from '../story.ts'
-import { brokerOf, canFailOver, isAlive, log, noteChange, type Broker, type Cluster } from './cluster.ts'
+import type { BrokerAction, Servers, StartError } from '../story.ts'
+import {
+  brokerOf,
+  canFailOver,
+  isAlive,
+  log,
+  noteChange,
+  type Broker,
+  type Cluster,
+  type LinkFailure,
+} from './cluster.ts'
 import { beginEpoch, isActive, setProcess } from './step.ts'
 
 export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number): void {
@@ -67,6 +76,18 @@ export function blockLink(cluster: Cluster, follower: number, leader: number): v
   noteChange(cluster)
 }
 
+/** Breaks the exporter's connections to these servers until `heal`. */
+export function hide(cluster: Cluster, { brokers, voters }: Servers, by: LinkFailure): void {
+  for (const id of brokers) {
+    const broker = brokerOf(cluster, id)
+    broker.hiddenSince = cluster.now
+    broker.hiddenBy = by
+  }
+  for (const [index, voter] of cluster.voters.entries())
+    if (voters.includes(index + 1)) voter.hidden = { since: cluster.now, by }
+  noteChange(cluster)
+}
+
 /** Repairs every link from and to the broker, the exporter's included. */
 export function repairNetwork(cluster: Cluster, id: number): void {
   for (const broker of cluster.brokers)
@@ -116,5 +137,6 @@ export function heal(cluster: Cluster): void {
     repairNetwork(cluster, broker.id)
     actOnBroker(cluster, 'start', broker.id)
   }
+  for (const voter of cluster.voters) voter.hidden = undefined
   cluster.voters.forEach((_, i) => setVoter(cluster, i + 1, true))
 }

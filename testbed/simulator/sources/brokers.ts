@@ -17,6 +17,7 @@ import {
   clusterId,
   instantAt,
   isBootstrapServer,
+  reasonOf,
   silenceMs,
   silenceOf,
   voterAddress,
@@ -120,7 +121,8 @@ export class BrokerFacts {
     const since = this.#unansweredSince.get(broker.id) ?? instantAt(silence?.since ?? at).mono
     this.#unansweredSince.set(broker.id, since)
     if (silence !== undefined && at - silence.since < silenceMs) return last
-    const reason = silence?.reason ?? (isServing(cluster, broker) ? 'auth' : 'refused')
+    const rejection = broker.hiddenBy === 'login' ? 'auth' : reasonOf(broker.hiddenBy)
+    const reason = silence?.reason ?? (isServing(cluster, broker) ? rejection : 'refused')
     return { up: false, failure: failed(reason, 'simulated').failure, since }
   }
 

@@ -59,6 +59,7 @@ export class Pollers {
   #topology: Facts['topology'] | undefined
   #topologyChangedAt = 0
   #quorum: KraftQuorum | undefined
+  #sessions: Facts['sessions'] | undefined
   #secondLook: { readonly fact: Offsets; readonly startedAt: number } | undefined
   #stall = { rows: '', polls: 0 }
 
@@ -205,12 +206,15 @@ export class Pollers {
     else if (name === 'elr') this.#report(name, brokers.elr())
     else if (name === 'canary') this.#report(name, this.#canary?.fact())
     else if (name === 'quorum') this.#quorum = this.#report(name, readQuorum(cluster, now, this.#quorum))
-    else if (name === 'zookeeper') this.#report(name, ensemble(cluster))
-    else if (name === 'sessions') this.#report(name, sessions(cluster, now))
+    else if (name === 'zookeeper') this.#report(name, ensemble(cluster, now))
+    else if (name === 'sessions') this.#sessions = this.#report(name, sessions(cluster, now, this.#sessions))
     else if (name === 'znodes') this.#report(name, znodes(cluster, now))
     else this.#report('reassignments', brokers.reassignments())
     if (name === 'quorum' || name === 'zookeeper')
-      this.#notice('quorum', `${cluster.quorumLeader} ${cluster.voters.map(({ isUp }) => isUp).join()}`)
+      this.#notice(
+        'quorum',
+        `${cluster.quorumLeader} ${cluster.voters.map(({ isUp, hidden }) => isUp && hidden === undefined).join()}`,
+      )
     if (name === 'sessions') this.#notice('sessions', cluster.brokers.map(({ session }) => session?.number).join())
     if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.paceOf(name)
   }

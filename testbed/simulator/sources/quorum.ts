@@ -1,15 +1,31 @@
 /** The facts about the quorum, from the ZooKeeper servers or controllers, or through a broker. */
 import type { KraftQuorum, QuorumAnswer, QuorumReplica } from '../../../src/model/facts/kraft.ts'
 import { failed } from '../../../src/model/helpers/result.ts'
-import type { Sessions } from '../../../src/model/facts/sessions.ts'
+import { sessionMaxAgeMs, type Sessions } from '../../../src/model/facts/sessions.ts'
 import type { Znodes } from '../../../src/model/facts/znodes.ts'
 import type { Ensemble, EnsembleServer, Membership } from '../../../src/model/facts/zookeeper.ts'
-import type { Broker, Cluster, Voter } from '../kafka/cluster.ts'
-import { answersExporter, instantAt, silenceMs, silenceOf, voterAddress, voterHost } from './world.ts'
+import type { Broker, Cluster, LinkFailure, Voter } from '../kafka/cluster.ts'
+import {
+  answersExporter,
+  brokerHost,
+  instantAt,
+  reasonOf,
+  silenceMs,
+  silenceOf,
+  voterAddress,
+  voterHost,
+} from './world.ts'
+
+const isUnanswered = (failure: LinkFailure): boolean => failure === 'network' || failure === 'hung'
 
 export function kraftQuorum(cluster: Cluster, at: number, last: KraftQuorum | undefined): KraftQuorum | undefined {
   const { voters, brokers, quorumLeader, setup } = cluster
-  const answerOf = ({ id, isUp, since: changedAt }: Voter): QuorumAnswer | undefined => {
+  const answerOf = ({ id, isUp, since: changedAt, hidden }: Voter): QuorumAnswer | undefined => {
+    if (hidden !== undefined) {
+      if (isUnanswered(hidden.by) && at - hidden.since < silenceMs)
+        return last?.controllers.get(voterAddress(cluster, id))
+      return { kind: 'silent', reason: reasonOf(hidden.by), since: instantAt(hidden.since).mono }
+    }
     const since = Math.max(changedAt, cluster.watchedSince)
     const node = setup.combined === true ? brokers[id - 1] : undefined
     const silence =
@@ -77,35 +93,58 @@ function description(cluster: Cluster, leaderId: number, at: number): QuorumAnsw
   return { kind: 'described', quorum }
 }
 
-const membership: Membership = {
-  members: [1, 2, 3].map((id) => ({ id, role: 'participant', host: `voter${id}.invalid`, client: undefined })),
+const membershipOn = (hostOf: (id: number) => string): Membership => ({
+  members: [1, 2, 3].map((id) => ({ id, role: 'participant', host: hostOf(id), client: undefined })),
   version: undefined,
-}
+})
+const memberships = { own: membershipOn((id) => `voter${id}.invalid`), shared: membershipOn(brokerHost) }
+const membershipOf = ({ setup }: Cluster): Membership => memberships[setup.sharesHosts === true ? 'shared' : 'own']
 
-export function ensemble(cluster: Cluster): Ensemble {
+/** A ZooKeeper server keeps its state until it has missed a second poll. */
+const missedPollMs = 1_000
+
+export function ensemble(cluster: Cluster, at: number): Ensemble {
   const { voters, quorumLeader, quorumEpoch, version } = cluster
+  const hasMntr = cluster.setup.allowsOnlySrvr !== true
   const serverOf = ({ id, isUp }: Voter): EnsembleServer => {
-    const common = { id, metrics: new Map<string, number>(), omitted: 0 }
+    const common = { id: hasMntr ? id : undefined, metrics: new Map<string, number>(), omitted: 0 }
     if (!isUp) return { ...common, state: 'unreachable', failure: failed('refused', 'simulated').failure }
     if (quorumLeader === undefined) return { ...common, state: 'not_serving' }
     if (voters.length === 1) return { ...common, state: 'standalone', zxid: BigInt(version) }
     const zxid = (BigInt(quorumEpoch) << 32n) | BigInt(version)
     if (id !== quorumLeader) return { ...common, state: 'follower', zxid }
+    if (!hasMntr) return { ...common, state: 'leader', zxid }
     return { ...common, state: 'leader', zxid, syncedFollowers: voters.filter((voter) => voter.isUp).length - 1 }
   }
-  const servers = new Map(voters.map((voter) => [voterAddress(cluster, voter.id), serverOf(voter)]))
+  const observed = (voter: Voter): EnsembleServer => {
+    const [server, { hidden }] = [serverOf(voter), voter]
+    if (hidden === undefined) return server
+    const { failure } = failed(reasonOf(hidden.by), 'simulated')
+    const state = hidden.by === 'hung' ? 'hung' : 'unreachable'
+    const down = { id: server.id, metrics: server.metrics, omitted: 0, state, failure } as const
+    if (!isUnanswered(hidden.by)) return down
+    if (at - hidden.since < missedPollMs) return server
+    const silentSince = instantAt(hidden.since + missedPollMs).mono
+    return { ...(at - hidden.since < 2 * missedPollMs ? server : down), silentSince }
+  }
+  const servers = new Map(voters.map((voter) => [voterAddress(cluster, voter.id), observed(voter)]))
   const addresses = [...servers.keys()]
   // A standalone server lists no members.
-  const listing = voters.length === 1 ? [] : addresses
-  return { addresses, servers, memberships: new Map(listing.map((address) => [address, membership])) }
+  const listing = voters.length === 1 || !hasMntr ? [] : addresses
+  return { addresses, servers, memberships: new Map(listing.map((address) => [address, membershipOf(cluster)])) }
 }
 
 const sessionId = (number: number): string => `0x1000${number.toString(16)}`
 
-export function sessions(cluster: Cluster, at: number): Sessions | undefined {
+export function sessions(cluster: Cluster, at: number, last: Sessions | undefined): Sessions | undefined {
   const { quorumLeader, quorumEpoch, brokers, voters, timeouts } = cluster
   const epoch = voters.length === 1 ? 0 : quorumEpoch
   if (quorumLeader === undefined) return undefined
+  if (cluster.setup.allowsOnlySrvr === true) return { dump: undefined, servers: new Map() }
+  if (voters[quorumLeader - 1]?.hidden !== undefined) {
+    const isFresh = last?.dump !== undefined && instantAt(at).mono - last.dump.at.mono <= sessionMaxAgeMs
+    return { dump: isFresh ? last.dump : undefined, servers: new Map() }
+  }
   const server = voterAddress(cluster, quorumLeader)
   const held = brokers.flatMap(({ id, session, process }) => (session ? [{ id, process, ...session }] : []))
   const listed = held.map(
@@ -122,18 +161,21 @@ export function sessions(cluster: Cluster, at: number): Sessions | undefined {
 
 export function znodes(cluster: Cluster, at: number): Znodes | undefined {
   const { quorumLeader, quorumEpoch, brokers, controller, partitions } = cluster
-  if (quorumLeader === undefined) return undefined
+  const reachable = cluster.voters.filter(({ isUp, hidden }) => isUp && hidden === undefined)
+  const isLeaderHidden = cluster.voters.some(({ id, hidden }) => id === quorumLeader && hidden !== undefined)
+  const connected = isLeaderHidden ? reachable[0]?.id : quorumLeader
+  if (connected === undefined) return undefined
   const registrations = brokers.flatMap(({ id, session }) =>
     session ? [[id, { session: sessionId(session.number), czxid: BigInt(session.number) }] as const] : [],
   )
   return {
-    server: voterAddress(cluster, quorumLeader),
-    connection: quorumEpoch,
+    server: voterAddress(cluster, connected),
+    connection: isLeaderHidden ? -quorumEpoch : quorumEpoch,
     brokers: new Map(registrations),
     controller: { id: controller },
     topics: new Set(partitions.map(({ topic }) => topic)),
     deletions: new Set(),
-    membership: cluster.voters.length === 1 ? undefined : membership,
+    membership: cluster.voters.length === 1 ? undefined : membershipOf(cluster),
     session: { id: '0x2000', timeoutMs: 9_001, touchedAt: instantAt(at).wall },
   }
 }

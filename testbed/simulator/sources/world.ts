@@ -1,6 +1,6 @@
 /** What all simulated sources share: the addresses of the servers, the clock, and which brokers get a request through. */
 import type { Instant } from '../../../src/model/time/instant.ts'
-import { isServing, type Broker, type Cluster } from '../kafka/cluster.ts'
+import { isServing, type Broker, type Cluster, type LinkFailure } from '../kafka/cluster.ts'
 
 export const clusterId = 'simulated'
 
@@ -28,7 +28,7 @@ export function isBootstrapServer({ setup }: Cluster, id: number): boolean {
 }
 
 export function voterHost({ setup }: Cluster, id: number): string {
-  return setup.combined === true ? brokerHost(id) : `voter${id}.invalid`
+  return setup.combined === true || setup.sharesHosts === true ? brokerHost(id % 100) : `voter${id}.invalid`
 }
 
 export function voterAddress(cluster: Cluster, id: number): string {
@@ -42,12 +42,17 @@ export function answersExporter(cluster: Cluster, broker: Broker): boolean {
 /** A probe fails after two missed deadlines of 1.5 s, unless the connection is refused. */
 export const silenceMs = 3_000
 
+export function reasonOf(failure: LinkFailure): 'timeout' | 'refused' | 'closed' | 'hung' {
+  return failure === 'network' ? 'timeout' : failure
+}
+
 /** Why a request to a broker's host gets no response, and since when. Undefined if the host responds, if only to refuse. */
 export function silenceOf(
   { watchedSince }: Cluster,
   broker: Broker,
 ): { readonly reason: 'timeout' | 'hung'; readonly since: number } | undefined {
-  if (broker.hiddenSince !== undefined && broker.hiddenBy === 'network')
-    return { reason: 'timeout', since: Math.max(watchedSince, broker.hiddenSince) }
+  const { hiddenSince, hiddenBy } = broker
+  if (hiddenSince !== undefined && (hiddenBy === 'network' || hiddenBy === 'hung'))
+    return { reason: hiddenBy === 'hung' ? 'hung' : 'timeout', since: Math.max(watchedSince, hiddenSince) }
   return broker.process === 'paused' ? { reason: 'hung', since: Math.max(watchedSince, broker.since) } : undefined
 }

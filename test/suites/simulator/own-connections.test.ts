@@ -1,0 +1,3 @@
+import { rows, testEach } from './own-connections.ts'
+
+testEach(rows.filter(({ isQuick }) => isQuick))

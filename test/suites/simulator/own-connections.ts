@@ -1,0 +1,54 @@
+/**
+ * The cluster is healthy, and only the exporter's connections fail. testbed/own-connections/judge.ts has the rules.
+ * PROPERTY_SEED draws other nodes, lengths and timings.
+ */
+import { expect, it } from 'vitest'
+import { Prng } from '../../../testbed/helpers/prng.ts'
+import { drawEpisodes, titleOf, type Episode } from '../../../testbed/own-connections/episodes.ts'
+import { canSimulate, simulate } from '../../../testbed/own-connections/simulated.ts'
+import type { Setup } from '../../../testbed/simulator/story.ts'
+
+interface Row {
+  readonly title: string
+  readonly setup: Setup
+  readonly episode: Episode
+  readonly isQuick: boolean
+}
+
+const firstSeed = Number(process.env['PROPERTY_SEED'] ?? 1)
+const topics = [{ name: 'orders', replicas: '23 31 12', minIsr: 1 }]
+const clusters: readonly (readonly [string, Pick<Setup, 'mode' | 'allowsOnlySrvr' | 'combined'>])[] = [
+  ['ZooKeeper with only srvr', { mode: 'zookeeper', allowsOnlySrvr: true }],
+  ['ZooKeeper with mntr', { mode: 'zookeeper' }],
+  ['separate controllers', { mode: 'kraft' }],
+  ['combined controllers', { mode: 'elr', combined: true }],
+]
+/** An episode takes most of a second, so `npm test` gives each cluster one fault: to a host, and to all voters. */
+const quickFaults: readonly Episode['fault'][] = ['reset', 'dropped', 'late', 'refused']
+
+export const rows = clusters.flatMap(([name, kind], index): readonly Row[] => {
+  const seed = firstSeed + index
+  const random = new Prng(seed)
+  return drawEpisodes(random)
+    .filter(canSimulate)
+    .map((episode) => {
+      const [canary, timing] = [random.chance(0.3), random.below(1_000)]
+      const { fault, target } = episode
+      return {
+        title: `${name}, seed ${seed}: ${titleOf(episode)}${canary ? ', with the canary' : ''}`,
+        setup: { ...kind, brokers: 3, topics, sharesHosts: true, canary, timing },
+        episode,
+        isQuick: fault === quickFaults[seed % quickFaults.length] && (target === 'host' || target === 'quorum'),
+      }
+    })
+})
+
+export function testEach(selected: readonly Row[]): void {
+  it.each(selected.map((row) => [row.title, row] as const))(
+    'Kafka is not blamed: %s',
+    async (_, { setup, episode }) => {
+      const { findings, timeline } = await simulate(setup, episode)
+      expect(findings, `\n${timeline.join('\n')}\n`).toEqual([])
+    },
+  )
+}
