@@ -157,10 +157,11 @@ export function zookeeperSilentText(
         `Check that enough of its servers are running, and list each in ${option('zookeeper.server')}.`,
       ]
     : ['does not answer', `Correct ${option('zookeeper.server')}, or check that ZooKeeper is running.`]
+  const ownConnection = `Check ${option('zookeeper.server')}, and the network between the exporter and ZooKeeper.`
   if (isProvenByBrokers)
     return {
       text: `ZooKeeper ${what} at ${list(addresses)}, although a broker has read from it within the last minute.`,
-      advice: `${todo} Until then, do not restart brokers without may-stop.`,
+      advice: `${isAnyAnswering ? todo : ownConnection} Until then, do not restart brokers without may-stop.`,
     }
   return {
     text: `Not known whether failover works: ZooKeeper ${what} at ${list(addresses)}.`,

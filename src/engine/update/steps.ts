@@ -121,7 +121,7 @@ export function updateQuorums(
     ? nextCoordination(before, view.hasKraftTakenOver, liveness)
     : noCoordination
   const { coordinator, needsBothQuorums } = coordination
-  const quorums = nextQuorums(before.quorums, view, arrived, { ...coordination, liveness }, now.mono)
+  const quorums = nextQuorums(before.quorums, view, arrived, { ...coordination, liveness, brokers }, now.mono)
   const isLost = [...quorums.lost].some((kind) => decidesFailover({ history: coordination }, kind))
   const quorumLostAt = isLost ? now.mono : before.quorumLostAt
   const elections = nextOverdueElections(

@@ -148,3 +148,8 @@ export function leadingServer({ servers }: Ensemble): LeadingServer | undefined 
   if (leaders.length > 1 && leaders.some(({ epoch }) => epoch === undefined)) return undefined
   return leaders.sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0))[0]
 }
+
+/** Whether no server responds, not even to say that it does not serve. */
+export function isUnheard({ addresses, servers }: Ensemble): boolean {
+  return addresses.length > 0 && addresses.every((address) => servers.get(address)?.failure !== undefined)
+}

@@ -233,7 +233,9 @@ export class BrokerFacts {
     let hasRead = responding.some(({ id }) => !this.#brokerConfigs.has(id))
     const canRead = isFromKraftBroker || quorumLeader !== undefined
     // A broker reads topic configs from ZooKeeper, so an exporter that does not watch ZooKeeper tests it that way.
-    const testsQuorum = !isFromKraftBroker && setup.withoutQuorumAddresses === true
+    // So does one to which no ZooKeeper server responds, which asks at once.
+    const isUnheard = this.#cluster.voters.every(({ isUp, hidden }) => !isUp || hidden !== undefined)
+    const testsQuorum = !isFromKraftBroker && (setup.withoutQuorumAddresses === true || isUnheard)
     let unansweredSince = canRead ? undefined : this.#configs?.unansweredSince
     for (const { name, id, first } of canRead || testsQuorum ? this.layout.topics : []) {
       const partitions = this.#partitionsOf(name)
@@ -243,8 +245,10 @@ export class BrokerFacts {
       const hasShrunk = (fewestInSync ?? Infinity) < (last?.fewestInSync ?? Infinity)
       const isCritical = hasShrunk || unhealthy.some((partition) => this.#isCritical(partition))
       const intervalMs = isCritical ? 2_000 : unhealthy.length > 0 || (testsQuorum && first === 0) ? 15_000 : 300_000
+      const isWitness = testsQuorum && setup.withoutQuorumAddresses !== true && first === 0
       if (
         !isRefresh &&
+        !isWitness &&
         this.#configs?.unansweredSince === undefined &&
         last !== undefined &&
         observedAt - last.observedAt + 1_000 < intervalMs

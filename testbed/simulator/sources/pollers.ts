@@ -8,7 +8,7 @@ import { sameLayout, type Offsets } from '../../../src/model/facts/topology.ts'
 import { hasNewOfflineReplicas } from '../../../src/engine/pace.ts'
 import type { Prng } from '../../helpers/prng.ts'
 import { refresh, type Exporter } from '../exporter.ts'
-import { stepMs, type Cluster } from '../kafka/cluster.ts'
+import { stepMs, type Cluster, type Voter } from '../kafka/cluster.ts'
 import { BrokerFacts } from './brokers.ts'
 import { CanaryFacts } from './canary.ts'
 import { LogFacts } from './logs.ts'
@@ -211,12 +211,14 @@ export class Pollers {
     else if (name === 'znodes') this.#report(name, znodes(cluster, now))
     else this.#report('reassignments', brokers.reassignments())
     if (name === 'quorum' || name === 'zookeeper')
-      this.#notice(
-        'quorum',
-        `${cluster.quorumLeader} ${cluster.voters.map(({ isUp, hidden }) => isUp && hidden === undefined).join()}`,
-      )
+      this.#notice('quorum', `${cluster.quorumLeader} ${cluster.voters.map((voter) => this.#isHeard(voter)).join()}`)
     if (name === 'sessions') this.#notice('sessions', cluster.brokers.map(({ session }) => session?.number).join())
     if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.paceOf(name)
+  }
+
+  /** A voter whose packets are lost keeps its state until the probes have timed out. */
+  #isHeard({ isUp, hidden }: Voter): boolean | 'late' {
+    return isUp && (hidden === undefined || (this.now - hidden.since < 2 * stepMs && 'late'))
   }
 
   #pollLiveness(): void {

@@ -35,6 +35,7 @@ import {
 import { ServerNames, type Lookup } from '../server-names.ts'
 import { countErrors, TopicConfigReader, type RequestLimits, type TopicConfigReaderSetup } from './topic-reader.ts'
 import { newProcessMs } from '../../kafka/gate/gates.ts'
+import { isUnheard } from '../../../model/facts/zookeeper.ts'
 import { zookeeperOf } from '../../../model/facts/zookeeper-connect.ts'
 import { showsNoQuorum, type EnsembleAccess } from './first-read.ts'
 import { deadline } from '../../net/deadline.ts'
@@ -148,8 +149,20 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // All exporters ask for the defaults in the same broker order. So if the quorum were lost, they would all block
     // threads on the same broker.
     const needsProof = isRefresh || draft.brokersWithUnknownDefault(dueBrokers).length > 0
-    const topics = mayBlock ? [] : [...quorumProbe(view, draft, due, now, needsProof), ...due]
+    const topics = mayBlock
+      ? this.#witnessTopic(view, draft, now)
+      : [...quorumProbe(view, draft, due, now, needsProof), ...due]
     return { brokers, dueBrokers, topics, mayBlock }
+  }
+
+  /**
+   * If no ZooKeeper server responds at all, only a broker can show whether the fault is the exporter's own. A real loss
+   * then costs one request handler, as it does without `--zookeeper.server`.
+   */
+  #witnessTopic(view: View, draft: ConfigDraft, now: number): readonly string[] {
+    const isUnknown = view.zookeeper !== undefined && isUnheard(view.zookeeper.value)
+    const mayAsk = this.setup.ensemble !== undefined && this.#topics.unansweredSince === undefined
+    return isUnknown && mayAsk ? quorumProbe(view, draft, [], now, true) : []
   }
 
   /** Sends the planned requests, and adds the responses to `draft`. */

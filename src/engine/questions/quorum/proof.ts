@@ -76,10 +76,15 @@ export function isZookeeperWorking(facts: Facts): boolean {
 
 function zookeeperProof({ at, view, judgement }: Facts, since: number): QuorumProof {
   const kind = 'zookeeper'
-  const available = judgement.quorums.get(kind)?.available
+  const { available, isProvenByBroker } = judgement.quorums.get(kind) ?? {}
   if (available === false) return { kind, state: 'lost' }
   const isWatched = view.zookeeper !== undefined
-  if (available === true && view.zookeeper !== undefined && view.zookeeper.at.mono >= since) {
+  if (
+    available === true &&
+    isProvenByBroker !== true &&
+    view.zookeeper !== undefined &&
+    view.zookeeper.at.mono >= since
+  ) {
     return { kind, state: 'proven' }
   }
   const unknown = (cause: UnprovenCause, isSuspect: boolean): QuorumProof => {

@@ -22,6 +22,8 @@ import {
 import { nextMetadataLog } from './metadata-log.ts'
 import { sameQuorum, seemsAvailable, type QuorumKind, type QuorumVerdict, type QuorumVerdicts } from './quorum.ts'
 import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from './zookeeper.ts'
+import { runsUnseen, unseenFailureOf, type BrokerVerdicts } from '../brokers/brokers.ts'
+import type { CutHosts } from './zookeeper-unseen.ts'
 
 /** The state of the ZooKeeper ensemble and of the KRaft quorum. Each is undefined if it is not watched. */
 export interface Quorums {
@@ -30,6 +32,7 @@ export interface Quorums {
   readonly verdicts: QuorumVerdicts
   /** See `BrokersUp.exited`. */
   readonly exited: BrokersUp['exited']
+  readonly cutHosts?: CutHosts
   /**
    * Quorums that were lost and have not been proven available since. Kafka cannot fail over until they have a leader.
    */
@@ -83,6 +86,7 @@ export function nextCoordination(
 
 interface QuorumContext extends Coordination {
   readonly liveness: Liveness | undefined
+  readonly brokers?: BrokerVerdicts
 }
 
 export function nextQuorums(
@@ -103,7 +107,7 @@ export function nextQuorums(
   const mayHaveChanged = arrived === 'configs' || arrived === 'zookeeper' || arrived === 'quorum'
   const judged = mayHaveChanged ? judgeBrokerServers(view, zookeeper?.voters, kraft?.last) : before.brokerServers
   const brokerServers = isDeepStrictEqual(judged, before.brokerServers) ? before.brokerServers : judged
-  const next = { ...before, zookeeper, kraft, exited, brokerServers }
+  const next = { ...before, zookeeper, kraft, exited, brokerServers, cutHosts: cutHostsOf(view, context.brokers) }
   const verdicts = judgeQuorums(next, view, context.liveness, now)
   return {
     ...next,
@@ -111,6 +115,19 @@ export function nextQuorums(
     lost: nextLost(before.lost, verdicts, kraft),
     states: statesOf(view),
   }
+}
+
+const noHosts: CutHosts = new Map()
+
+function cutHostsOf({ knownBrokers }: View, brokers: BrokerVerdicts = new Map()): CutHosts {
+  const hostOf = (id: number): string => knownBrokers.get(id)?.address?.host ?? ''
+  const cut = [...brokers].flatMap(([id, verdict]) => {
+    const failure = runsUnseen(verdict) ? unseenFailureOf(verdict) : undefined
+    return failure === undefined || isRejection(failure) ? [] : [[hostOf(id), failure.reason] as const]
+  })
+  if (cut.length === 0) return noHosts
+  const responding = new Set([...brokers].flatMap(([id, { state }]) => (state === 'up' ? [hostOf(id)] : [])))
+  return new Map(cut.filter(([host]) => !responding.has(host)))
 }
 
 /** A loss outlasts its facts: DescribeQuorum goes stale when the last broker that could forward it is down. */
@@ -125,15 +142,15 @@ function nextLost(before: Quorums['lost'], verdicts: QuorumVerdicts, kraft: Kraf
 
 /** Also called without a new fact, because some verdicts change with time alone. */
 export function judgeQuorums(
-  { zookeeper, kraft, exited }: Quorums,
+  { zookeeper, kraft, exited, cutHosts = noHosts }: Quorums,
   view: View,
   liveness: Liveness | undefined,
   now: number,
 ): QuorumVerdicts {
   const verdicts = new Map<QuorumKind, QuorumVerdict>()
-  const unansweredSince = view.configs?.value.unansweredSince
+  const witnesses = { configs: view.configs?.value, cutHosts }
   if (zookeeper !== undefined)
-    verdicts.set('zookeeper', judgeZookeeper(zookeeper, view.zookeeper?.value, now, unansweredSince))
+    verdicts.set('zookeeper', judgeZookeeper(zookeeper, view.zookeeper?.value, now, witnesses))
   if (kraft !== undefined) {
     const brokers = { ...brokersUp(view, liveness), exited }
     verdicts.set('kraft', judgeKraft(kraft, view.quorum?.value, brokers, now))

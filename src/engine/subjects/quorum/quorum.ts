@@ -39,6 +39,10 @@ export interface QuorumVerdict {
    * unknown.
    */
   readonly absent: readonly string[]
+  /** ZooKeeper: the servers (`host:port`) that do not respond to the exporter, which the other servers contradict. */
+  readonly unseen?: readonly string[]
+  /** ZooKeeper: no server responds to the exporter, but a broker still reads from it. */
+  readonly isProvenByBroker?: boolean
   /** KRaft: voters that run and fetch, but lag behind the leader. They are also listed in `absent`. */
   readonly lagging?: readonly string[]
   /** KRaft: controllers that run with a new disk, and do not vote until an operator adds them again. */

@@ -3,7 +3,7 @@
  * zookeeper-voters.ts determines the voters, and zookeeper-tally.ts their states.
  */
 import type { Znodes } from '../../../model/facts/znodes.ts'
-import type { Ensemble } from '../../../model/facts/zookeeper.ts'
+import { isUnheard, type Ensemble } from '../../../model/facts/zookeeper.ts'
 import {
   consistentMargin,
   countElections,
@@ -30,6 +30,7 @@ import {
   type VoterState,
 } from './zookeeper-tally.ts'
 import { judgeUncounted } from './zookeeper-uncounted.ts'
+import { isServingBrokers, unseenVoters, type Witnesses } from './zookeeper-unseen.ts'
 import { nextVoters, type Voters } from './zookeeper-voters.ts'
 
 /** The state kept about a ZooKeeper ensemble between polls. Times are `mono` ms. */
@@ -41,6 +42,8 @@ export interface ZookeeperMemory {
   readonly leaderlessSince: number | undefined
   /** The time at which a server was first seen serving clients while the exporter saw no leader with a majority. */
   readonly servedSince: number | undefined
+  /** The time at which no server responded any more. */
+  readonly unheardSince?: number | undefined
   /** The number of servers that wrongly claim to be the leader. */
   readonly falseClaims: number
 }
@@ -67,19 +70,17 @@ export function nextZookeeper(
     elections: countElections(before?.elections, before?.newest, leadership, now),
     leaderlessSince: since(isLeaderless(tally), before?.leaderlessSince, now),
     servedSince,
+    unheardSince: since(isUnheard(ensemble), before?.unheardSince, now),
     falseClaims: claims - Number(leader !== undefined),
   }
 }
 
-/**
- * `ensemble` is undefined if the last responses are stale. `unansweredSince` is set while a broker is waiting for
- * ZooKeeper.
- */
+/** `ensemble` is undefined if the last responses are stale. */
 export function judgeZookeeper(
   memory: ZookeeperMemory,
   ensemble: Ensemble | undefined,
   now: number,
-  unansweredSince?: number,
+  witnesses: Witnesses = {},
 ): QuorumVerdict {
   const { voters, elections } = memory
   const configured = {
@@ -89,8 +90,12 @@ export function judgeZookeeper(
     ...(voters.weighted && { weighted: { voters: voters.weighted, serving: undefined } }),
   }
   if (ensemble === undefined) return { ...unknownQuorum, ...configured }
-  const tally = tallyOf(voters, ensemble, memory.newest, now, hasLasted(unansweredSince, brokerWaitMs, now))
-  const available = isAvailable(tally, memory, now)
+  const isBrokerWaiting = hasLasted(witnesses.configs?.unansweredSince, brokerWaitMs, now)
+  const tally = tallyOf(voters, ensemble, memory.newest, now, isBrokerWaiting)
+  const isProvenByBroker = isServingBrokers(witnesses, memory.unheardSince, now)
+  const mustBeLed = voters.count !== undefined && hasLasted(memory.servedSince, servedMs, now)
+  const unseen = isProvenByBroker ? ensemble.addresses : unseenVoters(tally, ensemble, witnesses.cutHosts, mustBeLed)
+  const available = isProvenByBroker || isAvailable(tally, memory, now)
   const leader = available === false || tally.tooFewFollow ? undefined : tally.leader
   const nonServing = available === true && leader === undefined ? nonServingLeader(tally) : undefined
   const name = (address: string): string => String(voters.ids.get(address) ?? address)
@@ -103,12 +108,16 @@ export function judgeZookeeper(
     isCountedByProbes: leader?.server.syncedFollowers === undefined,
     available,
     failureMargin: margin,
-    ...(available === true && margin === undefined && { uncounted: judgeUncounted(tally, voters.count, ensemble) }),
+    ...(available === true &&
+      margin === undefined &&
+      !isProvenByBroker && { uncounted: judgeUncounted(tally, voters.count, ensemble) }),
     leaderId: leaderIdOf(leaderAddress, voters, tally, available),
     leader: leaderAddress === undefined ? undefined : name(leaderAddress),
     epoch: leader && epochOfServer(leader.server),
     lag: leader === undefined ? new Map() : lags(leader, ensemble, name),
     absent: available === true ? absent(tally, name) : [],
+    ...(unseen.length > 0 && { unseen }),
+    ...(isProvenByBroker && { isProvenByBroker }),
     ...(tally.weighted && {
       weighted: { voters: tally.weighted.voters, serving: servingIds(tally, nonServing) },
     }),

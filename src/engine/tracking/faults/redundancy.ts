@@ -2,7 +2,13 @@
 import type { Stop } from '../../../model/records/turns.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { electionWindowMs, isSmallQuorum, seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import {
+  electionWindowMs,
+  isSmallQuorum,
+  seemsAvailable,
+  type QuorumKind,
+  type QuorumVerdict,
+} from '../../subjects/quorum/quorum.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { present, type Context, type Detection } from './fault.ts'
@@ -47,10 +53,11 @@ export function noBrokerMargin(situation: Situation, { maintenance }: Context): 
 }
 
 export function noQuorumMargin(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
-  return neededQuorums(situation).map(([kind, { failureMargin, configuredVoters = 0, uncounted }]) => {
+  return neededQuorums(situation).map(([kind, verdict]) => {
+    const { failureMargin, configuredVoters = 0, uncounted } = verdict
     // A negative margin means that the quorum is lost, which has its own alert. Treat the margin as unknown then, so
     // that the alert about the margin does not resolve.
-    const isKnown = failureMargin !== undefined && failureMargin >= 0
+    const isKnown = failureMargin !== undefined && failureMargin >= 0 && !lacksOnlyUnseenVoters(verdict)
     const holds = isKnown ? failureMargin === 0 && configuredVoters > 2 : uncounted?.mayLackMargin
     return { ...ofQuorum(kind), holds, isPlanned: lacksOnlyStoppedVoters(situation, kind, maintenance) }
   })
@@ -62,12 +69,17 @@ export function votersMissing(situation: Situation, { maintenance }: Context): r
     if (verdict.newDisks !== undefined) return [ofQuorum(kind)]
     const { servingVoters: serving, configuredVoters: all, lagging = [], uncounted } = verdict
     const areMissing = serving === undefined || all === undefined ? (uncounted?.missing.length ?? 0) > 0 : serving < all
-    if (seemsAvailable(verdict) !== true || !areMissing) return []
+    if (seemsAvailable(verdict) !== true || !areMissing || lacksOnlyUnseenVoters(verdict)) return []
     // Combined nodes that are down are already shown as brokers.
     const areBrokers = kind === 'kraft' && combinedVoters(situation) !== undefined && lagging.length === 0
     const isPlanned = lacksOnlyStoppedVoters(situation, kind, maintenance)
     return [{ ...ofQuorum(kind), isPlanned, isShown: !areBrokers && !isPlanned }]
   })
+}
+
+/** The probes alone count these voters as missing, and the fault is probably in the exporter's own connection. */
+function lacksOnlyUnseenVoters({ isCountedByProbes, unseen = [], absent }: QuorumVerdict): boolean {
+  return isCountedByProbes === true && unseen.length > 0 && absent.length === unseen.length
 }
 
 /** The servers of the other quorum are switched off one by one after a migration, or after its rollback. */

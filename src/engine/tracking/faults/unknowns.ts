@@ -305,7 +305,8 @@ interface SilentZookeeper {
 export function zookeeperSilent(situation: Situation): readonly Detection<SilentZookeeper>[] {
   const { view, judgement } = situation
   const ensemble = view.zookeeper?.value
-  const isKnown = judgement.quorums.get('zookeeper')?.available !== undefined
+  const { available, isProvenByBroker } = judgement.quorums.get('zookeeper') ?? {}
+  const isKnown = available !== undefined && isProvenByBroker !== true
   if (ensemble === undefined || isKnown || isFirstReading(situation) || !decidesFailover(situation, 'zookeeper'))
     return []
   const { addresses, servers, whyUnknown } = ensemble

@@ -19,6 +19,7 @@ import {
   znodes,
   zxid,
 } from '../../../../testbed/scenes/coordinators.ts'
+import { configs } from '../../../../testbed/scenes/facts.ts'
 
 /** A sequence of polls of an ensemble, one second apart. */
 class Watch {
@@ -436,7 +437,9 @@ describe('verdicts that depend on duration', () => {
   ])('servers that never answered, and refuse connections; %s', (_, found, waitsMs, available) => {
     const watch = polled(found)
     const since = waitsMs === undefined ? undefined : watch.now - waitsMs
-    const verdict = judgeZookeeper(watch.memory ?? expect.fail(), found, watch.now, since)
+    const verdict = judgeZookeeper(watch.memory ?? expect.fail(), found, watch.now, {
+      configs: { ...configs({}), unansweredSince: since },
+    })
     expect(verdict.available).toBe(available)
     if (available === false) expect(verdict.failureMargin).toBeLessThan(0)
   })
