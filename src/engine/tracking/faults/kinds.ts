@@ -816,7 +816,7 @@ export const faultKinds = {
     severity: 'unknown',
     shows: 'steps',
     withoutBrokers: true,
-    forStop: { blocks: 'reliance', clause: 'rejecting new connections', onlyOn: connections.mayRejectClients },
+    forStop: { blocks: 'reliance', clause: 'failing new connections', onlyOn: connections.mayRejectClients },
     severityOf: connections.severityOfCannotConnect,
     alert: warning('KafkaHaCannotConnect', 'A broker is running, but no exporter can connect to it.', {
       agreement: 'all',
