@@ -1,8 +1,8 @@
 /** The steps for servers whose whole host is unreachable. They name the host, and each host once. */
-import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
+import { isOwnHostAlone, unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { list } from '../../model/text/text.ts'
-import type { Step } from './recovery.ts'
+import { brokerStep, downBrokerIds, type Step } from './recovery.ts'
 import { startOrderOf } from '../../engine/questions/what-if/start-order.ts'
 
 export function withHosts(situation: Situation, step: Step, all: readonly Step[]): Step {
@@ -15,6 +15,15 @@ export function withHosts(situation: Situation, step: Step, all: readonly Step[]
     return host === undefined ? target : { ...target, host }
   })
   return { ...step, targets }
+}
+
+export const ownHostAloneText = "Only the exporter's host responds. It may be the one that is cut off."
+
+/** A look from another host comes before any step that sends the operator to a host which may be healthy. */
+export function withLookFromOutside(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  if (!steps.some(({ action }) => action === 'bring_back') || !isOwnHostAlone(situation)) return steps
+  const look = brokerStep('check_network', downBrokerIds(situation), 'own_host')
+  return [look, ...steps.filter(({ reason }) => reason !== 'host_silent')]
 }
 
 /** Empty unless the step brings back nothing but whole hosts. */

@@ -36,7 +36,7 @@ import { renewalSteps, withoutLockedOut } from './certificate-steps.ts'
 import { diskAdvice, stallingDirs, type Deferral, type DiskAdvice } from './disk-steps.ts'
 import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-steps.ts'
 import { withinEvidence } from './evidence.ts'
-import { withHosts } from './host-steps.ts'
+import { withHosts, withLookFromOutside } from './host-steps.ts'
 import { forService } from './managed-steps.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
 import {
@@ -249,7 +249,9 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
       return {
         kind,
         ...plan,
-        steps: withMetadataFirst(situation, steps).map((step) => withinEvidence(situation, step)),
+        steps: withLookFromOutside(situation, withMetadataFirst(situation, steps)).map((step) =>
+          withinEvidence(situation, step),
+        ),
       }
     })
   })

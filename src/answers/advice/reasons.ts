@@ -272,6 +272,10 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       cautions: [],
     }),
   },
+  own_host: {
+    why: "If the other hosts still reach each other, Kafka is serving, and only the exporter's host needs a repair.",
+    words: () => ({ instruction: 'Check from another host first.', cautions: [] }),
+  },
   no_majority: {
     why: "The quorum's servers answer, but cannot form a majority.",
     words: ({ action }) => ({

@@ -24,6 +24,7 @@ import {
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import { isSilence } from '../../engine/questions/servers/hosts.ts'
+import { isContradicted } from '../../engine/questions/servers/silence.ts'
 import { brokerFailure, type Situation } from '../../engine/situation.ts'
 import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
 import { isPortClosed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
@@ -125,6 +126,8 @@ export type Reason =
   /** The broker's session with ZooKeeper or the KRaft controller is still alive. */
   | 'lives'
   | 'host_silent'
+  /** Only the exporter's own host responds, so that host may be the one that is cut off. */
+  | 'own_host'
   | 'no_majority'
   /** No broker can reach ZooKeeper or the controllers. */
   | 'cut_off'
@@ -491,7 +494,7 @@ function startVoters(situation: Situation, voters: readonly number[]): readonly 
  */
 function startServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const all = quorumServers(situation, quorum)
-  const silent = all.filter(({ state }) => state === 'down')
+  const silent = all.filter((server) => server.state === 'down' && !isContradicted(situation, server))
   if (silent.length === 0) return []
   const { failureMargin = -1, weighted } = situation.judgement.quorums.get(quorum) ?? {}
   const missing = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length

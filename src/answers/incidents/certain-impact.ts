@@ -12,7 +12,7 @@ import { nothingAffected, type AffectedByName, type OpenPeriod } from '../../eng
 import { isUnusable, isUnwritable, writeStates, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import { doubtedBrokers, type Doubt } from './confirmation.ts'
-import { isStillLost } from './episodes.ts'
+import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
 import type { Loss } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 

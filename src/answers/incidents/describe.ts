@@ -38,6 +38,7 @@ import {
 } from './record.ts'
 import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
 import { tellStory, simultaneousWithinMs, unionOf, type StoryFacts } from './story.ts'
+import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
 import { eventTextOf, howLost, isOfDisk, isUnconfirmed, mayHaveBeenKilled, type Suspect } from './suspects.ts'
 import { worstRun, worstText } from './worst.ts'
 
@@ -127,7 +128,7 @@ export function incidentKindOf(record: IncidentRecord, now: number): Incident['k
   const hasSeenFault = diagnose(record).roots.some((root) => isOfDisk(root) || root.fault?.kind === 'voter_missing')
   const isOnlyUnreachable =
     degraded.length === 0 && !hasSeenFault && losses.every((loss) => isUnconfirmed(loss, record))
-  return unconfirmed.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
+  return unconfirmed.length + losses.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
 }
 
 /** The loss of a quorum is among the recorded events. */
@@ -357,11 +358,20 @@ function notesOf(record: IncidentRecord): readonly string[] {
     ],
     [
       unconfirmed.length > 0,
-      `For ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign of a failure. ` +
+      `For ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign that they had failed. ` +
         'This time is not counted: the fault may have been in the network of the exporter.',
     ],
     [
-      losses.some((loss) => loss.kind !== 'broker' && loss.hasEnded && !isPlanned(loss) && loss.cause === 'unknown'),
+      losses.length > 0 &&
+        losses.every(isDoubted) &&
+        record.impact.runs.some(({ severity }) => severity === 'quorum_lost'),
+      'The quorum may only have seemed lost, because the exporter could not reach its servers.',
+    ],
+    [
+      losses.some(
+        (loss) =>
+          loss.kind !== 'broker' && loss.hasEnded && !isPlanned(loss) && loss.cause === 'unknown' && !isDoubted(loss),
+      ),
       'A ZooKeeper server or controller does not show whether it stopped cleanly or crashed.',
     ],
     [

@@ -5,13 +5,15 @@
 import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import type { Event } from '../../model/records/incident.ts'
 import { serverListText, type ServerName } from '../../model/records/turns.ts'
+import { isOwnHostAlone } from '../../engine/questions/servers/hosts.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
 import { lossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { certainImpactOf } from './certain-impact.ts'
 import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
+import { confirmationOf, type Confirmation, type Doubt } from './confirmation.ts'
 import { crashLoopStart } from './crash-loop.ts'
-import { isStillLost, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
+import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
+import { nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
 import { OverlappingDoubt } from './overlapping-doubt.ts'
@@ -73,6 +75,9 @@ const minSignMs = 30_000
 
 const lateIsrNote =
   'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
+
+const ownHostNote =
+  "For a time, only the exporter's own host responded. If that host was the one that was cut off, Kafka has failed over without it, and the exporter did not see how long that took."
 
 const overlapNote =
   'While the exporter could not reach a working broker, only the effects of other faults were counted.'
@@ -214,6 +219,7 @@ export class Draft {
     })
     if (this.#facts.wasUnderMinIsr !== true && isRejectingWrites(state))
       this.change({ wasUnderMinIsr: true, underMinIsrAt: sample.at - minImpactMs })
+    if (isOwnHostAlone(state)) this.addNote(ownHostNote)
     this.#followDemotions(state, before)
     if (lostAt !== undefined) this.#beginDoubt(lostAt, before)
     if (sample.isKnown) {
@@ -229,7 +235,7 @@ export class Draft {
       this.#last = sample
     }
     this.observeAftermath(state, before)
-    const refuted = this.#followOverlap(sample, state) ?? this.#followDoubt(sample, state)
+    const refuted = this.#followOverlap(sample) ?? this.#followDoubt(sample)
     if (!this.#facts.isListed && this.#isWorthListing(state, before)) this.change({ isListed: true })
     return refuted
   }
@@ -339,10 +345,10 @@ export class Draft {
     this.#overlap?.observe(sample, certain, dating)
   }
 
-  #followOverlap(sample: Sample, state: Observed): Refuted | undefined {
+  #followOverlap(sample: Sample): Refuted | undefined {
     const overlap = this.#overlap
     if (overlap === undefined) return undefined
-    this.#confirmation = overlap.judge(this.#facts.losses, sample, state)
+    this.#confirmation = overlap.judge(this.#facts.losses, sample)
     if (this.#confirmation !== 'probable') this.#overlap = undefined
     if (this.#confirmation !== 'refuted') return undefined
     this.addNote(overlapNote)
@@ -352,11 +358,10 @@ export class Draft {
     }
   }
 
-  #followDoubt(sample: Sample, state: Observed): Refuted | undefined {
-    if (this.#doubt === undefined) return undefined
-    const { losses } = this.#facts
-    const doubt = { ...this.#doubt, ...nextDoubt(this.#doubt, losses, state) }
-    const confirmation = confirmationOf(doubt, losses, sample, state)
+  #followDoubt(sample: Sample): Refuted | undefined {
+    const doubt = this.#doubt
+    if (doubt === undefined) return undefined
+    const confirmation = confirmationOf(doubt, this.#facts.losses)
     this.#confirmation = confirmation
     const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
     this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }

@@ -23,6 +23,7 @@ import {
 } from './record.ts'
 import { isControllerOfCombinedNode, type Observed } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import { isStillLost, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
 import type { LostMember } from '../../engine/records/failovers.ts'
 
 /** Two times of the same loss can differ by rounding after the system clock was set back. */
@@ -37,8 +38,10 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
   const withTurn = (loss: Loss): Loss =>
     isInMaintenance(loss, maintenance, state) ? { ...loss, isInTurn: true } : loss
   const updated = before.map((loss): Loss => {
-    if (loss.overAt !== undefined) return loss
     const member = members.get(serverKey(loss))
+    // The verdict on a ZooKeeper server that is back can still change with that on the brokers.
+    const hasNewVerdict = member?.overAt === loss.overAt && member?.confirmation !== loss.confirmation
+    if (loss.overAt !== undefined) return hasNewVerdict ? { ...loss, confirmation: member?.confirmation } : loss
     if (member !== undefined && isSameLoss(loss, member)) {
       const { lostAt, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
       // The stop may only have been presumed clean.
@@ -47,9 +50,10 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
     const isLostAgain = member !== undefined && member.lostAt > loss.lostAt
+    const ended = { ...loss, confirmation: lastConfirmationOf(loss) }
     return isLostAgain
-      ? { ...loss, overAt: member.lostAt, isLostAgain }
-      : { ...loss, backAt: loss.backAt ?? now, overAt: now }
+      ? { ...ended, overAt: member.lostAt, isLostAgain }
+      : { ...ended, backAt: loss.backAt ?? now, overAt: now }
   })
   const followed = new Set(updated.filter(({ overAt }) => overAt === undefined).map(serverKey))
   const added = [...members.values()].filter(
@@ -74,8 +78,6 @@ function newLoss(member: LostMember, state: Observed): Loss {
     faultsOf(state, ['broker_down']).some(({ subject, holds }) => subject['broker'] === id && holds === false)
   return isSpare ? { ...member, isSpare } : member
 }
-
-export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
 
 function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember> {
   const newest = new Map<string, LostMember>()

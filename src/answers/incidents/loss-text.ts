@@ -5,6 +5,7 @@ import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
 import type { LossCause, LostMember } from '../../engine/records/failovers.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
+import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
 import { exitCauseText } from './exit-cause-text.ts'
 import { isConfirmed, isPlanned, type Loss } from './record.ts'
 
@@ -19,6 +20,8 @@ export const lossVerbs: Readonly<Record<LossCause, string>> = {
 /** For a server that may still run. */
 export const silentVerb = 'stopped responding'
 
+export const unconfirmedVerb = 'did not respond to the exporter'
+
 /** A broker that Kafka still treats as alive, and whose port is not closed, may only be out of reach. */
 const isFoundDown = (loss: Loss): boolean => loss.isFoundLost && (isConfirmed(loss) || loss.neededAt === undefined)
 
@@ -30,6 +33,7 @@ export function lossVerbOf(loss: Loss): string {
   const { cause, lastReason, isUnregistered } = loss
   if (wasSilentBeforeStop(loss)) return `${silentVerb} and later ${lossVerbs.clean_stop}`
   if (isPlanned(loss)) return lossVerbs.clean_stop
+  if (isDoubted(loss)) return unconfirmedVerb
   if (!isConfirmed(loss) && !isFoundDown(loss)) return silentVerb
   // A server at its connection limit closes connections too.
   if (cause === 'unknown' && lastReason === 'closed') return silentVerb
@@ -122,7 +126,7 @@ export function memberEvents(member: LostMember): readonly TimelineEvent[] {
   return [
     [member.lostAt, `${name} ${member.isFoundLost ? 'was found down (start time not known)' : symptom}`],
     [member.givenUpAt, sessionEndText(member)],
-    [member.electedAt, electedText(member)],
+    [isDoubted(member) ? undefined : member.electedAt, electedText(member)],
     [
       member.failedStartSeenAt,
       `${name} failed to start: ${exitCauseText[member.reason ?? 'start_failed'](member.startError)}`,

@@ -12,9 +12,9 @@ import { offsetsTopic } from '../../model/facts/groups.ts'
 import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { CertainImpact } from './certain-impact.ts'
 import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
+import { confirmationOf, type Confirmation, type Doubt } from './confirmation.ts'
 import { maxItems, type Loss, type Run } from './record.ts'
-import type { Observed, Sample } from './sample.ts'
+import type { Sample } from './sample.ts'
 
 const limitedTo = memoize(
   (affected: AffectedByName, before: AffectedByName): AffectedByName =>
@@ -25,7 +25,7 @@ export class OverlappingDoubt {
   readonly impactIfRefuted: ClientImpact
   /** The topics that take no writes however the doubt ends. */
   certainTopics = nothingAffected
-  #doubt: Doubt
+  readonly #doubt: Doubt
   readonly #groupsBefore: AffectedByName
   readonly #runs = new Map<string, Run>()
 
@@ -66,10 +66,9 @@ export class OverlappingDoubt {
    * A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. Without a
    * quorum or any broker, Kafka cannot react to a failure and its silence proves nothing, so the failure is confirmed.
    */
-  judge(losses: readonly Loss[], sample: Sample, state: Observed): Exclude<Confirmation, 'improbable'> {
+  judge(losses: readonly Loss[], sample: Sample): Exclude<Confirmation, 'improbable'> {
     if (sample.counts.quorum_lost > 0 || sample.counts.all_brokers_down > 0) return 'confirmed'
-    this.#doubt = nextDoubt(this.#doubt, losses, state)
-    const confirmation = confirmationOf(this.#doubt, losses, sample, state)
+    const confirmation = confirmationOf(this.#doubt, losses)
     return confirmation === 'improbable' ? 'probable' : confirmation
   }
 }

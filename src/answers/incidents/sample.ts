@@ -15,6 +15,7 @@ import {
 } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
+import { isDoubted, isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
 import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { Ledger } from '../../engine/tracking/ledger/ledger.ts'
@@ -84,7 +85,7 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
     quorum_lost: quorums.filter(([kind]) => isQuorumStillLost(state, kind)).length,
     stalled_groups: groups?.size ?? 0,
     servers_down: lost.filter(
-      (member) => (member.backAt ?? member.overAt) === undefined && !isControllerOfCombinedNode(member, state),
+      (member) => isStillLost(member) && !isDoubted(member) && !isControllerOfCombinedNode(member, state),
     ).length,
     degraded: judgement.degradation?.brokers.size ?? 0,
     under_replicated: judgement.underReplicated ?? 0,

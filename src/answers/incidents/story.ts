@@ -406,7 +406,7 @@ function beginningOf({ causes, kind, origin, isTest }: FactsWithImpact, first: C
   if (kind === 'maintenance' || isTest === true)
     return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}`
   if (kind === 'unconfirmed' && origin === 'exporter')
-    return `The cause is not known: ${text}, but Kafka showed no sign of a failure`
+    return `The cause is not known: ${text}, and the other servers did not confirm a failure`
   if (causes.every((cause) => cause.kind === 'unconfirmed'))
     return `The cause is not known: the exporter saw only that ${text}`
   if (first.isStartUnseen === true) return `How it began is not known: ${text}`

@@ -1,6 +1,7 @@
 /** Puts all that may have caused an incident into one form: lost servers, degraded brokers and the other faults. */
 import { isSameServer } from '../../model/records/turns.ts'
 import { sources } from '../../model/sources.ts'
+import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
 import { causeKinds, isOfCertificate, type CauseKind } from './cause-kinds.ts'
 import type { Traits } from './cause-traits.ts'
 import { isOwnFailure } from './confirmation.ts'
@@ -12,6 +13,7 @@ import {
   serversByKindText,
   serversWere,
   silentVerb,
+  unconfirmedVerb,
   were,
   type NamedServer,
 } from './loss-text.ts'
@@ -90,7 +92,9 @@ export function shareServer(a: Suspect, b: Suspect): boolean {
  */
 const probeTimeoutMs = 10_000
 
+/** The losses of earlier releases have no verdict, so the incident's periods of doubt decide for them. */
 export function isUnconfirmed(loss: Loss, { unconfirmed, losses }: RecordFacts): boolean {
+  if (loss.confirmation !== undefined) return isDoubted(loss) || loss.confirmation === 'unwitnessed'
   if (loss.givenUpAt !== undefined) return false
   if (loss.kind === 'broker')
     return unconfirmed.some(
@@ -108,7 +112,7 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded 
 }
 
 /**
- * Whether a seeming crash was only a proxy or a firewall that refused the probes. Example: a broker's port refuses
+ * For a loss that an earlier release has recorded: whether a seeming crash was only a proxy or a firewall that refused the probes. Example: a broker's port refuses
  * connections for 40 s, yet its session does not end and no leader moves. Kafka would have dropped a dead broker. This
  * proves nothing if the loss lasted under 10 s, or overlaps a gap or a time without a controller.
  */
@@ -126,8 +130,8 @@ export function howLost(
   record: RecordFacts,
 ): { readonly cause: Loss['cause'] | 'unconfirmed'; readonly verb: string } {
   if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbOf(loss) }
-  if (isUnconfirmed(loss, record) || hasKeptSession(loss, record))
-    return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
+  if (isUnconfirmed(loss, record) || (loss.confirmation === undefined && hasKeptSession(loss, record)))
+    return { cause: 'unconfirmed', verb: unconfirmedVerb }
   return { cause: loss.cause, verb: mayHaveBeenKilled(loss, record) ? silentVerb : lossVerbOf(loss) }
 }
 

@@ -1,7 +1,8 @@
 /** The part of the headline that says what is down: whole hosts, other servers, and the quorum. */
+import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
-import { unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
+import { isOwnHostAlone, unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
@@ -9,6 +10,7 @@ import { quorumMembers, type QuorumMember } from '../../engine/tracking/server-c
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import { capitalize, fullList, list } from '../../model/text/text.ts'
+import { ownHostAloneText } from '../advice/host-steps.ts'
 import { downBrokerIds } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import { quorumHas } from './problem-text.ts'
@@ -19,6 +21,7 @@ export function downSentences(
   findings: readonly TypedFinding[],
   quoted?: TypedFinding,
 ): readonly string[] {
+  if (isOwnHostAlone(state)) return [ownHostAloneText]
   const down = downClause(state, findings, quoted)
   const others = findings.filter((finding) => finding !== quoted)
   const lost = isSingleNode(state) ? undefined : others.find(({ kind }) => kind === 'quorum_lost')?.problem?.quorum
@@ -34,7 +37,7 @@ export function downSentences(
 export function downClause(state: State, findings: readonly TypedFinding[], quoted?: TypedFinding): string {
   const named = namedBrokers(state, quoted)
   const brokers = downBrokers(state, findings).map((id) => ({ kind: 'broker', id: String(id) }) as const)
-  const members = downMembers(state, findings, quoted)
+  const members = downMembers(state, quoted)
   const hostOf = (server: ServerName): string | undefined => unreachableHostOf(state, server)
   // "No broker answers" needs no list of brokers, but their hosts are news.
   const isTotal = state.judgement.reachable !== true
@@ -84,14 +87,13 @@ function downBrokers(state: State, findings: readonly TypedFinding[]): readonly 
   return downBrokerIds(state).filter((id) => unplanned.includes(id) || needed.includes(id))
 }
 
-/** Only of a quorum that has a finding. A server of a healthy quorum may just be unreachable for the exporter. */
-function downMembers(state: State, findings: readonly TypedFinding[], quoted?: TypedFinding): readonly QuorumMember[] {
-  const impaired = findings.flatMap(({ problem }) => problem?.quorum ?? [])
+function downMembers(state: State, quoted?: TypedFinding): readonly QuorumMember[] {
+  if (quoted?.kind === 'zookeeper_silent') return []
   const named = quoted?.kind === 'voters_missing' ? state.judgement.quorums.get('zookeeper')?.uncounted?.missing : []
   return quorumMembers(state).filter(
     ({ kind, id, condition }) =>
       condition.level === 'critical' &&
-      impaired.includes(kind === 'zookeeper' ? kind : 'kraft') &&
+      isQuorumNeeded(state, kind === 'zookeeper' ? kind : 'kraft') &&
       named?.includes(id) !== true,
   )
 }

@@ -13,6 +13,8 @@ import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { State } from '../../engine/store.ts'
+import { isDoubted, isUnconfirmedFailover } from '../../engine/tracking/failovers/confirmation.ts'
+import { withoutUnconfirmedImpact } from '../../engine/tracking/failovers/failovers.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
@@ -28,6 +30,8 @@ export interface FailoverStatus {
   readonly from: string
   readonly until?: string | undefined
   readonly text: string
+  /** The servers only did not respond to the exporter, and the others showed no failure. No impact is counted. */
+  readonly isUnconfirmed?: boolean | undefined
   readonly steps: readonly FailoverStep[]
   /** The impact on clients as a sentence. Empty if the impact was negligible. */
   readonly costText: string
@@ -68,6 +72,8 @@ export interface FailoverMemberStatus {
   readonly overAt?: string | undefined
   /** The server did not return: the cluster no longer expects it. */
   readonly isRemoved?: boolean | undefined
+  /** The server only did not respond to the exporter. Its `cause` is then what the probes suggested. */
+  readonly isUnconfirmed?: boolean | undefined
 }
 
 const iso = (wallMs: number): string => new Date(wallMs).toISOString()
@@ -85,16 +91,31 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
   return failovers
     .toReversed()
     .map(withNodeIds)
+    .map(withoutUnconfirmedImpact)
     .map((record) => ({
       from: iso(record.from),
       until: isoOf(record.until),
       text: titleOf(record),
+      ...(isUnconfirmedFailover(record) && { isUnconfirmed: true }),
       steps: stepsOf(record),
       costText: costText(record, record.until === undefined && (situation?.ledger.unwritable.count ?? 0) > 0),
       cost: record.cost,
       dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
       members: record.members.map(
-        ({ kind, id, cause, reason, losses, lostAt, givenUpAt, electedAt, backAt, overAt, isRemoved }) => ({
+        ({
+          kind,
+          id,
+          cause,
+          reason,
+          losses,
+          lostAt,
+          givenUpAt,
+          electedAt,
+          backAt,
+          overAt,
+          isRemoved,
+          confirmation,
+        }) => ({
           kind,
           id,
           cause,
@@ -106,6 +127,7 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
           backAt: isoOf(backAt),
           overAt: isoOf(overAt),
           ...(isRemoved === true && { isRemoved }),
+          ...(isDoubted({ confirmation }) && { isUnconfirmed: true }),
         }),
       ),
     }))
@@ -153,6 +175,7 @@ function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>):
 
 /** `mayLast`: writes still fail. A newer failover takes over the count, so the time is then a lower bound. */
 function costText(failover: Failover, mayLast: boolean): string {
+  if (isUnconfirmedFailover(failover)) return 'Not confirmed by the other servers, so no impact is counted'
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
   const earlier =
@@ -174,8 +197,9 @@ function costText(failover: Failover, mayLast: boolean): string {
 }
 
 /** A failover in one line: `Broker 1 crashed. Writes were affected for 18 s (1 partition). Recovered after 35 s.` */
-export function failoverLine({ from, until, text, costText: cost, members, dataLoss }: FailoverStatus): string {
-  const back = dataLoss === undefined ? 'Recovered' : 'Serving again'
+export function failoverLine(failover: FailoverStatus): string {
+  const { from, until, text, costText: cost, members, dataLoss, isUnconfirmed } = failover
+  const back = isUnconfirmed === true ? 'Ended' : dataLoss === undefined ? 'Recovered' : 'Serving again'
   const ending = members.some(({ isRemoved }) => isRemoved) ? 'Ended with a removal from the cluster' : back
   const over = until && `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`
   return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')

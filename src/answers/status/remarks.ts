@@ -17,7 +17,11 @@ import { leftoversOf } from '../risks/leftovers.ts'
 import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { missingStartText } from '../advice/life-text.ts'
-import { allProcesses } from '../../engine/questions/servers/processes.ts'
+import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
+import { allProcesses, lossesOf } from '../../engine/questions/servers/processes.ts'
+import { isContradicted } from '../../engine/questions/servers/silence.ts'
+import { quorumMembers } from '../../engine/tracking/server-conditions.ts'
+import { serversByKindText } from '../incidents/loss-text.ts'
 import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
@@ -25,6 +29,7 @@ import { requestQuotaText } from './request-quota.ts'
 export function remarksOf(state: State): readonly TypedFinding[] {
   const all = [
     missingStart,
+    unseenQuorumServers,
     requestQuota,
     reassignments,
     unbalancedLeaders,
@@ -47,10 +52,33 @@ function note(text: string, advice = ''): TypedFinding {
 /** The advice for maintenance has the same sentences. */
 function missingStart(state: State): readonly TypedFinding[] {
   if (state.judgement.service.isManaged || maintainedServers(state).length > 0) return []
-  // The process of an unreachable server may never have stopped.
-  const stopped = allProcesses(state).filter(({ reason }) => reason !== 'timeout' && reason !== 'no_route')
+  // The process of an unreachable server may never have stopped. ZooKeeper also closes connections at its limit.
+  const stopped = allProcesses(state)
+    .filter(
+      ({ kind, reason }) => reason !== 'timeout' && reason !== 'no_route' && (reason !== 'closed' || kind === 'broker'),
+    )
+    .filter((server) => !isContradicted(state, server))
   const late = missingStartText(state, stopped)
   return late === undefined ? [] : [note(late.text, late.advice)]
+}
+
+/** Brokers have `cannot_connect`, and an ensemble of which no server responds has `zookeeper_silent`. */
+function unseenQuorumServers(state: State): readonly TypedFinding[] {
+  if (state.judgement.quorums.get('zookeeper')?.isProvenByBroker === true) return []
+  const wasConfirmed = (address: string): boolean =>
+    lossesOf(state).some((loss) => loss.id === address && isStillLost(loss) && loss.confirmation === 'confirmed')
+  const servers = quorumMembers(state).filter(
+    ({ kind, address }) =>
+      address !== undefined && isContradicted(state, { kind, id: address }) && !wasConfirmed(address),
+  )
+  if (servers.length === 0) return []
+  const names = serversByKindText(servers)
+  return [
+    note(
+      `The exporter cannot reach ${names}, but the other servers show no failure.`,
+      `Check the network between the exporter and ${names}.`,
+    ),
+  ]
 }
 
 function requestQuota(state: State): readonly TypedFinding[] {

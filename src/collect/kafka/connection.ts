@@ -9,6 +9,7 @@ import type net from 'node:net'
 import type tls from 'node:tls'
 import { loginWithheld } from '../../model/facts/throttling.ts'
 import type { Address } from '../../model/helpers/address.ts'
+import { isLoopback } from '../../model/helpers/host.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { blameOwnCertificate } from '../net/certificate-chain.ts'
 import { unblockedNow } from '../net/deadline.ts'
@@ -94,6 +95,8 @@ export class Connection extends RequestConnection {
   versions: ApiVersions = new Map()
   /** The server's IP address. */
   readonly peer: string | undefined
+  /** Whether the server has the exporter's own IP address. Debian resolves a host's own name to a loopback address. */
+  readonly isOnOwnHost: boolean
   readonly #target: Address
   readonly #options: ConnectionOptions
   readonly #events: ConnectionEvents
@@ -115,6 +118,7 @@ export class Connection extends RequestConnection {
   private constructor(socket: net.Socket, target: Address, options: ConnectionOptions, events: ConnectionEvents) {
     super(socket, new Framer())
     this.peer = socket.remoteAddress
+    this.isOnOwnHost = this.peer !== undefined && (this.peer === socket.localAddress || isLoopback(this.peer))
     this.#target = target
     this.#options = options
     this.#events = events

@@ -50,6 +50,7 @@ export class LivenessSource implements Source<Liveness> {
   readonly #options: LivenessSetup
   readonly #bootstrapServers: readonly string[]
   readonly #probers = new Map<string, Prober<BrokerView>>()
+  readonly #onOwnHost = new Set<string>()
   readonly #identity: BrokerIdentity
   readonly #migrating = new MigratingBrokers(readBrokerView)
   readonly #cluster: WatchedCluster
@@ -126,7 +127,8 @@ export class LivenessSource implements Source<Liveness> {
     const cluster = this.#cluster.id
     if (cluster !== before) this.#lastAddresses = new Map()
     this.#lastAddresses = nextLastAddresses(this.#lastAddresses, this.#knownBrokers, { targets, cluster })
-    const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...this.#fromGates }
+    const own = this.#onOwnHost.size > 0 && { onOwnHost: [...this.#onOwnHost].sort() }
+    const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...this.#fromGates, ...own }
     // Each topology brings a new list of known brokers, which rarely changes the result.
     const isSame = [...targets.values()].every(({ up }) => up) && isDeepStrictEqual(result, this.#lastResult)
     return (this.#lastResult = isSame ? (this.#lastResult ?? result) : result)
@@ -174,6 +176,7 @@ export class LivenessSource implements Source<Liveness> {
       if (wanted.has(text)) continue
       prober.close()
       this.#probers.delete(text)
+      this.#onOwnHost.delete(text)
     }
     this.#options.gates?.retainOnly(wanted)
     for (const text of wanted) if (!this.#probers.has(text)) this.#probers.set(text, this.#prober(text))
@@ -190,6 +193,8 @@ export class LivenessSource implements Source<Liveness> {
         const answer = read.ok ? await this.#migrating.addTo(read.value, connection, deadlineMs) : read
         if (!answer.ok) return answer
         gate?.probeAnswered(connection)
+        if (connection.isOnOwnHost) this.#onOwnHost.add(text)
+        else this.#onOwnHost.delete(text)
         const view = { ...answer.value, ...this.#overrides }
         // Give this request a full deadline, because a slow Metadata response may have used up the probe's time.
         const brokerId = await this.#identity.identify(connection, text, this.#candidateIds(text, view), deadlineMs)

@@ -9,6 +9,10 @@ import type { ExitCause } from '../../model/facts/exit-lines.ts'
 export const lossCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
 export type LossCause = (typeof lossCauses)[number]
 
+/** Whether a loss was real, or a fault in the exporter's own connection. See tracking/failovers/confirmation.ts. */
+export const confirmations = ['confirmed', 'refuted', 'probable', 'improbable', 'unwitnessed', 'one_sided'] as const
+export type Confirmation = (typeof confirmations)[number]
+
 export type MemberKind = Server['kind']
 
 /**
@@ -66,6 +70,13 @@ export interface LostMember {
   readonly isOnlyBroker?: boolean | undefined
   /** The quorum was lost before this server went down. Even a cleanly stopped broker cannot deregister then. */
   readonly hadNoQuorum?: boolean | undefined
+  /** Absent in the records of releases before 1.7.0. */
+  readonly confirmation?: Confirmation | undefined
+  /** The other servers have contradicted the loss at some time. */
+  readonly wasAlive?: boolean | undefined
+  /** How many partitions the broker led, and in how many ISRs it was, before the loss. */
+  readonly leadersBefore?: number | undefined
+  readonly inSyncBefore?: number | undefined
 }
 
 /** Servers that were lost together. Times are Unix ms, and `until` is absent while the failover lasts. */
@@ -86,6 +97,8 @@ export interface Failover {
   readonly earlierImpactMs?: number | undefined
   /** The exporter restarted during the failover, so the totals lack the time in which it was away. */
   readonly hasGap?: boolean | undefined
+  /** A loss in this failover was confirmed. The members keep only their last loss. */
+  readonly isConfirmed?: boolean | undefined
   /** Absent if no data loss was detected. */
   readonly dataLoss?: FailoverDataLoss | undefined
 }

@@ -14,6 +14,7 @@ import {
   type QuorumRole,
   type QuorumServer,
 } from '../questions/servers/quorum-servers.ts'
+import { isContradicted } from '../questions/servers/silence.ts'
 import { lifeOf } from '../questions/servers/exits.ts'
 import type { Life } from '../subjects/lives/life.ts'
 
@@ -128,6 +129,7 @@ function probedCondition(situation: Situation, server: QuorumServer, id: string)
   if (serversInMaintenance(situation)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
   if (server.state === 'unknown') return { kind: 'not_serving', level: 'warning' }
   if (lifeOf(situation, server.kind, server.id)?.state === 'starting') return { kind: 'starting', level: 'warning' }
+  if (isContradicted(situation, server)) return { kind: 'no_answer', level: 'unknown' }
   return { kind: server.reason === 'refused' ? 'down' : 'no_answer', level: 'critical' }
 }
 

@@ -89,6 +89,8 @@ export interface Liveness {
   readonly unanswered?: UnansweredByAddress | undefined
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
   readonly throttled?: readonly string[]
+  /** The addresses whose last response came from the exporter's own host. Absent if there are none. */
+  readonly onOwnHost?: readonly string[]
 }
 
 /** Broker id -> `host:port`. */

@@ -10,7 +10,8 @@ import type { State } from '../../engine/store.ts'
 import { alertRules } from '../../engine/tracking/faults/alerts.ts'
 import { findingsOf } from '../../answers/status/findings.ts'
 import { noFailoverText } from '../../answers/status/problem-text.ts'
-import { unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
+import { ownHostAloneText } from '../../answers/advice/host-steps.ts'
+import { isOwnHostAlone, unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { affectedText } from './affected.ts'
 import { isFixedByNextSteps, titleOf, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
@@ -50,6 +51,7 @@ const firstStepsOf = memoize((state: State): string => {
 
 /** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
 function whatIsDown(state: State): string {
+  if (isOwnHostAlone(state)) return ownHostAloneText
   const { reachable, brokers } = state.judgement
   const hosts = unreachableHosts(state).map(({ host }) => host)
   const ofHosts = hosts.length === 1 ? `Host ${list(hosts)} is unreachable.` : `Hosts ${list(hosts)} are unreachable.`

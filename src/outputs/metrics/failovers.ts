@@ -30,7 +30,7 @@ export const failoverFamilies: readonly Family[] = [
   ),
   counter(
     'kafka_ha_failovers_total',
-    `Server failures, counted once the cause is known (clean_stop, crash, unreachable, hung) or the server is back. ${aggregation.none}`,
+    `Server failures, counted once the cause is known (clean_stop, crash, unreachable, hung) or the server is back. Includes those that turn out to be a fault in the exporter's own connection. ${aggregation.none}`,
     ['kind', 'cause'],
     ({ failovers }) => failovers.tallies.losses.map(({ kind, cause, count }) => series({ kind, cause }, count)),
   ),

@@ -4,13 +4,19 @@ import { unwritableSecondsOf } from '../../engine/tracking/ledger/ledger.ts'
 import { aggregation, columnGauge, histogram, scalarGauge, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 
+/** A counter cannot go back when a failure is refuted. */
+const asObserved = 'As this exporter saw it, so a fault in its own connections counts too.'
+
 export function impactFamilies(labels: TopicLabels): readonly Family[] {
   const total = (name: string, help: string, value: (ledger: State['ledger']) => number): Family => {
-    return { ...scalarGauge(name, `${help} ${aggregation.min}`, ({ ledger }) => value(ledger)), type: 'counter' }
+    return {
+      ...scalarGauge(name, `${help} ${asObserved} ${aggregation.min}`, ({ ledger }) => value(ledger)),
+      type: 'counter',
+    }
   }
   const ofTopics = columnGauge(
     'kafka_ha_topic_unwritable_seconds_total',
-    `Seconds in which at least one partition of the topic accepted no acks=all writes. ${aggregation.min}`,
+    `Seconds in which at least one partition of the topic accepted no acks=all writes. ${asObserved} ${aggregation.min}`,
     ['topic'],
     ({ judgement, ledger }) => {
       const layout = judgement.health?.layout

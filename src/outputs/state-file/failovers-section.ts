@@ -27,6 +27,7 @@ const record = objectOf<Failover>({
   }),
   earlierImpactMs: amount.optional(),
   hasGap: z.boolean().optional(),
+  isConfirmed: z.boolean().optional(),
   dataLoss: objectOf<FailoverDataLoss>({
     at: time,
     records: amount,

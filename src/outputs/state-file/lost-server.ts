@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
-import { lossCauses, type LostMember } from '../../engine/records/failovers.ts'
+import { confirmations, lossCauses, type LostMember } from '../../engine/records/failovers.ts'
 import type { Loss } from '../../answers/incidents/record.ts'
 import { amount, objectOf, savedExitCause, savedTime as time, type Shape } from './schemas.ts'
 import { decodeReason } from './start-reasons.ts'
@@ -43,6 +43,10 @@ const member: Shape<LostMember> = {
   isUnregistered: flag,
   isOnlyBroker: flag,
   hadNoQuorum: flag,
+  confirmation: z.enum(confirmations).optional().catch(undefined),
+  wasAlive: flag,
+  leadersBefore: amount.optional(),
+  inSyncBefore: amount.optional(),
 }
 
 export const savedMember = z.preprocess(decodeReason, objectOf<LostMember>(member))

@@ -9,6 +9,7 @@ import { brokerFailure, type Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
+import { isContradicted, silenceOf } from './silence.ts'
 
 /** `id` is a broker's id, or the `host:port` of another server. */
 type Named = Pick<Server, 'kind' | 'id'>
@@ -53,14 +54,32 @@ export function unreachableHostOf(situation: Situation, { kind, id }: Named): st
   return unreachableHosts(situation).find(({ servers }) => servers.some(isSame))?.host
 }
 
+/**
+ * Whether no host but the exporter's own responds. From there, the loss of all other hosts looks the same as a cut of
+ * this one. Its servers are no witnesses then, unless they have a quorum.
+ */
+export const isOwnHostAlone = memoize((situation: Situation): boolean => {
+  const { history, judgement } = situation
+  const own = new Set(history.liveness?.onOwnHost?.map((address) => parseAddressText(address).host.toLowerCase()))
+  if (own.size === 0) return false
+  const all = listenersOf(situation)
+  const others = all.filter(({ host }) => !own.has(host.toLowerCase()))
+  if (others.length === 0 || others.length === all.length || !others.every(({ isUnreachable }) => isUnreachable))
+    return false
+  const hasWitnesses = [...judgement.quorums.values()].every(({ available }) => available === true)
+  return !hasWitnesses || !others.some((server) => silenceOf(situation, server) === 'confirmed')
+})
+
 function listenersOf(situation: Situation): readonly Listener[] {
-  const brokers = [...situation.judgement.brokers].flatMap(([id, { address, presence }]): Listener[] => {
-    // A broker that keeps its session shows that its host is up, and that only the exporter is cut off from it.
-    const isUnreachable = presence !== 'running' && isSilence(brokerFailure(situation, id))
-    return address === undefined ? [] : [{ kind: 'broker', id: String(id), host: address.host, isUnreachable }]
+  const brokers = [...situation.judgement.brokers].flatMap(([id, { address }]) => {
+    const failure = brokerFailure(situation, id)
+    return address === undefined ? [] : [{ kind: 'broker', id: String(id), host: address.host, failure } as const]
   })
-  const others = [...quorumServers(situation, 'zookeeper'), ...quorumServers(situation, 'kraft')]
-  return [...brokers, ...others.map((server) => ({ ...server, isUnreachable: isSilence(server.failure) }))]
+  const all = [...brokers, ...quorumServers(situation, 'zookeeper'), ...quorumServers(situation, 'kraft')]
+  return all.map((server) => ({
+    ...server,
+    isUnreachable: isSilence(server.failure) && !isContradicted(situation, server),
+  }))
 }
 
 /** A host that refuses or accepts a connection is up. An attempt that never left this host says nothing. */

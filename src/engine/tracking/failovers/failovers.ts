@@ -27,6 +27,7 @@ import {
   sourceOfKind,
   withCauseOfProcess,
 } from './server-loss.ts'
+import { isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
@@ -286,6 +287,7 @@ function withLoss(
   // and this is the time of the first probe.
   const now = wallOf(since ?? at.mono, at)
   const isSame = (other: LostMember): boolean => other.kind === kind && other.id === id
+  const share = kind === 'broker' && !isFound ? previous.judgement.replication?.perBroker.get(Number(id)) : undefined
   const member: LostMember = {
     kind,
     id,
@@ -300,6 +302,8 @@ function withLoss(
     // The broker was out of reach and working until now, so its silence does not show that it is down.
     ...(kind === 'broker' && isFound && current.history.unseen.aliveAt.has(Number(id)) && { neededAt: now }),
     hadNoQuorum: wasQuorumLostFirst(previous),
+    confirmation: 'probable',
+    ...(share && { leadersBefore: share.leaders, inSyncBefore: share.inSync }),
     ...(isUnregistered === true && { isUnregistered }),
   }
   const ongoing = records.findLast(({ until, members }) => until === undefined && members.some(isSame))
@@ -328,7 +332,8 @@ function withLoss(
 function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous: Moment, current: Moment): Failover {
   const known = record.members.map((member) => followMember(member, servers.get(serverKey(member)), current))
   const voters = current.history.quorums.kraft?.voters ?? []
-  const members = known.map((member) => withCauseOfProcess(member, known, voters))
+  const caused = known.map((member) => withCauseOfProcess(member, known, voters))
+  const members = withConfirmations({ ...record, members: caused }, current)
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
@@ -342,6 +347,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   return {
     ...record,
     members,
+    ...(members.some(({ confirmation }) => confirmation === 'confirmed') && { isConfirmed: true }),
     quorumLostMs: record.quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
     ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
     quorumElectedAt: record.quorumElectedAt ?? electedSince(record.from, current),
@@ -499,6 +505,8 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
     ...(loadMs > 0 && { coordinatorLoadMs: loadMs }),
     earlierImpactMs: first.earlierImpactMs,
     hasGap: first.hasGap ?? last.hasGap,
+    // Only a failover that was not in doubt is joined.
+    isConfirmed: true,
     dataLoss: sumOfLosses([first.dataLoss, last.dataLoss]),
     cost: {
       unwritable: Math.max(first.cost.unwritable, last.cost.unwritable),
@@ -512,6 +520,8 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
 
 function earlierOccurrence(records: readonly Failover[], last: Failover): Failover | undefined {
   if (last.members.some(({ cause }) => cause === 'unknown')) return undefined
+  const isInDoubt = last.members.some(({ kind, confirmation }) => kind === 'broker' && confirmation !== 'confirmed')
+  if (isInDoubt || isUnconfirmedFailover(last)) return undefined
   const withinMs = last.members.every(({ cause }) => cause === 'clean_stop') ? repeatedStopMs : crashLoopMs
   const signatureOf = ({ members }: Failover): string =>
     members
@@ -522,10 +532,17 @@ function earlierOccurrence(records: readonly Failover[], last: Failover): Failov
     (record) =>
       record !== last &&
       record.until !== undefined &&
+      !isUnconfirmedFailover(record) &&
       last.from >= record.from &&
       last.from - record.until <= withinMs &&
       signatureOf(record) === signatureOf(last),
   )
+}
+
+/** A failover that is not confirmed has no impact, and no time without a quorum. */
+export function withoutUnconfirmedImpact(record: Failover): Failover {
+  if (!isUnconfirmedFailover(record)) return record
+  return { ...record, cost: noCost, quorumLostMs: 0, coordinatorLoadMs: undefined, earlierImpactMs: undefined }
 }
 
 /** The duration of each phase of a server's failover, in seconds. undefined if the start or end was not observed. */

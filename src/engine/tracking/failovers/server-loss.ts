@@ -46,6 +46,8 @@ export const lostMemberShifts: FieldShifts<LostMember> = {
   sessionMs: fixed,
   led: fixed,
   leaderless: fixed,
+  leadersBefore: fixed,
+  inSyncBefore: fixed,
 }
 
 /** An unresponsive server that recovers within this time, and keeps its session, has not caused a failover. */

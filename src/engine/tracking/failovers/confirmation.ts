@@ -1,0 +1,171 @@
+/**
+ * Decides whether a loss was real, or a fault between the exporter and the cluster. The two look the same at first, so
+ * the verdict of silence.ts is followed over time. Failovers and incidents take back the impact of a loss that is refuted.
+ *
+ * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. Its failure is `probable`.
+ * - If its session expires at 18 s, or it leaves an ISR, the failure is `confirmed`.
+ * - If Kafka has not reacted by 30 s, the failure is `improbable`, and the impact is hidden.
+ * - If it responds at 50 s and Kafka never reacted, the failure is `refuted`.
+ *
+ * A failure is `unwitnessed` while no broker responds. It is `one_sided` if only the exporter's own host confirms it, while no other host responds.
+ */
+import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
+import { isMetadataCurrent } from '../../history.ts'
+import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
+import { isContradicted, silenceOf } from '../../questions/servers/silence.ts'
+import type { Confirmation, Failover, LostMember } from '../../records/failovers.ts'
+import type { Situation } from '../../situation.ts'
+import { writeStates } from '../../subjects/partitions/health.ts'
+import { isQuorumLost } from './departure.ts'
+import { isQuorumStillLost } from './recovery-proofs.ts'
+
+/**
+ * An ordinary failure is confirmed within this time. It is a margin over the 18 to 25.5 s that failovers took on real
+ * clusters with the default zookeeper.session.timeout.ms of 18 s. More would show a false outage for longer.
+ */
+const confirmedWithinMs = 30_000
+
+const isFinal = ({ confirmation }: LostMember): boolean => confirmation === 'confirmed' || confirmation === 'refuted'
+
+export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
+
+/** Whether all that is known is that the server did not respond to the exporter. */
+export function isDoubted({ confirmation }: Pick<LostMember, 'confirmation'>): boolean {
+  return confirmation === 'refuted' || confirmation === 'improbable'
+}
+
+export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failover): boolean {
+  return isConfirmed !== true && dataLoss === undefined && members.every(isDoubted)
+}
+
+/** For a loss that is no longer followed: its server is lost again, or its failover was dropped as a false alarm. */
+export function lastConfirmationOf(member: LostMember): Confirmation | undefined {
+  const { kind, confirmation, hasEnded, wasAlive } = member
+  if (confirmation === undefined || isFinal(member)) return confirmation
+  if (isDoubted(member)) return 'refuted'
+  if (kind !== 'broker') return confirmation
+  return confirmation === 'one_sided' || (hasEnded && wasAlive !== true) ? 'confirmed' : 'refuted'
+}
+
+export function withConfirmations(record: Failover, situation: Situation): readonly LostMember[] {
+  const { members, quorumLostMs } = record
+  const judged = members.map((member): LostMember => {
+    if (isFinal(member)) return member
+    if (member.kind !== 'broker') return { ...member, confirmation: ofQuorumServer(member, record, situation) }
+    const next = isContradicted(situation, member) ? { ...member, wasAlive: true } : member
+    return { ...next, confirmation: ofBroker(next, members, situation) }
+  })
+  const brokers = judged.filter(({ kind }) => kind === 'broker')
+  // Without a quorum, Kafka cannot react to every failure, so one that is confirmed stands for the others.
+  if (quorumLostMs > 0 && brokers.some(({ confirmation }) => confirmation === 'confirmed'))
+    return judged.map((member) =>
+      brokers.includes(member) && member.wasAlive !== true ? { ...member, confirmation: 'confirmed' } : member,
+    )
+  const isOpen = (broker: LostMember): boolean => isDoubted(broker) || broker.confirmation === 'unwitnessed'
+  return brokers.length > 0 && brokers.every(isOpen) ? withDoubtOf(brokers, judged) : judged
+}
+
+/** A server without a witness shares the verdict on the brokers that fell silent with it. */
+function withDoubtOf(brokers: readonly LostMember[], members: readonly LostMember[]): readonly LostMember[] {
+  const failedAlike = ({ hasEnded, host }: LostMember): boolean =>
+    !hasEnded || brokers.some((broker) => broker.host === host && broker.hasEnded)
+  const verdictOf = (member: LostMember): Confirmation => {
+    if (!brokers.every(isDoubted)) return 'unwitnessed'
+    return brokers.every(isFinal) && !isStillLost(member) ? 'refuted' : 'improbable'
+  }
+  return members.map((member) =>
+    member.confirmation === 'probable' && failedAlike(member) ? { ...member, confirmation: verdictOf(member) } : member,
+  )
+}
+
+/** ZooKeeper's leader counts its followers only with `mntr`, so a real loss can stay `probable`. */
+function ofQuorumServer(member: LostMember, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
+  if (member.reason !== undefined) return 'confirmed'
+  if (!isStillLost(member)) return isDoubted(member) ? 'refuted' : 'probable'
+  const silence = silenceOf(situation, member)
+  if (silence === 'confirmed') return 'confirmed'
+  // A server at its connection limit closes connections.
+  const isQuorumCalm = quorumElectedAt === undefined && !isQuorumLost(situation)
+  const mayBeFull = silence !== undefined && member.lastReason === 'closed' && isQuorumCalm
+  return silence === 'contradicted' || mayBeFull ? 'improbable' : 'probable'
+}
+
+function ofBroker(member: LostMember, members: readonly LostMember[], situation: Situation): Confirmation {
+  const { confirmation: last = 'probable', givenUpAt, wasAlive = false, lostAt, lastReason } = member
+  if (givenUpAt !== undefined) return 'confirmed'
+  const isBack = !isStillLost(member)
+  const isBackInMetadata = isBack && (isMetadataCurrent(situation) || member.overAt !== undefined)
+  if (last === 'one_sided') {
+    if (isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed'
+    return last
+  }
+  const suspects = members.flatMap((each) => (each.kind === 'broker' && !isFinal(each) ? Number(each.id) : []))
+  if (isNoticedByKafka(member, suspects, situation)) return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed'
+  const isLate = situation.at.wall - lostAt >= confirmedWithinMs
+  // Kafka does not notice a short pause. The process accepted connections, so the network to it worked.
+  if (lastReason === 'hung' && !wasAlive) return isBack || isLate ? 'confirmed' : 'probable'
+  const hasExited = member.hasEnded && !wasAlive
+  if (isBackInMetadata) return hasExited && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted'
+  if (hasExited) return 'probable'
+  if (isBack) return last
+  if (situation.judgement.reachable !== true && !wasAlive) return 'unwitnessed'
+  // Without a quorum no session expires, so a failure stays unconfirmed for as long as it lasts.
+  const isTooEarly = !isLate || isQuorumStillLost(situation, situation.history.coordinator ?? 'zookeeper')
+  return isTooEarly && !wasAlive ? 'probable' : 'improbable'
+}
+
+/** Brokers that have gained partitions were on the side that kept the quorum. */
+function haveTakenOver(members: readonly LostMember[], { judgement }: Situation): boolean {
+  const gainOf = ({ id, leadersBefore = Infinity }: LostMember): number =>
+    (judgement.replication?.perBroker.get(Number(id))?.leaders ?? 0) - leadersBefore
+  return members.filter(({ kind }) => kind === 'broker').reduce((sum, member) => sum + gainOf(member), 0) > 0
+}
+
+/**
+ * Whether a broker that is back still leads a partition with other in-sync replicas. A restart would have moved that
+ * leadership, so a proxy or a firewall had refused the connections. After a restart of the whole cluster any broker may
+ * lead, so this needs `neededAt`, which shows that Kafka was running during the loss.
+ */
+function hasKeptLeadership({ id, neededAt }: LostMember, { judgement }: Situation): boolean {
+  if (neededAt === undefined || !judgement.hasMetadata || judgement.partitions === undefined) return false
+  const { leader, isr } = judgement.partitions
+  const broker = Number(id)
+  return leader.some((other, row) => other === broker && listLength(isr, row) > 1)
+}
+
+function isNoticedByKafka(member: LostMember, suspects: readonly number[], situation: Situation): boolean {
+  const { replication, degradation, awaited } = situation.judgement
+  const id = Number(member.id)
+  const { inSync = Infinity, replicas = 0 } = replication?.perBroker.get(id) ?? {}
+  const hasLeftAnIsr = inSync < Math.min(replicas, member.inSyncBefore ?? Infinity)
+  return (
+    hasLeftAnIsr ||
+    awaited?.has(id) === true ||
+    degradation?.brokers.has(id) === true ||
+    hasCostQuorum(member, situation) ||
+    stallsWrites(id, suspects, situation)
+  )
+}
+
+/** Closed ports alone make a quorum look lost. Silent hosts do so only if a responding server has no quorum. */
+function hasCostQuorum({ hasEnded, backAt }: LostMember, { judgement, conditions }: Situation): boolean {
+  const isLost = conditions.some(({ condition, isOverdue }) => condition === 'quorum_lost' && isOverdue === true)
+  return isLost && judgement.reachable === true && !hasEnded && backAt === undefined
+}
+
+/** Whether writes wait in an ISR with this broker, and no member but the suspects is known to be at fault. */
+function stallsWrites(id: number, suspects: readonly number[], { judgement }: Situation): boolean {
+  const { stalls, partitions, degradation, brokers, health } = judgement
+  if (partitions === undefined || stalls?.layout !== partitions.layout) return false
+  const stuck = new Set(
+    [...(degradation?.links ?? []), ...(degradation?.replicas ?? [])].map(({ follower }) => follower),
+  )
+  const isOtherSuspect = (other: number): boolean =>
+    !suspects.includes(other) &&
+    (brokers.get(other)?.state === 'down' || degradation?.brokers.has(other) === true || stuck.has(other))
+  return stalls.rows.some((row) => {
+    if (health?.writes[row] === writeStates.rejected) return false
+    const members = listOf(partitions.isr, row)
+    return members.includes(id) && !members.some(isOtherSuspect)
+  })
+}
