@@ -358,7 +358,7 @@ function notesOf(record: IncidentRecord): readonly string[] {
     ],
     [
       unconfirmed.length > 0,
-      `For ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign that they had failed. ` +
+      `For at least ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign that they had failed. ` +
         'This time is not counted: the fault may have been in the network of the exporter.',
     ],
     [

@@ -131,7 +131,8 @@ export function memberEvents(member: LostMember): readonly TimelineEvent[] {
       member.failedStartSeenAt,
       `${name} failed to start: ${exitCauseText[member.reason ?? 'start_failed'](member.startError)}`,
     ],
-    [member.backAt, `${name} is back`],
+    // The loss also ends when the other servers contradict it, although the exporter may still not reach the broker.
+    [member.backAt, `${name} ${isDoubted(member) && member.wasAlive === true ? 'is known to run' : 'is back'}`],
     [
       member.kind === 'broker' && (member.isOnlyBroker !== true || member.isRemoved === true)
         ? member.overAt

@@ -199,9 +199,13 @@ function costText(failover: Failover, mayLast: boolean): string {
 /** A failover in one line: `Broker 1 crashed. Writes were affected for 18 s (1 partition). Recovered after 35 s.` */
 export function failoverLine(failover: FailoverStatus): string {
   const { from, until, text, costText: cost, members, dataLoss, isUnconfirmed } = failover
-  const back = isUnconfirmed === true ? 'Ended' : dataLoss === undefined ? 'Recovered' : 'Serving again'
+  const back = dataLoss === undefined ? 'Recovered' : 'Serving again'
   const ending = members.some(({ isRemoved }) => isRemoved) ? 'Ended with a removal from the cluster' : back
-  const over = until && `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`
+  // The exporter's own connection may fail for longer than such a failover lasts.
+  const over =
+    isUnconfirmed !== true &&
+    until &&
+    `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`
   return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')
 }
 

@@ -127,7 +127,8 @@ describe('one host', () => {
     const { status } = scene.run(10)
     expect([status.level, kinds(scene)]).toEqual(['ok', [['unconfirmed', 0]]])
     expect(status.failovers).toMatchObject([{ isUnconfirmed: true, cost: { unwritableMs: 0 } }])
-    expect(statusText(status)).not.toMatch(/affected|crashed|went down/)
+    expect(statusText(status)).not.toMatch(/affected|crashed|went down|Recovered/)
+    expect(status.failovers[0]?.steps.map(({ text }) => text)).toContain('broker 1 is known to run')
   })
 
   it('whose broker loses its session has failed', () => {
