@@ -8,7 +8,6 @@ import type { Clock } from '../model/time/instant.ts'
 import type { Liveness } from '../model/facts/liveness.ts'
 import { factNames, sources, type FactName, type Pace, type Scraper } from '../model/sources.ts'
 import { isScraped, overload } from '../collect/net/event-loop.ts'
-import { maxQuotaWaitMs } from '../collect/kafka/request-quota.ts'
 import { BrokerSource } from '../collect/sources/broker-source.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
@@ -194,7 +193,7 @@ export class RunningSources {
       mode: () => this.#mode(name, source.pace),
       sliceToReport: () => (this.#config.name === undefined ? undefined : sliceToJudge(name, store.state.view)),
       isScraped,
-      quotaWaitMs: () => (source instanceof BrokerSource && this.#gates.throttled.length > 0 ? maxQuotaWaitMs : 0),
+      quotaWaitMs: () => (source instanceof BrokerSource ? source.quotaWaitMs : 0),
       beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#rhythms),
       takeBusyMs: () => counters.takeBusyMs(),
       report: (report) => {

@@ -3,6 +3,7 @@
  */
 import type { ConnectionOptions } from '../kafka/connection.ts'
 import { Pool, type PoolSetup } from '../kafka/pool.ts'
+import { maxQuotaWaitMs } from '../kafka/request-quota.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import type { Counters, Pace } from './source.ts'
 
@@ -29,6 +30,11 @@ export abstract class BrokerSource<Setup extends BrokerSetup = BrokerSetup> {
     const connection: ConnectionOptions =
       maxFrameBytes === undefined ? setup.connection : { ...setup.connection, maxFrameBytes }
     this.pool = new Pool({ ...setup, connection })
+  }
+
+  /** See `RunnerDeps.quotaWaitMs`. */
+  get quotaWaitMs(): number {
+    return this.pool.gates.throttled.length > 0 ? maxQuotaWaitMs : 0
   }
 
   close(): void {
