@@ -3,6 +3,7 @@
  * (engine/tracking/failovers/confirmation.ts). This file finds the losses that belong to a doubt, and sums up their verdicts.
  */
 import type { Confirmation as OfLoss } from '../../engine/records/failovers.ts'
+import { isOnlySilent } from '../../engine/tracking/failovers/confirmation.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
 import type { Loss } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
@@ -24,8 +25,6 @@ export type Confirmation = Exclude<OfLoss, 'unwitnessed' | 'one_sided'>
 /** Without a responding broker there is no metadata either, so the impact is not known. */
 const ofDoubt = (verdict: OfLoss): Confirmation =>
   verdict === 'unwitnessed' ? 'improbable' : verdict === 'one_sided' ? 'probable' : verdict
-
-const isOnlySilent = ({ hasEnded, lastReason }: Loss): boolean => !hasEnded && lastReason !== 'hung'
 
 /**
  * Whether a loss is separate from the doubt that began at `from`. Broker 1 times out from 0 s on, and broker 2 crashes

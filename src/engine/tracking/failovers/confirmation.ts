@@ -29,6 +29,8 @@ const isFinal = ({ confirmation }: LostMember): boolean => confirmation === 'con
 
 export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
 
+export const isOnlySilent = ({ hasEnded, lastReason }: LostMember): boolean => !hasEnded && lastReason !== 'hung'
+
 /** Whether all that is known is that the server did not respond to the exporter. */
 export function isDoubted({ confirmation }: Pick<LostMember, 'confirmation'>): boolean {
   return confirmation === 'refuted' || confirmation === 'improbable'
@@ -99,7 +101,11 @@ function ofBroker(member: LostMember, members: readonly LostMember[], situation:
     if (isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed'
     return last
   }
-  const suspects = members.flatMap((each) => (each.kind === 'broker' && !isFinal(each) ? Number(each.id) : []))
+  // A broker that has exited or hangs explains a stall by itself.
+  const isAlike = (each: LostMember): boolean => each.id === member.id || (isOnlySilent(each) && isOnlySilent(member))
+  const suspects = members.flatMap((each) =>
+    each.kind === 'broker' && !isFinal(each) && isAlike(each) ? Number(each.id) : [],
+  )
   if (isNoticedByKafka(member, suspects, situation)) return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed'
   const isLate = situation.at.wall - lostAt >= confirmedWithinMs
   // Kafka does not notice a short pause. The process accepted connections, so the network to it worked.
