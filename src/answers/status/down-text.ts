@@ -4,6 +4,7 @@ import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
 import { isOwnHostAlone, unreachableHostOf, unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import { isStillInEnsemble } from '../../engine/questions/servers/silence.ts'
 import type { State } from '../../engine/store.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumMembers, type QuorumMember } from '../../engine/tracking/server-conditions.ts'
@@ -91,8 +92,9 @@ function downMembers(state: State, quoted?: TypedFinding): readonly QuorumMember
   if (quoted?.kind === 'zookeeper_silent') return []
   const named = quoted?.kind === 'voters_missing' ? state.judgement.quorums.get('zookeeper')?.uncounted?.missing : []
   return quorumMembers(state).filter(
-    ({ kind, id, condition }) =>
+    ({ kind, id, address, condition }) =>
       condition.level === 'critical' &&
+      (address === undefined || !isStillInEnsemble(state, address)) &&
       isQuorumNeeded(state, kind === 'zookeeper' ? kind : 'kraft') &&
       named?.includes(id) !== true,
   )

@@ -31,6 +31,11 @@ export function isContradicted(situation: Situation, server: Pick<Server, 'kind'
   return silenceOf(situation, server) === 'contradicted'
 }
 
+/** The other ZooKeeper servers do not miss this one, although it may be too early for `contradicted`. */
+export function isStillInEnsemble({ judgement }: Situation, address: string): boolean {
+  return judgement.quorums.get('zookeeper')?.unseen?.includes(address) === true
+}
+
 function ofBroker({ judgement, view, history }: Situation, id: number): Silence | undefined {
   const broker = judgement.brokers.get(id)
   if (broker === undefined || (broker.state !== 'down' && unseenFailureOf(broker) === undefined)) return undefined
@@ -43,8 +48,8 @@ function ofBroker({ judgement, view, history }: Situation, id: number): Silence 
 
 function ofZookeeper(situation: Situation, address: string): Silence {
   const { judgement, history } = situation
-  const { available, isCountedByProbes, unseen } = judgement.quorums.get('zookeeper') ?? {}
-  if (unseen?.includes(address) === true)
+  const { available, isCountedByProbes } = judgement.quorums.get('zookeeper') ?? {}
+  if (isStillInEnsemble(situation, address))
     return isCountedByProbes === false ? ifCounted(situation, 'zookeeper', address) : 'contradicted'
   const isVoter = history.quorums.zookeeper?.voters.nonVoters.has(address) === false
   return isVoter && available === true && isCountedByProbes === false ? 'confirmed' : 'unwitnessed'
