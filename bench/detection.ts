@@ -83,7 +83,7 @@ async function play(mode: Mode): Promise<Report> {
     steps: stepsOf(mode),
     reactions: rows.map(([name, since, shows]) => ({ name, since, shows })),
   }
-  const kind = { mode, plan: scenario.plan, whitelist: 'all', isDegradable: true, isShared: true } as const
+  const kind = { mode, plan: scenario.plan, whitelist: 'default', isDegradable: true, isShared: true } as const
   const cluster = await drillCluster({ ...clusters[mode], ...kind })
   try {
     return await runDrill(scenario, cluster, {

@@ -57,7 +57,7 @@ export interface ClusterOptions {
   readonly jvmOptions?: Readonly<Partial<Record<Role, readonly string[]>>>
   /** KRaft: formats one server's storage of each kind and copies it, which saves a JVM each. Needs the default `log.dirs`. */
   readonly copiesStorage?: boolean
-  /** Extra or overriding lines of zoo.cfg, such as `admin.enableServer`; `4lw.commands.whitelist` is `*` unless overridden (ZooKeeper's own default: `srvr`). */
+  /** Extra or overriding lines of zoo.cfg, such as `admin.enableServer` or `ALL_WORDS`. */
   readonly zookeeperConfig?: Readonly<Record<string, string>>
   /** Further classes for the servers: directories or jars. */
   readonly classPath?: readonly string[]

@@ -1,12 +1,15 @@
 /** Starts the cluster for drills, and performs the administrative operations that scenarios need. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import kafkajs, { Kafka, logLevel, Partitioners, type Admin } from 'kafkajs'
+import { exporterSessionTimeoutMs } from '../../src/model/facts/sessions.ts'
 import { startCluster } from '../cluster.ts'
+import { ALL_WORDS } from '../servers/config-files.ts'
 import { unitDirectoryOf } from '../servers/layout.ts'
 import type { Cluster, Mode, Plan } from '../types.ts'
 import { waitUntil, withDeadline } from '../helpers/wait.ts'
-import { fetchMetadata, fetchNonBrokerSessions, type Metadata } from './kafka.ts'
+import { fetchMetadata, type Metadata } from './kafka.ts'
 import { TOPICS, type Scenario } from './scenario.ts'
 
 const DEADLINE_MS = 120_000
@@ -56,7 +59,7 @@ export async function drillCluster({
     ...(controllers === undefined ? {} : { controllers }),
     ...(isDegradable === true ? { freezableDisks: [1, 2, 3], interBrokerListener: true } : { copiesStorage: true }),
     brokerConfig: { ...BROKER_CONFIG, 'auto.leader.rebalance.enable': String(!isShared) },
-    zookeeperConfig: whitelist === 'default' ? { '4lw.commands.whitelist': 'srvr' } : {},
+    zookeeperConfig: whitelist === 'all' ? ALL_WORDS : {},
     logsBySize: LOGS_BY_SIZE,
     quickStart: true,
   })
@@ -232,12 +235,16 @@ export async function handlersFree(cluster: Cluster, maxBlocked: number): Promis
   }
 }
 
+/** ZooKeeper expires a session up to a tick late. */
+const TICK_MS = 3_000
+
 /**
- * Waits until ZooKeeper has only the brokers' sessions. An earlier drill may have abandoned a session while the quorum was lost.
- * That session would expire during the next drill, which would blame the exporter for counting the expiry.
+ * An exporter abandons its session while the quorum is lost, or when it is killed. That session would expire during the
+ * next drill, which would blame the exporter for counting the expiry. The default whitelist hides the list of sessions.
  */
-export async function waitForAbandonedSessions({ zookeepers }: Cluster): Promise<void> {
-  const areGone = async (): Promise<boolean> =>
-    (await Promise.all(zookeepers.map(fetchNonBrokerSessions))).flat().length === 0
-  await waitUntil('the sessions of earlier drills have expired', areGone, DEADLINE_MS, 500)
+export async function waitForAbandonedSessions({ mode }: Cluster, { steps }: Scenario): Promise<void> {
+  const mayAbandon = steps.some(
+    (step) => 'restartExporter' in step || ('act' in step && step.on.some((unit) => !unit.startsWith('kafka'))),
+  )
+  if (mode === 'zookeeper' && mayAbandon) await sleep(exporterSessionTimeoutMs + TICK_MS)
 }

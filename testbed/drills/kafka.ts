@@ -126,16 +126,6 @@ export async function fetchZooKeeperRole(server: Endpoint): Promise<Part> {
   return mode === 'leader' ? 'leads' : 'follows'
 }
 
-/**
- * The ZooKeeper sessions that own no ephemeral znode, and so belong to no broker. Only the leader lists sessions, and only if `dump`
- * is on its whitelist.
- */
-export async function fetchNonBrokerSessions(server: Endpoint): Promise<readonly string[]> {
-  const text = (await exchange(server.host, server.port, Buffer.from('dump'), Infinity, DEADLINE_MS)).toString()
-  const owners = new Set(text.match(/^0x[\da-f]+(?=:$)/gm))
-  return (text.match(/(?<=^\t)0x[\da-f]+$/gm) ?? []).filter((session) => !owners.has(session))
-}
-
 async function request(
   { host, port }: Endpoint,
   { api, version }: { readonly api: number; readonly version: number },

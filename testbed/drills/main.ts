@@ -18,17 +18,18 @@ interface Job {
 
 /** Reuses a healthy cluster for the next drill of the same kind, and starts a new cluster otherwise. */
 class SharedCluster {
-  #current: { readonly kind: string; readonly cluster: Cluster } | undefined
+  #current: { readonly kind: string; readonly cluster: Cluster; last?: Scenario } | undefined
 
-  async for(kind: Kind): Promise<Cluster> {
+  async for({ scenario, kind }: Job): Promise<Cluster> {
     const text = JSON.stringify(kind)
     if (this.#current?.kind !== text) {
       await this.drop()
       this.#current = { kind: text, cluster: await drillCluster({ ...kind, isShared: true }) }
     }
-    await beginPreferred(this.#current.cluster)
-    await waitForAbandonedSessions(this.#current.cluster)
-    return this.#current.cluster
+    const { cluster, last } = this.#current
+    await Promise.all([beginPreferred(cluster), last && waitForAbandonedSessions(cluster, last)])
+    this.#current.last = scenario
+    return cluster
   }
 
   async drop(): Promise<void> {
@@ -44,7 +45,8 @@ function jobsOf(options: Options): readonly Job[] {
       const mode = scenario.mode ?? modeOf({ kafka, ...(options.withKraft ? { mode: 'kraft' } : {}) })
       const controllers = mode === 'kraft' ? scenario.controllers : undefined
       const sessionTimeoutMs = sessionTimeoutOf(scenario, kafka, options.sessionTimeoutMs, mode)
-      const kind = { kafka, mode, controllers, plan: scenario.plan, sessionTimeoutMs, whitelist: options.whitelist }
+      const whitelist = scenario.whitelist ?? options.whitelist
+      const kind = { kafka, mode, controllers, plan: scenario.plan, sessionTimeoutMs, whitelist }
       if (!hasOutage(scenario)) return [{ scenario, kind }]
       return options.canaries.map((hasCanary) => ({ scenario, kind: { ...kind, isDegradable: true, hasCanary } }))
     }),
@@ -62,7 +64,7 @@ async function drill({ scenario, kind }: Job, shared: SharedCluster, { calmMs }:
   )
   let cluster: Cluster
   try {
-    cluster = await shared.for(kind)
+    cluster = await shared.for({ scenario, kind })
   } catch (error) {
     await shared.drop()
     return withoutCluster({ scenario, kind }, error)

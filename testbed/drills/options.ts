@@ -21,8 +21,8 @@ Breaks a real cluster as a scenario describes, and checks every scrape of the ex
   --session-timeout MS     zookeeper.session.timeout.ms. Default: 18000 on Kafka 2.x; on later versions 6000,
                            or 12000 if the scenario cuts the network.
                            With KRaft: broker.session.timeout.ms. Default: 9000.
-  --whitelist all|default  Four-letter words that ZooKeeper allows: "all" (used unless you set this flag),
-                           or "default" for ZooKeeper's own default, which is only srvr.
+  --whitelist all|default  Four-letter words that ZooKeeper allows. Default: ZooKeeper's own, which is only srvr,
+                           unless the scenario is about another word.
   --minutes N              Duration of the scenario CALM. Default: 10.
   --json FILE              Write a JSON report, updated after each drill.
   --list                   List the scenarios.
@@ -62,7 +62,7 @@ function parse(argv: readonly string[]) {
         'session-timeout': { type: 'string' },
         canary: { type: 'string' },
         json: { type: 'string' },
-        whitelist: { type: 'string', default: 'all' },
+        whitelist: { type: 'string', default: 'default' },
         minutes: { type: 'string', default: '10' },
         kraft: { type: 'boolean', default: false },
         list: { type: 'boolean' },

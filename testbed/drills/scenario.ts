@@ -23,6 +23,8 @@ export interface Scenario {
   readonly withoutLogs?: true
   /** A fixed session timeout, for scenarios whose timing depends on it. */
   readonly sessionTimeoutMs?: number
+  /** The scenario is about a four-letter word other than `srvr`. */
+  readonly whitelist?: 'all'
   readonly steps: readonly Step[]
   readonly reactions?: readonly Reaction[]
   readonly holds?: readonly Hold[]

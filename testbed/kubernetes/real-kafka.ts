@@ -150,7 +150,6 @@ export class RealKafka {
       initLimit: '5',
       syncLimit: '2',
       'admin.enableServer': 'false',
-      '4lw.commands.whitelist': '*',
       ...Object.fromEntries(servers),
     }
   }

@@ -180,7 +180,7 @@ function kindOf({ scenario }: Outage, { kafka = '2.6.0', mode: wanted }: Options
     controllers: mode === 'kraft' ? controllers : undefined,
     plan,
     sessionTimeoutMs,
-    whitelist: 'all',
+    whitelist: 'default',
   }
 }
 

@@ -190,7 +190,7 @@ async function main(): Promise<number> {
     controllers: 'separate',
     plan: 'loopback',
     sessionTimeoutMs: 9_000,
-    whitelist: 'all',
+    whitelist: 'default',
   })
   try {
     await beginPreferred(cluster)

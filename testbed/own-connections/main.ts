@@ -64,7 +64,6 @@ const cluster = await startCluster({
   mode: Number.parseInt(kafka) >= 4 ? 'kraft' : 'zookeeper',
   plan: 'namespaces',
   quickStart: true,
-  zookeeperConfig: { '4lw.commands.whitelist': 'srvr' },
 })
 try {
   await createTestTopic(cluster)

@@ -86,7 +86,6 @@ const cluster = await startCluster({
   mode: kraft ? 'kraft' : 'zookeeper',
   plan: 'namespaces',
   quickStart: true,
-  zookeeperConfig: { '4lw.commands.whitelist': 'srvr' },
   // Each chain begins with the preferred leaders, without a wait of 5 minutes.
   brokerConfig: { 'leader.imbalance.check.interval.seconds': '5' },
 })

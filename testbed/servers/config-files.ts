@@ -5,10 +5,10 @@ import { unitDirectoryOf, logsOf, type Node } from './layout.ts'
 
 export type Settings = Readonly<Record<string, string>>
 
-/**
- * The reference zoo.cfg: default tickTime (3 s), initLimit 5, syncLimit 2, no AdminServer, all four-letter words
- * allowed.
- */
+/** For a test of the other four-letter words. By default, ZooKeeper allows only `srvr`. */
+export const ALL_WORDS: Settings = { '4lw.commands.whitelist': '*' }
+
+/** The reference zoo.cfg: default tickTime (3 s) and whitelist, initLimit 5, syncLimit 2, no AdminServer. */
 export function zooCfg(nodes: readonly Node[], node: Node, dataDir: string, extra: Settings): string {
   const servers = nodes.map(
     (peer) => [`server.${peer.id}`, `${peer.host}:${peer.peerPort}:${peer.electionPort}`] as const,
@@ -23,7 +23,6 @@ export function zooCfg(nodes: readonly Node[], node: Node, dataDir: string, extr
     'admin.enableServer': 'false',
     'admin.serverAddress': node.host,
     'admin.serverPort': `${node.adminPort}`,
-    '4lw.commands.whitelist': '*',
     ...Object.fromEntries(servers),
     ...extra,
   })

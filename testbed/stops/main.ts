@@ -171,7 +171,7 @@ else {
     controllers: undefined,
     plan: 'loopback',
     sessionTimeoutMs: 9_000,
-    whitelist: 'all',
+    whitelist: 'default',
   })
   try {
     process.exitCode = (await play(cluster)) ? 0 : 1

@@ -35,7 +35,6 @@ beforeAll(async () => {
     mode: isKraft ? 'kraft' : 'zookeeper',
     ...(isKraft && { controllers: 'separate', copiesStorage: true }),
     quickStart: true,
-    zookeeperConfig: { '4lw.commands.whitelist': 'srvr' },
     brokerConfig: {
       'authorizer.class.name': isKraft
         ? 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'

@@ -307,6 +307,8 @@ const WOKEN: Scenario = {
   plan: 'loopback',
   // With a shorter timeout, a broker connected to the paused server may lose its session before it reconnects.
   sessionTimeoutMs: 12_000,
+  // For a moment, the `dump` of the resumed leader lists no sessions.
+  whitelist: 'all',
   steps: [
     STARTS_WITH_3,
     { find: 'leader' },

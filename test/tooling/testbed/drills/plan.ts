@@ -23,7 +23,7 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
   ],
   ensemble: [
     { kafka: '2.6.0', drills: ['E-PAUSE'] },
-    { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'default'] },
+    { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'all'] },
     { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
     { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'FACT2'] },
   ],
