@@ -83,15 +83,17 @@ export const concernsSecret = (text: string): boolean => mentionsSecret.test(tex
 
 /**
  * Redacts the exceptions of a logged `message`, the outermost first. One of them may name a secret setting, and another
- * have only its value: `NumberFormatException: For input string: "..."`. So the causes of an exception with a secret or its
- * setting keep only their classes, and a secret's name anywhere hides the quoted values everywhere.
+ * have only its value: `NumberFormatException: For input string: "..."`. So whatever follows a line with a secret or its
+ * setting keeps only its class, and a secret's name anywhere hides the quoted values everywhere.
  */
 export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
   const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))
   const redacted = chain.map(withoutSecrets)
-  const firstWithSecret = redacted.findIndex((text, i) => text !== chain[i] || namesSecretSetting(text))
+  const firstWithSecret = [message, ...chain].findIndex(
+    (text) => withoutSecrets(text) !== text || namesSecretSetting(text),
+  )
   return redacted.map((text, i) => {
-    if (firstWithSecret >= 0 && i > firstWithSecret)
+    if (firstWithSecret >= 0 && i >= firstWithSecret)
       return /^[\w.$]{1,200}(?:Exception|Error)\b/.exec(text)?.[0] ?? hidden
     return isAboutSecret ? withoutQuotedValues(text) : text
   })
