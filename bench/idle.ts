@@ -5,6 +5,7 @@ import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { ALL_WORDS } from '../testbed/servers/config-files.ts'
 import { startCluster } from '../testbed/cluster.ts'
 import { commandOf } from '../testbed/exporter/exporter.ts'
 import { createTestTopic } from '../testbed/clients/test-topic.ts'
@@ -59,7 +60,7 @@ else await bench(values.kafka, Number(values.seconds), Number(values.logs))
 process.exit()
 
 async function bench(kafka: string, seconds: number, logs: number): Promise<void> {
-  const cluster = await startCluster({ kafka })
+  const cluster = await startCluster({ kafka, zookeeperConfig: ALL_WORDS })
   const directory = mkdtempSync(join(tmpdir(), 'idle-'))
   const ourCommand = commandOf()
   const programs: Program[] = [

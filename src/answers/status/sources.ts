@@ -4,9 +4,11 @@ import type { LeaseStatus } from '../../model/records/lease.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { factNames, sources, type FactName } from '../../model/sources.ts'
 import type { StateFileProblem } from '../../model/records/state-file.ts'
-import { capitalize, count, list, truncate } from '../../model/text/text.ts'
+import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { hasFreshData } from '../../engine/questions/freshness.ts'
+import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
+import { whitelistGap, type WhitelistGap } from './whitelist.ts'
 import { followedLogs } from '../../engine/questions/log-files.ts'
 
 /** What the exporter writes to, besides its metrics. */
@@ -44,6 +46,7 @@ export interface SourceReport {
   readonly sources: readonly SourceDescription[]
   readonly disabled: readonly FactName[]
   readonly missingAcls: readonly string[]
+  readonly whitelistGap: WhitelistGap | undefined
 }
 
 export function sourceReportOf(state: State): SourceReport {
@@ -59,7 +62,7 @@ export function sourceReportOf(state: State): SourceReport {
         ageSeconds: ageMs === undefined ? undefined : Math.round(ageMs / 1_000),
         durationMs: status.durationMs,
         errors: errorsText(status),
-        ...(name === 'logs' && health.level === 'ok' ? (unreadLogsOf(state) ?? health) : health),
+        ...(health.level === 'ok' ? (gapOf(state, name) ?? health) : health),
       },
     ]
   })
@@ -70,6 +73,7 @@ export function sourceReportOf(state: State): SourceReport {
     missingAcls: Object.entries(missingAclTexts).flatMap(([name, text]) =>
       (access[name as keyof typeof access] ?? 0) > 0 ? [text] : [],
     ),
+    whitelistGap: whitelistGap(state),
   }
 }
 
@@ -83,6 +87,14 @@ function healthOf({ up, failures, failure, refusal, overLimit, lastSuccess }: So
   if (lastSuccess === undefined) return { level: 'warning', label: 'no success yet', text }
   if (!isFresh) return { level: 'warning', label: 'stale', text: `Its data is no longer used. ${text}`.trim() }
   return up ? { level: 'ok', label: 'current', text } : { level: 'warning', label: 'failing', text }
+}
+
+function gapOf(state: State, name: FactName): Health | undefined {
+  if (name === 'logs') return unreadLogsOf(state)
+  const words = name === 'zookeeper' || name === 'sessions' ? missingWordsOf(state, name) : []
+  if (words.length === 0) return undefined
+  const text = `ZooKeeper's whitelist lacks ${fullList(words.toSorted())}.`
+  return { level: 'warning', label: 'incomplete', text, isIncomplete: true }
 }
 
 /** A poll of the logs only collects what has arrived, so it succeeds even if no sidecar responds. */

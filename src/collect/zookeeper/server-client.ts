@@ -40,6 +40,8 @@ export class ServerClient {
   readonly setup: ClientSetup
   /** Four-letter word -> when the server refused it or sent an unusable response, in monotonic ms. */
   readonly refused = new Map<FourLetterWord, number>()
+  /** The words that the server's whitelist lacked when they were last sent. */
+  readonly #unlisted = new Set<FourLetterWord>()
   /** Whether the server has accepted a connection in this poll. */
   isAccepted = false
   /** The time (`performance.now`) of the server's last response. */
@@ -68,6 +70,11 @@ export class ServerClient {
     return !this.refused.has(word)
   }
 
+  /** The words that the whitelist lacks, unless an AdminServer replaces them. */
+  get missingWords(): readonly FourLetterWord[] {
+    return this.setup.adminServer === undefined ? [...this.#unlisted] : []
+  }
+
   markRefused(word: FourLetterWord): void {
     this.refused.set(word, this.setup.clock().mono)
   }
@@ -84,8 +91,13 @@ export class ServerClient {
     const reply = await ask({ address, word, tls, deadlineMs, connectMs, connected, signal })
     if (reply.ok) {
       this.answeredAt = performance.now()
-      if (replyKind(word, reply.value) === 'refused') this.markRefused(word)
-      else this.#hasExecutedWord = true
+      if (replyKind(word, reply.value) === 'refused') {
+        this.markRefused(word)
+        this.#unlisted.add(word)
+      } else {
+        this.#hasExecutedWord = true
+        this.#unlisted.delete(word)
+      }
     } else if (reply.failure.reason === 'protocol') {
       // The response exceeded the size limit. Treat the command as refused, because its next response would be too
       // large as well.

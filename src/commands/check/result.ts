@@ -9,6 +9,7 @@ import type { RiskReport } from '../../answers/risks/report.ts'
 import { statusFindings, statusOf } from '../../answers/status/status.ts'
 import { stepsOf } from '../../answers/status/steps.ts'
 import { bareListingAdvice, listingAdvice, unlistedText } from '../../answers/status/unlisted-zookeeper.ts'
+import { whitelistGap } from '../../answers/status/whitelist.ts'
 import { dependsOnOwnZookeeper } from '../../engine/questions/quorum/unlisted.ts'
 import { optionNamesIn } from '../../model/text/option-names.ts'
 import type { Status } from '../../answers/status/status-json.ts'
@@ -47,6 +48,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
   const risks = review.risks?.map(({ risk, severity, scope, names, title, effect, fix }): CheckedRisk => {
     return { risk, severity, scope, names, title, effect, fix }
   })
+  const gap = whitelistGap(state)
   const headline =
     doubtHeadline(observation, findings, failOn) ??
     findingHeadline(findings) ??
@@ -77,7 +79,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     risks,
     steps: review.steps,
     plan,
-    setup: setupOf(observation, config),
+    setup: [setupOf(observation, config) ?? [], gap ? [gap.text, gap.advice] : []].flat().join(' ') || undefined,
     notKnown: [...review.unchecked, ...limitsOf(observation)],
     late: observation.late,
     refused: observation.refused,

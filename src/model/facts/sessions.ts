@@ -11,6 +11,9 @@ export const sessionMaxAgeMs = 15_000
  */
 export const connectionMaxAgeMs = 75_000
 
+/** The longest session timeout that servers grant by default: 20 ticks of 3 s. */
+export const maxDefaultTimeoutMs = 60_000
+
 /**
  * The session timeout that the exporter requests. The value is deliberately unusual: ZooKeeper logs the timeout of an
  * expired session, so its log shows which sessions belonged to an exporter.
@@ -33,6 +36,8 @@ export interface Sessions {
   readonly isPartial?: boolean
   /** Session -> timeout in ms, from a follower's `dump`. Read only if `cons` does not list a broker's session. */
   readonly timeouts?: ReadonlyMap<string, number>
+  /** See `Ensemble`. */
+  readonly missingWords?: readonly string[]
 }
 
 export interface SessionDump {

@@ -117,6 +117,8 @@ export interface Ensemble {
    * included.
    */
   readonly memberships: ReadonlyMap<string, Membership>
+  /** The four-letter words that some server without an AdminServer does not allow. */
+  readonly missingWords?: readonly string[]
 }
 
 export interface LeadingServer {
@@ -135,14 +137,16 @@ export function epochOf(zxid: bigint): number {
  *
  * - If several servers claim to lead, the server with the newest epoch wins. If one of their epochs is unknown, the
  *   result is undefined.
+ * - A standalone server is ignored beside the members of an ensemble.
  * - A leader without followers is ignored, because it is a former leader that has just resumed from a pause.
  * - In an ensemble of one voter, a leader without followers is accepted. Kubernetes operators run such ensembles with
  *   `standaloneEnabled=false`.
  */
 export function leadingServer({ servers }: Ensemble): LeadingServer | undefined {
+  const hasMembers = [...servers.values()].some(({ state }) => state === 'leader' || state === 'follower')
   const leaders = [...servers].flatMap(([server, { state, zxid, syncedFollowers, metrics }]) => {
     const isFollowed = syncedFollowers !== 0 || metrics.get('quorum_size') === 1
-    const leads = state === 'standalone' || (state === 'leader' && isFollowed)
+    const leads = (state === 'standalone' && !hasMembers) || (state === 'leader' && isFollowed)
     return leads ? [{ server, epoch: zxid === undefined ? undefined : epochOf(zxid) }] : []
   })
   if (leaders.length > 1 && leaders.some(({ epoch }) => epoch === undefined)) return undefined

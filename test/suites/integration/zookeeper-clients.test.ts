@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ALL_WORDS } from '../../../testbed/servers/config-files.ts'
 import { startEnsemble, type Ensemble } from '../../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { ZookeeperWriter } from '../../support/zookeeper-writer.ts'
@@ -40,6 +41,7 @@ describe('an ensemble shared by two Kafka clusters and clients with long session
       kafka: '3.9.1',
       servers: 3,
       configOf: ({ kafkaPort }) => ({
+        ...ALL_WORDS,
         secureClientPort: `${kafkaPort}`,
         secureClientPortAddress: '127.0.0.1',
         serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',

@@ -7,6 +7,7 @@ import { emptyView } from '../../../src/model/view.ts'
 import type { Znodes } from '../../../src/model/facts/znodes.ts'
 import { sources } from '../../../src/model/sources.ts'
 import { ZnodesSource } from '../../../src/collect/sources/zookeeper/znodes.ts'
+import { ALL_WORDS } from '../../../testbed/servers/config-files.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
 import type { Cluster, Unit } from '../../../testbed/types.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
@@ -86,7 +87,7 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
   let cluster: Cluster
   let watch: Watch
   beforeAll(async () => {
-    cluster = await startCluster({ kafka, sessionTimeoutMs: 6_000 })
+    cluster = await startCluster({ kafka, sessionTimeoutMs: 6_000, zookeeperConfig: ALL_WORDS })
     await cluster.createTopic({ name: 'test-topic', replicaAssignment: '2:3,3:1,1:2' })
     watch = new Watch(cluster)
   })

@@ -140,12 +140,16 @@ export class ServerWatch {
     return this.#hasAnswered && this.state?.failure === undefined
   }
 
-  /** Whether the server was declared unresponsive and has not responded since. */
+  get missingWords(): readonly string[] {
+    return this.#client.missingWords
+  }
+
   /** When the server first missed a poll (`mono` ms). undefined while it responds. */
   get silentSince(): number | undefined {
     return this.#missedPolls === 0 ? undefined : this.#firstMissedAt
   }
 
+  /** Whether the server was declared unresponsive and has not responded since. */
   get #isSilent(): boolean {
     return this.#missedPolls >= pollsUntilSilent
   }

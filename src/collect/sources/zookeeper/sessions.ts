@@ -10,6 +10,7 @@ import { canHoldSessions, leadingServer, type LeadingServer } from '../../../mod
 import { type Result, failed } from '../../../model/helpers/result.ts'
 import {
   connectionMaxAgeMs,
+  maxDefaultTimeoutMs,
   sessionMaxAgeMs,
   type ConnectedSessions,
   type SessionDump,
@@ -54,8 +55,6 @@ const inexactMs = 2_000
 /** A read is done now if it would become due within this time, because a poll may begin slightly early. */
 const slackMs = 100
 
-/** The longest session timeout that servers grant by default: 20 ticks of 3 s. */
-const maxDefaultTimeoutMs = 60_000
 const commands = { dump: 'dump', cons: 'connections' } as const
 const neverRead: LastRead = { at: -Infinity, fingerprint: '', pauseMs: unsettledMs }
 
@@ -107,7 +106,9 @@ export class SessionsSource implements Source<Sessions> {
     }
     // The poll fails only if every request failed and no earlier result is left.
     const isEmpty = this.#known.dump === undefined && this.#known.servers.size === 0
-    return isEmpty && answered.length > 0 && !answered.includes(true) ? undefined : this.#known
+    if (isEmpty && answered.length > 0 && !answered.includes(true)) return undefined
+    const missingWords = [...new Set([...this.#clients.values()].flatMap((client) => client.missingWords))]
+    return missingWords.length === 0 ? this.#known : { ...this.#known, missingWords }
   }
 
   close(): void {
@@ -168,10 +169,11 @@ export class SessionsSource implements Source<Sessions> {
     if (client.allows(word)) {
       const answer = await textOf(client, word)
       if (answer.ok) return { by: 'word', text: answer.value }
-      const { reason } = answer.failure
-      // A disallowed four-letter command is not an error if the AdminServer can be used.
-      if (reason !== 'auth' || client.setup.adminServer === undefined) client.failed(answer.failure)
-      if (reason !== 'auth') return undefined
+      // A disallowed command is no error, because ZooKeeper disallows these by default.
+      if (answer.failure.reason !== 'auth') {
+        client.failed(answer.failure)
+        return undefined
+      }
     }
     const answer = await client.admin(commands[word])
     if (answer === undefined) return 'refused'

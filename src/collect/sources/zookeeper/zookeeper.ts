@@ -44,6 +44,7 @@ export class ZooKeeperSource implements Source<Ensemble> {
   #membersTriedAt = -Infinity
   readonly #shared = new SharedAddress()
   #polls = 0
+  #hasPolled = false
   #triggeredAt = -Infinity
   /** A trigger that was deferred because it came too soon after the last one. */
   #deferredTimer: NodeJS.Timeout | undefined
@@ -85,7 +86,14 @@ export class ZooKeeperSource implements Source<Ensemble> {
       this.#polls = 0
       this.#needsFullRead = true
       this.#trigger(this.#options.alert)
+    } else if (
+      !this.#hasPolled &&
+      [...ensemble.servers.values()].filter(({ state }) => state === 'standalone').length > 1
+    ) {
+      // It takes two polls to distinguish several standalone servers from one with several names.
+      this.#trigger(this.#options.trigger)
     }
+    this.#hasPolled = true
     // If every server rejects all four-letter commands, return no fact. The source's status then reports why.
     return ensemble.servers.size === 0 && ensemble.loadBalancedAddress === undefined ? undefined : ensemble
   }
@@ -113,7 +121,14 @@ export class ZooKeeperSource implements Source<Ensemble> {
       if (state !== undefined) servers.set(name, silentSince === undefined ? state : { ...state, silentSince })
       else if (why !== undefined) whyUnknown.set(name, why)
     }
-    return { addresses: given, servers, memberships, ...(whyUnknown.size > 0 && { whyUnknown }) }
+    const missingWords = [...new Set([...this.#watches.values()].flatMap((watch) => watch.missingWords))]
+    return {
+      addresses: given,
+      servers,
+      memberships,
+      ...(whyUnknown.size > 0 && { whyUnknown }),
+      ...(missingWords.length > 0 && { missingWords }),
+    }
   }
 
   /**

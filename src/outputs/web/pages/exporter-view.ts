@@ -8,6 +8,7 @@ import {
   type SourceReport,
 } from '../../../answers/status/sources.ts'
 import type { LogsStatus, Status } from '../../../answers/status/status-json.ts'
+import { sentence } from '../../report/sentence.ts'
 import { portRules, type Access } from '../http/access.ts'
 import type { WebDeps } from '../contract.ts'
 import { runbookLink, symbolOf, type Level, type Links, type View } from './layout.ts'
@@ -32,7 +33,7 @@ export function exporterView(deps: Deps, links: Links): View {
   const uptimeSeconds = Math.round((state.at.mono - state.judgement.startedAt) / 1_000)
   const body = markup`<h1>Exporter</h1>
 <p>${summaryOf(report, links)}</p>
-${aclCard(report.missingAcls)}
+${aclCard(report.missingAcls)}${whitelistCard(report.whitelistGap)}
 <section class="card"><h2>Sources</h2>${dataTable('Sources', sourceColumns, report.sources)}
 ${report.disabled.length > 0 && markup`<p class="quiet">Turned off or not configured: ${fullList(report.disabled)}.</p>`}</section>
 ${status.logs && factCard('Logs', logFacts(status.logs))}
@@ -82,6 +83,12 @@ function aclCard(missing: readonly string[]): HtmlValue {
   if (missing.length === 0) return undefined
   return markup`<section class="card"><h2>Missing ACLs</h2><ul>${missing.map((text) => markup`<li>${text}.</li>`)}</ul>
 <p>${grantAdvice('these ACLs')}</p></section>`
+}
+
+function whitelistCard(gap: SourceReport['whitelistGap']): HtmlValue {
+  if (gap === undefined) return undefined
+  return markup`<section class="card"><h2>Missing four-letter words</h2><p>${gap.text}</p>
+<p>${sentence(gap.advice)}</p></section>`
 }
 
 function factCard(title: string, facts: readonly Fact[]): Html {

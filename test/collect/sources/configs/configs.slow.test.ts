@@ -566,6 +566,16 @@ describe('when a request for topic configs blocks a broker thread while it waits
 })
 
 describe('without a ZooKeeper quorum', () => {
+  it("the servers in the brokers' zookeeper.connect are asked first, if none is listed", async () => {
+    const [broker, server] = [await startBroker(), await FakeZooKeeper.start({ srvr: lacksQuorum })]
+    onTestFinished(() => server.kill())
+    const setup = new Setup([broker], longTimeoutMs, [])
+    const { host, port } = server.address
+    broker.configOf = () => ({ values: { 'zookeeper.connect': `${host}:${port}` } })
+    await setup.poll()
+    expect(setup.topicsAsked().flat()).toEqual([])
+  })
+
   it('only broker configs are read, and topic configs follow when the quorum is back', async () => {
     const setup = new Setup([await startBroker(), await startBroker()])
     setup.quorumLost = true
