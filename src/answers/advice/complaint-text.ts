@@ -1,11 +1,10 @@
-/** Quotes what a faulty server keeps logging, in place of a guess. It is worded as a lead, and never as the cause. */
-import { complaintOf } from '../../engine/questions/servers/complaints.ts'
+/** Quotes what a faulty server has logged. The quote may be noise, so it stands beside the check, and never replaces it. */
 import { lifeOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
-import type { Life } from '../../engine/subjects/lives/life.ts'
+import { complaintQuote, isRepeated } from '../../engine/subjects/complaints.ts'
+import { lifeKey, type Life } from '../../engine/subjects/lives/life.ts'
 import { serverText } from '../../model/records/turns.ts'
-import { capitalize } from '../../model/text/text.ts'
-import { isRecovery, type Action, type Reason, type Step } from './recovery.ts'
+import { isRecovery, type Reason, type Step } from './recovery.ts'
 import type { StepWords } from './step-words.ts'
 
 type Server = Pick<Life, 'kind' | 'id'>
@@ -13,18 +12,19 @@ type Server = Pick<Life, 'kind' | 'id'>
 /** One quote is enough to begin with, and servers that fail together mostly log the same. */
 function firstComplaint(situation: Situation, servers: readonly Server[]) {
   for (const server of servers) {
-    const quote = complaintOf(situation, server)
-    if (quote === undefined) continue
-    const name = serverText(server)
-    return { quote, clause: `look into what ${name} keeps logging`, sentence: `The log of ${name} repeats: ${quote}.` }
+    const { line, leader } = situation.complaints?.get(lifeKey(server)) ?? {}
+    if (line === undefined) continue
+    const writer = leader === undefined ? serverText(server) : `its leader, broker ${leader},`
+    const quote = complaintQuote(line)
+    return { quote, sentence: `The log of ${writer} ${isRepeated(line) ? 'repeats' : 'has'}: ${quote}.` }
   }
   return undefined
 }
 
 /** For advice that is no step. */
-export function complaintAdvice(situation: Situation, servers: readonly Server[]): string | undefined {
+export function withQuote(advice: string, situation: Situation, servers: readonly Server[]): string {
   const complaint = firstComplaint(situation, servers)
-  return complaint && `${capitalize(complaint.clause)}: ${complaint.quote}.`
+  return complaint === undefined ? advice : `${advice} ${complaint.sentence}`
 }
 
 /** These reasons are symptoms. The others name a cause, or say nothing about what is wrong with the server. */
@@ -51,9 +51,8 @@ const symptoms: ReadonlySet<Reason> = new Set([
   'start_failed',
   'start_interrupted',
   'quorum_timeout',
+  'wait_overdue',
 ])
-/** For a symptom, these actions can only guess where to look. */
-const guesses: ReadonlySet<Action> = new Set(['check_broker', 'check_network', 'repair'])
 
 export function complaintOfStep(step: Step, situation: Situation) {
   const { kind, targets, reason, action, error } = step
@@ -68,17 +67,11 @@ export function complaintOfStep(step: Step, situation: Situation) {
   return isSymptom && !isFollowUp && !hasOwnError ? firstComplaint(situation, servers) : undefined
 }
 
-/** The cautions stay, and so does an action that is no guess. undefined if there is nothing to quote. */
+/** undefined if there is nothing to quote. */
 export function withComplaint(words: StepWords, step: Step, situation: Situation): StepWords | undefined {
-  const complaint = complaintOfStep(step, situation)
-  if (complaint === undefined) return undefined
-  const { clause, quote, sentence } = complaint
-  const { details = [], cautions } = words
-  // A connection limit logs no error, so that check stays.
-  const isGuess = guesses.has(step.action) && step.reason !== 'no_new_connections'
-  if (!isGuess) return { ...words, details: [sentence, ...details] }
-  if ('clause' in words) return { clause, details: [sentence], cautions }
-  // These details say how to recover once the error is fixed. The others are further guesses.
-  const hasRemedy = step.reason === 'stuck_replica' || step.reason === 'isr_not_expanding'
-  return { instruction: `${capitalize(clause)}: ${quote}.`, details: hasRemedy ? details : [], cautions }
+  const sentence = complaintOfStep(step, situation)?.sentence
+  if (sentence === undefined) return undefined
+  const { details = [] } = words
+  // The quote follows the check, which may be in the details.
+  return { ...words, details: 'saidBy' in words ? [...details, sentence] : [sentence, ...details] }
 }

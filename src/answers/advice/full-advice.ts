@@ -8,7 +8,7 @@ import type { Situation, Watched } from '../../engine/situation.ts'
 import { obstaclesOf } from './cautions.ts'
 import { cautionsOfProblem, nextSteps, problemsOf } from './next-steps.ts'
 import { wordsOf } from './reasons.ts'
-import { sessionWaitAfterQuorumSeconds, startsBrokers, type Step } from './recovery.ts'
+import { startsBrokers, type Step } from './recovery.ts'
 import {
   caution,
   sentence,
@@ -111,7 +111,7 @@ export function briefAdviceOf(
 }
 
 /** A wait is rounded up to a multiple of this, which covers ZooKeeper's default session timeout. */
-const steadyWaitSeconds = sessionWaitAfterQuorumSeconds
+const steadyWaitSeconds = 25
 
 /** The same without countdowns, for a label: each new text is a new series. */
 export function steadyAdviceOf(situation: Watched, brevity: Omit<Brevity, 'steps'> = {}): string {

@@ -38,6 +38,7 @@ import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-s
 import { withinEvidence } from './evidence.ts'
 import { withHosts, withLookFromOutside } from './host-steps.ts'
 import { forService } from './managed-steps.ts'
+import { overdueWait } from './overdue-waits.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
 import {
   brokerStep,
@@ -47,6 +48,7 @@ import {
   recoverBrokers,
   recoverQuorum,
   repairBeforeStart,
+  restoreServerList,
   startsBrokers,
   type Reason,
   type Step,
@@ -173,6 +175,10 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
       }),
     cautions: ofLostQuorum,
   },
+  zookeeper_standalone: {
+    plan: (situation) => [{ quorum: 'zookeeper', brokers: [], steps: restoreServerList(situation) }],
+    cautions: none,
+  },
   no_elections: {
     plan: (situation, faults) =>
       faults.map(({ detail }) => ({ brokers: [], steps: restoreElections(situation, detail) })),
@@ -256,11 +262,13 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
     })
   })
   const all = found.flatMap(({ steps }) => steps)
+  const [wait, look] = overdueWait(situation, all) ?? []
+  const withLook = (steps: readonly Step[]) => (wait && look && steps.includes(wait) ? [look, ...steps] : steps)
   return found.map((problem) => ({
     ...problem,
     steps: forService(
       situation.judgement.service,
-      inAgreementWith(all, problem.steps).map((step) => withHosts(situation, step, all)),
+      inAgreementWith(all, withLook(problem.steps)).map((step) => withHosts(situation, step, all)),
     ),
   }))
 })
@@ -301,7 +309,7 @@ function stepsIfDegraded(situation: Situation, ids: Brokers): readonly Step[] {
 }
 
 const waitIfStarting: Rule<Brokers> = (situation, ids) =>
-  ids.every((id) => isStarting(situation, id)) ? recoverBrokers(situation, ids, 'down') : undefined
+  ids.length > 0 && ids.every((id) => isStarting(situation, id)) ? recoverBrokers(situation, ids, 'down') : undefined
 
 // No broker answers.
 

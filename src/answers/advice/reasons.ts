@@ -18,6 +18,7 @@ import { failedDirWords, loggedErrorText, outOfMemoryWords } from './exit-text.t
 import { providerWords } from './managed-steps.ts'
 import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWords } from './metadata-steps.ts'
 import { newVoterWords } from './new-disk-text.ts'
+import { overdueWaitWords } from './overdue-waits.ts'
 import { isStartedByKubernetes, podSentences } from './pod-text.ts'
 import { idsOf, type Reason } from './recovery.ts'
 import {
@@ -287,6 +288,17 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       cautions: [],
     }),
   },
+  standalone: {
+    why: 'A standalone server keeps data of its own, so brokers that connect to it can form a second cluster.',
+    words: (step) => ({
+      instruction: `Check the server list (server.N) in zoo.cfg of ${targetsText(step)}.`,
+      cautions: [
+        caution('change', 'Before a standalone server rejoins, read the runbook: its data may have diverged.'),
+        caution('stop', 'Do not restart running brokers.', 'running_brokers'),
+      ],
+    }),
+  },
+  wait_overdue: { why: 'The wait has lasted longer than a start or a failover takes.', words: overdueWaitWords },
   cut_off: {
     why: 'No broker has a session, so nothing fails over.',
     words: (step, situation) => ({

@@ -31,7 +31,9 @@ import { isPortClosed, downReasonOf } from '../../engine/subjects/brokers/broker
 import type { Server } from '../../engine/subjects/quorum/metadata-mode.ts'
 import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
-import { presenceOf, hasNoSession, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
+import { isWithoutSession, presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
+import { lateExpiryMs } from '../../engine/subjects/brokers/session-timeout.ts'
+import { sessionTimeoutMs } from '../../engine/tracking/lives/signs.ts'
 
 /** The values of the label `action` of `kafka_ha_next_step`. */
 export type Action =
@@ -129,6 +131,10 @@ export type Reason =
   /** Only the exporter's own host responds, so that host may be the one that is cut off. */
   | 'own_host'
   | 'no_majority'
+  /** The ZooKeeper server runs on its own, beside other servers of its ensemble. */
+  | 'standalone'
+  /** Waiting has been the only step for longer than any wait should take. */
+  | 'wait_overdue'
   /** No broker can reach ZooKeeper or the controllers. */
   | 'cut_off'
   /** ZooKeeper runs, but no longer has the cluster's data. */
@@ -306,10 +312,10 @@ function withoutRepairIfEnough(situation: Situation, ids: readonly number[], nee
 }
 
 function startSteps(situation: Situation, ids: readonly number[], reason: Reason, needed: number): readonly Step[] {
-  const blocked = ids.map((id) => sessionStateOf(situation, id)).filter((state) => state.startBlockedSeconds)
-  const longestWait = Math.max(0, ...blocked.map(({ startBlockedSeconds = 0 }) => startBlockedSeconds))
-  const awaitsShutdown = blocked.length > 0 && blocked.every(({ isStopping }) => isStopping)
-  const notBefore = longestWait || (mayHaveOldSession(situation, ids) ? sessionWaitAfterQuorumSeconds : undefined)
+  const blocked = ids.filter((id) => startBlockedSeconds(situation, id) > 0)
+  const awaitsShutdown = blocked.length > 0 && blocked.every((id) => sessionStateOf(situation, id).isStopping)
+  const notBefore =
+    blocked.length === 0 ? undefined : Math.max(...blocked.map((id) => startBlockedSeconds(situation, id)))
   const groups = groupsByAction(ids, (id) => reasonForSteps(situation, id), needed)
   // "In any order" is said of all brokers, so it does not fit a step for some of them.
   const groupReason = reason === 'all_down' && groups.length > 1 ? 'down' : reason
@@ -421,19 +427,20 @@ function waitForStart(situation: Situation, ids: readonly number[]): readonly St
 }
 
 /**
- * The seconds to wait before starting a broker after ZooKeeper has regained its quorum. ZooKeeper then restarts the
- * timeout of every session, including those of dead brokers. So the value is Kafka's default session timeout (18 s)
- * plus a few ZooKeeper ticks.
+ * The seconds for which a start is blocked, or 0. When ZooKeeper regains its quorum, it restarts the timeout of every
+ * session, so a killed broker then has all of it left.
  */
-export const sessionWaitAfterQuorumSeconds = 25
-
-/**
- * Whether a killed broker may still have its old session when ZooKeeper regains its quorum. That session would block
- * the broker's start.
- */
-function mayHaveOldSession(situation: Situation, ids: readonly number[]): boolean {
-  if (lostQuorum(situation) !== 'zookeeper' || situation.judgement.mode === 'kraft') return false
-  return ids.some((id) => isPortClosed(downReasonOf(situation.judgement, id)) && !hasNoSession(situation, id))
+function startBlockedSeconds(situation: Situation, id: number): number {
+  const { judgement } = situation
+  const keepsOldSession =
+    lostQuorum(situation) === 'zookeeper' &&
+    judgement.mode !== 'kraft' &&
+    isPortClosed(downReasonOf(judgement, id)) &&
+    !isWithoutSession(situation, id)
+  if (keepsOldSession) return Math.ceil((sessionTimeoutMs(id, situation) + lateExpiryMs) / 1_000)
+  // Without ZooKeeper's data, only the broker's log shows that the last broker has closed its session.
+  if (!judgement.quorums.has('zookeeper') && outageOf(situation, 'broker', id)?.stop === 'clean') return 0
+  return sessionStateOf(situation, id).startBlockedSeconds ?? 0
 }
 
 /** A process that accepts connections is running, so it is never started. */
@@ -452,7 +459,20 @@ export function downBrokerIds({ judgement }: Situation): readonly number[] {
  * starting those brokers also starts the voters.
  */
 export function quorumToStart(situation: Situation): QuorumKind | undefined {
-  return combinedVoters(situation) === undefined ? lostQuorum(situation) : undefined
+  if (combinedVoters(situation) !== undefined) return undefined
+  return lostQuorum(situation) ?? (isEverythingRefusing(situation) ? 'zookeeper' : undefined)
+}
+
+/**
+ * An exporter that starts after a power cut has never heard from ZooKeeper, so it cannot call the quorum lost. A broker
+ * would not start all the same.
+ */
+function isEverythingRefusing(situation: Situation): boolean {
+  const { reachable, mode } = situation.judgement
+  const servers = quorumServers(situation, 'zookeeper')
+  return (
+    reachable === false && mode !== 'kraft' && servers.length > 0 && servers.every(({ reason }) => reason === 'refused')
+  )
 }
 
 /** The steps that bring back the missing servers of a quorum. */
@@ -460,6 +480,7 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
   const voters = quorum === 'kraft' ? combinedVoters(situation) : undefined
   const starts = voters === undefined ? startServers(situation, quorum) : startVoters(situation, voters)
   const steps = [
+    ...(quorum === 'zookeeper' ? restoreServerList(situation) : []),
     ...starts,
     ...repairForeignControllers(situation, quorum),
     ...replaceVoter(situation, quorum),
@@ -480,6 +501,9 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
   ]
 }
 
+/** A voter loads only the cluster's metadata. */
+const maxVoterStartMs = 120_000
+
 const serverKinds = { kraft: 'controller', zookeeper: 'zookeeper' } as const
 
 function startVoters(situation: Situation, voters: readonly number[]): readonly Step[] {
@@ -499,7 +523,12 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
   const { failureMargin = -1, weighted } = situation.judgement.quorums.get(quorum) ?? {}
   const missing = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length
   const kind = serverKinds[quorum]
-  const starting = silent.filter(({ id }) => lifeOf(situation, kind, id)?.state === 'starting')
+  const idle = silent.filter(({ id }) => !needsNoStart(situation, kind, id))
+  // Another server may restore the quorum sooner than one whose start does not end.
+  const starting = silent.filter(({ id }) => {
+    const { startingSince } = lifeOf(situation, kind, id) ?? {}
+    return startingSince !== undefined && (idle.length === 0 || situation.at.mono - startingSince < maxVoterStartMs)
+  })
   if (starting.length >= missing)
     return [
       {
@@ -511,7 +540,6 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
       },
     ]
   const needed = missing - starting.length
-  const idle = silent.filter(({ id }) => !needsNoStart(situation, kind, id))
   const repairs = repairServers(situation, quorum)
   const isRepaired = ({ id }: Server, { targets }: Step): boolean => targets.some((target) => target.id === id)
   const intact = idle.filter((server) => !repairs.some((step) => isRepaired(server, step)))
@@ -538,7 +566,7 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
     return exit === undefined || failedStart?.isEarly === true ? [] : { server, exit, isCertain: cause !== undefined }
   })
   const alike = groupBy(causes, ({ exit, isCertain }) => `${isCertain} ${exit.detail} ${exit.error}`)
-  return [...alike.values()].flatMap((group) => {
+  const repairs = [...alike.values()].flatMap((group): Step | readonly Step[] => {
     const [{ exit, isCertain } = {}] = group
     if (exit === undefined) return []
     const servers = group.map(({ server }) => server)
@@ -546,6 +574,21 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
     const needed = isCertain === true ? targets.length : 1
     return { action: repairOf(exit.cause), kind, targets, needed, reason: exit.cause, ...factsOf(exit) }
   })
+  const unexplained = quorumServers(situation, quorum).filter(
+    ({ id }) => lifeOf(situation, kind, id)?.state === 'cannot_start' && causes.every(({ server }) => server.id !== id),
+  )
+  if (unexplained.length === 0) return repairs
+  const targets = targetsOf(situation, quorum, unexplained)
+  return [...repairs, { action: 'check_broker', kind, targets, needed: targets.length, reason: 'start_failed' }]
+}
+
+/** It comes before any start, because a server that is down may have the same zoo.cfg. */
+export function restoreServerList(situation: Situation): readonly Step[] {
+  const { strays = [] } = situation.judgement.quorums.get('zookeeper') ?? {}
+  const servers = quorumServers(situation, 'zookeeper').filter(({ id }) => strays.includes(id))
+  const targets = targetsOf(situation, 'zookeeper', servers)
+  if (targets.length === 0) return []
+  return [{ action: 'repair', kind: 'zookeeper', targets, needed: targets.length, reason: 'standalone' }]
 }
 
 /** A separate controller with another cluster id keeps running, but never joins the quorum. */

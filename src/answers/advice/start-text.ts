@@ -132,7 +132,7 @@ export function unconfirmedText(starts: readonly Step[]): readonly string[] {
   return [`Kafka still lists ${brokers(ids)}: if ${runs}, check the network or load balancer in front of ${it}.`]
 }
 
-export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly string[] {
+export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly Line[] {
   const outdated = starts.length === 0 || !state.judgement.service.hasQuorum ? undefined : outdatedIsrs(state)
   // The ISRs decide only which broker starts first.
   if (outdated === undefined || state.judgement.brokers.size === 1) return []
@@ -140,8 +140,10 @@ export function outdatedIsrText(starts: readonly Step[], state: Situation, optio
   const unclean = outdated.uncleanTopics?.map((topic) => truncate(topic, 60))
   const canLoseRecords = unclean?.length !== 0
   const exposed = unclean === undefined ? 'topics that allow unclean elections' : allowUnclean(unclean)
-  const warning = canLoseRecords ? `; if they have changed since, ${exposed} can lose records` : ''
-  return [`${time}${warning}.`, ...currentIsrsText(outdated, canLoseRecords, option)]
+  const basis = canLoseRecords
+    ? caution('start', `${time}; if they have changed since, ${exposed} can lose records.`)
+    : `${time}.`
+  return [basis, ...currentIsrsText(outdated, canLoseRecords, option)]
 }
 
 function currentIsrsText({ zookeeper }: OutdatedIsrs, canLoseRecords: boolean, option: OptionName): readonly string[] {

@@ -172,7 +172,8 @@ function sessionWaitText(step: Step, seconds: number, opensSentence: boolean): s
   const whose = opensSentence
     ? `${byNumber(step, 'its', 'their')} ${session}`
     : `the ${session} of ${brokers(idsOf(step))}`
-  return `wait ${seconds} s for ${whose} to expire`
+  // The last second lasts for as long as the session does.
+  return `wait ${seconds > 1 ? `${seconds} s ` : ''}for ${whose} to expire`
 }
 
 /** The clause for a step that shares its verb or its targets with the previous step. */

@@ -291,6 +291,7 @@ const asCause = {
   metadata_disputed: noCause,
   metadata_not_fetched: noCause,
   quorum_unstable: effect,
+  zookeeper_standalone: included,
   records_truncated: effect,
   canary_records_lost: effect,
   unclean_election: effect,

@@ -136,10 +136,16 @@ export function showsIntent(losses: readonly Loss[]): boolean {
   return losses.length > 0 && exits.every(({ host }) => stoppedHosts.has(host))
 }
 
-const stopAlerts: readonly AlertName[] = ['KafkaBrokerDown', 'KafkaQuorumNoFailureMargin', 'KafkaHaClusterUnreachable']
+const stopAlerts: readonly AlertName[] = [
+  'KafkaBrokerDown',
+  'KafkaQuorumNoFailureMargin',
+  'KafkaHaClusterUnreachable',
+  'KafkaPartitionsUnderReplicated',
+  'KafkaBrokerDegraded',
+]
 
 /**
- * A stop that raised an alert is no maintenance. In an open incident, a stop without a turn counts as alerting once it
+ * A stop that raised an alert is no maintenance, nor is one that left replicas out of sync. In an open incident, a stop without a turn counts as alerting once it
  * has lasted the 40 s of `broker_down`, because the alert may not be recorded yet.
  */
 function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolean {

@@ -1,6 +1,7 @@
 /** The wording for an exporter that can use no broker, and for quorum addresses that lead to the wrong place. */
+import { mayHaveRegisteredBrokers } from '../../engine/questions/brokers/presence.ts'
 import { lostLogCaution, possibleLossCaution } from '../advice/metadata-steps.ts'
-import { recoverQuorum } from '../advice/recovery.ts'
+import { quorumToStart, recoverQuorum } from '../advice/recovery.ts'
 import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
 import { adviceOf } from '../advice/step-text.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
@@ -79,7 +80,17 @@ export function noAccessText(noAccess: NoAccess, option: OptionName, situation: 
     const steps = adviceOf(recoverQuorum(situation, lost), situation, option)
     return { text, advice: `${steps} ${noRestartWithoutQuorum('running brokers').text}` }
   }
-  const remedy = remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles)
+  if (!isProof && quorumToStart(situation) !== undefined) {
+    const steps = adviceOf(recoverQuorum(situation, 'zookeeper'), situation, option)
+    return {
+      text,
+      advice: `${steps} If it is running, correct ${option('zookeeper.server')} and ${option('kafka.server')}.`,
+    }
+  }
+  const mayHaveOldSessions = cause === 'refused' && mayHaveRegisteredBrokers(situation)
+  const remedy = mayHaveOldSessions
+    ? `Check the address in ${option('kafka.server')}. If the brokers have crashed, wait for their ZooKeeper sessions to expire: a broker that starts earlier exits again.`
+    : remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles)
   if (!isProof && reported !== undefined) {
     const them = reported.ids.length === 1 ? 'it' : 'them'
     return isAnyUnlisted

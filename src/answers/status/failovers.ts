@@ -21,7 +21,7 @@ import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
 import { failureCause } from '../advice/life-text.ts'
-import { complaintAdvice } from '../advice/complaint-text.ts'
+import { withQuote } from '../advice/complaint-text.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.
@@ -231,9 +231,8 @@ export function crashLoopText(
   const clause = `broker ${broker} has failed ${failures} times in ${span}, and ${why === undefined ? 'may fail again' : `cannot start (${why})`}.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
-  const complaint = complaintAdvice(state, [{ kind: 'broker', id: String(broker) }])
-  const look =
-    known.join(' ') || (complaint ?? `Look for the cause in the logs of broker ${broker} and its host${hint}.`)
+  const search = `Look for the cause in the logs of broker ${broker} and its host${hint}.`
+  const look = known.join(' ') || withQuote(search, state, [{ kind: 'broker', id: String(broker) }])
   return {
     text: capitalize(clause),
     whileServing: `Serving, but ${clause}`,

@@ -24,7 +24,7 @@ import * as unknowns from './unknowns.ts'
 import { canaryUnansweredText, unansweredText } from './unanswered.ts'
 import { crashLoopText } from './failovers.ts'
 import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
-import { complaintAdvice } from '../advice/complaint-text.ts'
+import { withQuote } from '../advice/complaint-text.ts'
 import { votersOf } from '../../engine/questions/servers/complaints.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
@@ -107,9 +107,11 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       .filter((kind) => kind !== undefined)
       .map((kind) => ({
         text: `${quorumHas[kind]} had ${state.judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
-        advice:
-          complaintAdvice(state, votersOf(state, kind)) ??
+        advice: withQuote(
           "Check the disks, the load and the network of the quorum's servers.",
+          state,
+          votersOf(state, kind),
+        ),
       })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperSilentText),

@@ -49,7 +49,7 @@ import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { allBrokersText } from '../advice/step-words.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from '../advice/life-text.ts'
-import { complaintAdvice } from '../advice/complaint-text.ts'
+import { withQuote } from '../advice/complaint-text.ts'
 import { absentVotersOf } from '../../engine/questions/servers/complaints.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
@@ -147,8 +147,9 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       return { text: 'The quorum is lost: the broker is also the only controller.', advice: '' }
     if (!situation.judgement.reachable) return { text: `${capitalize(loss)}.`, advice: '' }
     const text = `${noFailoverText(situation)}: ${loss}.`
-    return { text }
+    return { text: [text, ...(quorum === 'zookeeper' ? straySentences(situation) : [])] }
   },
+  zookeeper_standalone: (situation) => ({ text: straySentences(situation) }),
   migration_unsafe: ofMigration,
   migration_stuck: ofMigration,
   no_elections: (situation) => {
@@ -280,8 +281,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       text,
       advice: judgement.service.isManaged
         ? providerAdvice
-        : (complaintAdvice(situation, absentVotersOf(situation, quorum)) ??
-          'Check the log of the missing server, and its network to the others.'),
+        : withQuote(
+            'Check the log of the missing server, and its network to the others.',
+            situation,
+            absentVotersOf(situation, quorum),
+          ),
     }
   },
   controller_disputed: (_, { brokers: [byBrokers = -1, inZookeeper = -1] }) => {
@@ -304,6 +308,13 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       advice: missingStart === undefined ? `Nothing to do: ${why}.` : `${capitalize(why)}. ${missingStart}`,
     }
   },
+}
+
+function straySentences({ judgement }: Situation): readonly string[] {
+  const { strays } = judgement.quorums.get('zookeeper') ?? {}
+  if (strays === undefined) return []
+  const [servers, run] = strays.length === 1 ? ['server', 'runs'] : ['servers', 'run']
+  return [`ZooKeeper ${servers} ${list(strays)} ${run} standalone, outside the ensemble.`]
 }
 
 function missingVotersText(quorum: QuorumKind, verdict: QuorumVerdict | undefined): string {

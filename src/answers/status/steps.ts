@@ -41,7 +41,7 @@ export function stepsOf(
   // The list has the steps of all problems, so it needs the cautions of all.
   const cautions = unsaid(cautionsBeside(state, [...listed, ...omitted], all), obstaclesOf(state, listed))
   const remark = textOf([...runningText(omitted, state, option), ...cautions])
-  const actions = ownAdvice === '' && worded[0] !== undefined ? firstActions(state, worded[0]) : [ownAdvice]
+  const actions = ownAdvice === '' && worded.length > 0 ? firstActions(state, worded) : [ownAdvice]
   const action =
     [...actions, 'See the next steps.'].find((text) => wordCount(`${summary} ${text}`) <= maxVerdictWords) ?? ''
   return {
@@ -80,7 +80,10 @@ function stepStatus({ step, instruction, explanations, precautions }: Worded): S
 }
 
 /** The best first. Nagios shows only the first line, so an action has its cautions, or else points at them. */
-function firstActions(state: State, { step, instruction, explanations, precautions }: Worded): readonly string[] {
+function firstActions(state: State, worded: readonly Worded[]): readonly string[] {
+  const [first] = worded
+  if (first === undefined) return []
+  const { step, instruction, explanations, precautions } = first
   const isForHosts = hostsOf(step).length > 0
   const action = isForHosts
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
@@ -88,8 +91,8 @@ function firstActions(state: State, { step, instruction, explanations, precautio
   const canDoHarm = justifiedBy[step.action] !== 'any'
   // A look at a host replaces no disk, but it may start a broker.
   const own = isForHosts ? [] : precautions.filter((each) => canDoHarm || isCaution(each))
-  const againstStarts = cautionsBeside(state, []).filter(({ against }) => against === 'start')
-  const cautions = unsaid(withEachCautionOnce([...own, ...againstStarts]), [instruction])
+  const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])]
+  const cautions = unsaid(withEachCautionOnce([...own, ...others], [instruction].filter(isCaution)), [instruction])
   // A bare "Wait for broker 2" would leave the reader to guess why.
   const why = step.reason === 'starting' ? explanations.slice(0, 1) : []
   return [textOf([action, ...why, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]

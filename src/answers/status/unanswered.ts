@@ -8,7 +8,7 @@ import { unwatchedGroups } from '../../engine/questions/groups/unwatched.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
 import type { Wording } from './finding.ts'
-import { complaintAdvice } from '../advice/complaint-text.ts'
+import { withQuote } from '../advice/complaint-text.ts'
 
 const subjects: Readonly<Record<RequestSubject, string>> = {
   offsets: 'its offsets',
@@ -46,17 +46,13 @@ function adviceOn(fault: ShownFault<'request_unanswered'>, situation: Situation)
   if (lostQuorum(situation) !== undefined)
     return `Restore the quorum first. ${noRestartWithoutQuorum(broker).text} ${asksAgain}`
   if (!isStuck) return mayBeLost
-  const complaint = complaintAdvice(situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])
   const causes = [
     'the disk',
     ...(mode === 'kraft' ? [] : ['ZooKeeper']),
     ...(subject === 'record_times' ? ['remote storage'] : []),
   ]
-  const look =
-    complaint === undefined
-      ? `Check the disks of ${broker}, and take a thread dump (jstack).`
-      : `${complaint} Take a thread dump (jstack).`
-  return `${look} If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it. ${asksAgain}`
+  const look = `Check the disks of ${broker}, and take a thread dump (jstack). If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it.`
+  return `${withQuote(look, situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])} ${asksAgain}`
 }
 
 /** A sentence to append, with its leading space. Empty if these brokers hide no group. */

@@ -1,6 +1,6 @@
 /**
- * Chooses a faulty server's complaint: the line that it keeps logging since its fault began. Advice quotes that in place
- * of a guess. It is no proven cause, and decides nothing. Shared by the exporter and `analyze`.
+ * Chooses a faulty server's complaint: the line that it keeps logging since its fault began. Advice quotes that beside
+ * its check. It is no proven cause, and decides nothing. Shared by the exporter and `analyze`.
  */
 import { isLostConnection, quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
@@ -18,6 +18,8 @@ export interface Complaint {
   readonly since: number
   readonly lastFaultyAt: number
   readonly line: Line | undefined
+  /** Set if `line` is from the log of this broker, from which the faulty one fails to replicate. */
+  readonly leader?: number | undefined
   /** The kind of the last `line`. It outlasts the fault, because a mistake in a setting may be made again. */
   readonly quotedKind: string | undefined
 }
@@ -30,6 +32,8 @@ export interface FaultPeriod {
   readonly downPeers: readonly (number | string)[]
   /** The earlier lines of this kind were logged during a fault. */
   readonly quotedKind?: string | undefined
+  /** A replica's fetcher gives a partition up after one error. */
+  readonly isOnceEnough?: boolean
 }
 
 /** One failure is often logged many times at once, so the lines must also span some time. */
@@ -44,16 +48,19 @@ export const habitMs = 25 * 3_600_000
 /** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
 export const isrDetectionMs = 45_000
 
+export const isRepeated = ({ count, firstAt, lastAt }: Line, until = Infinity): boolean =>
+  count >= minCount && Math.min(lastAt, until) - firstAt >= minSpanMs
+
 /** `lines` are those of one server. Among equals the earliest wins, because later ones are often its consequences. */
 export function complaintIn(lines: readonly Line[], period: FaultPeriod): Line | undefined {
-  const { from, until, downPeers, quotedKind } = period
+  const { from, until, downPeers, quotedKind, isOnceEnough = false } = period
   const fitting = lines.filter(mayExplainFault).filter((line) => {
     const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
-    const isRepeated = line.count >= minCount && Math.min(line.lastAt, until) - line.firstAt >= minSpanMs
+    const isFrequent = isRepeated(line, until) || (isOnceEnough && line.level === 'error' && !line.isRoutine)
     // Such as a scanner's bursts. Routine lines return with every failover, for different reasons.
     const isHabitual = !line.isRoutine && from - (line.earlierAt ?? -Infinity) < habitMs
     const isOfFault = line.lastAt >= from && ((isNew && !isHabitual) || line.kind === quotedKind)
-    return isOfFault && isRepeated && !downPeers.some((peer) => isAbout(line, peer))
+    return isOfFault && isFrequent && !downPeers.some((peer) => isAbout(line, peer))
   })
   return fitting.sort((a, b) => rankOf(a) - rankOf(b) || a.firstAt - b.firstAt || a.line - b.line)[0]
 }

@@ -29,7 +29,9 @@ const longDetectionMs = 300_000
 export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> | undefined {
   const { at, history, complaints } = state
   if (history.logs === undefined) return undefined
-  const isCandidate = (line: Line): boolean => at.wall - line.lastAt <= maxSilenceMs && mayExplainFault(line)
+  const isCandidate = (line: Line): boolean =>
+    at.wall - line.lastAt <= (line.level === 'error' && !line.isRoutine ? longDetectionMs : maxSilenceMs) &&
+    mayExplainFault(line)
   // This runs for every fact, and most logs have nothing to quote.
   const isOpen = ({ line, lastFaultyAt }: Complaint): boolean => line !== undefined || !isOver(lastFaultyAt, state)
   if (![...(complaints?.values() ?? [])].some(isOpen) && !linesOf(history.logs).some(isCandidate)) return complaints
@@ -37,6 +39,7 @@ export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> |
   const next = withoutPastQuotes(state)
   const writers = starts.size === 0 ? [] : logWritersOf(history.logs)
   const byServer = groupBy(writers, (writer) => serverKeyOf(state, writer))
+  const stuck = stuckFollowers(state)
   for (const [life, start] of starts) {
     const key = lifeKey(life)
     const { line: quoted, quotedKind, ...before } = next.get(key) ?? { since: start, lastFaultyAt: at.mono }
@@ -46,16 +49,49 @@ export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> |
     // The error of an earlier process may have been fixed.
     const processSince = life.state === 'starting' ? life.outage?.attempt?.since : life.returnedAt
     const currentFrom = Math.max(lastRunAt - maxSilenceMs, wallOf(processSince ?? -Infinity, at))
-    const lines = (byServer.get(key) ?? [])
-      .flatMap(({ errors }) => errors)
-      .filter(({ lastAt }) => lastAt >= currentFrom)
-      .map((line) => withSteadyWords(line, quoted))
-    const downPeers = lines.length === 0 ? [] : downPeersOf(state, life, lastRunAt - maxSilenceMs)
-    const line = complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers, quotedKind })
-    next.set(key, { since, lastFaultyAt: at.mono, line, quotedKind: line?.kind ?? quotedKind })
+    const lineOf = (writer: string, from: number, isOnceEnough = false): Line | undefined => {
+      const lines = (byServer.get(writer) ?? [])
+        .flatMap(({ errors }) => errors)
+        .filter(({ lastAt, level }) => lastAt >= from && (writer === key || level === 'error'))
+        .map((line) => withSteadyWords(line, quoted))
+      const downPeers = lines.length === 0 ? [] : downPeersOf(state, life, lastRunAt - maxSilenceMs)
+      return complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers, quotedKind, isOnceEnough })
+    }
+    const sinceStart = (leader?: number) => {
+      const writer = leader === undefined ? key : lifeKey({ kind: 'broker', id: String(leader) })
+      // A broker loads its logs before its first response.
+      return { line: lineOf(writer, wallOf((life.returnedAt ?? -Infinity) - detectionMs, at), true), leader }
+    }
+    const isStuck = life.kind === 'broker' && life.state === 'running' && stuck.has(Number(life.id))
+    const found = [
+      { line: lineOf(key, currentFrom), leader: undefined },
+      ...(isStuck ? [sinceStart(), ...leadersOf(state, Number(life.id)).map(sinceStart)] : []),
+    ].find(({ line }) => line !== undefined)
+    next.set(key, {
+      since,
+      lastFaultyAt: at.mono,
+      line: undefined,
+      ...found,
+      quotedKind: found?.line?.kind ?? quotedKind,
+    })
   }
   return next.size === 0 ? undefined : next
 }
+
+/** The brokers that have replicas which stay out of sync, as opposed to catching up. */
+function stuckFollowers(state: Watched): ReadonlySet<number> {
+  const faults = faultsOf(state, ['broker_degraded', 'link_broken', 'replicas_stuck', 'under_replicated'])
+  const isStuck = ({ kind, holds, isOverdue }: Fault, id: number): boolean =>
+    holds === true &&
+    (kind !== 'under_replicated' ||
+      isOverdue === true ||
+      state.judgement.degradation?.catchUp.get(id) === 'not_shrinking')
+  return new Set(faults.flatMap((fault) => (fault.brokers ?? []).filter((id) => isStuck(fault, id))))
+}
+
+const leadersOf = ({ judgement }: Watched, id: number): readonly number[] => [
+  ...(judgement.outOfSync?.get(id)?.leaders ?? []),
+]
 
 /** One fault often leads to the next, as when a broker starts and then does not catch up. */
 const isOver = (lastFaultyAt: number, { at }: Watched): boolean => at.mono - lastFaultyAt > detectionMs

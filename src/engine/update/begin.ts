@@ -66,6 +66,7 @@ export function beginUpdate(
   const view: View = {
     ...facts,
     ...renumberedReplicas(facts, topology),
+    ...withoutStrayData(facts, before),
     service,
     ...(observed && compared && { topology: { ...observed, value: compared.topology } }),
     hasKraftTakenOver: hasKraftController(arrivedView),
@@ -111,6 +112,12 @@ function withRebuildLoss(
   if (history.epochHistory === undefined || !isRebuilt(history, topology, canaryTopic)) return history.dataLoss
   const lost = lostInRebuild(history.epochHistory.ends, topology, isOtherCluster)
   return withChecked(history.dataLoss, lost, now.wall)
+}
+
+/** A ZooKeeper server that runs standalone beside its ensemble has znodes and sessions of its own. */
+function withoutStrayData({ znodes }: View, { quorums }: History): Partial<View> {
+  const isOfStray = znodes !== undefined && quorums.zookeeper?.voters.standalone.strays.includes(znodes.value.server)
+  return isOfStray === true ? { znodes: undefined } : {}
 }
 
 /** Topics may be created or deleted during a poll. Where that happens all the time, every poll is affected. */

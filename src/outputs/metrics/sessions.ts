@@ -25,7 +25,7 @@ export const sessionFamilies: readonly Family[] = [
   ),
   gauge(
     'kafka_ha_broker_session_expiry_timestamp_seconds',
-    `Unix time at which the session expires without a heartbeat. Absent without a ZooKeeper leader. basis=dump: reported by the leader. basis=estimate (experimental): an unreachable broker's last response plus the timeout. ${aggregation.max}`,
+    `Unix time at which the session expires without a heartbeat. Absent without a ZooKeeper leader. basis=dump: reported by the leader. basis=estimate (experimental): an unreachable broker's last response, or a later election, plus the timeout. ${aggregation.max}`,
     ['broker', 'basis'],
     ({ judgement }) =>
       [...judgement.sessions].flatMap(([broker, { expiry }]) =>

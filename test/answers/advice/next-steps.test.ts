@@ -57,7 +57,7 @@ const cases: readonly (readonly [string, () => State, readonly string[]])[] = [
   [
     'a leader was killed that has the only copy of a partition',
     () => rightAfterTheKill().state,
-    ['start broker 3 (only_copy)'],
+    ['start broker 3 (only_copy, 24 s)'],
   ],
   ['the last in-sync replica is down', () => leaderless().state, ['start broker 3 (awaited)']],
   [

@@ -131,6 +131,12 @@ describe('one host', () => {
     expect(status.failovers[0]?.steps.map(({ text }) => text)).toContain('broker 1 is known to run')
   })
 
+  it('whose idle broker keeps its session is not called unreachable', () => {
+    const scene = new Scene().run(60, { ...cut('timeout'), isIdle: true })
+    expect(scene.state.judgement.brokers.get(1)?.presence).toBe('running')
+    expect(unreachableHosts(scene.state)).toEqual([])
+  })
+
   it('whose broker loses its session has failed', () => {
     const scene = new Scene().run(18, cut('timeout')).run(30, { ...cut('timeout'), expired: 1 })
     expect([scene.steps[0], unreachableHosts(scene.state).length]).toEqual(['bring_back down', 1])

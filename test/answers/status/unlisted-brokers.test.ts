@@ -55,7 +55,7 @@ it.each<[why: string, listed: number, reason: FailureReason, quorum: Quorum, exp
     3,
     'refused',
     zookeeper([1, 2, 3]),
-    /^critical: No broker answers.* -> If --kafka.server lacks brokers 1, 2 and 3, add them. Otherwise: Start Kafka/,
+    /^critical: No broker answers.* -> If --kafka.server lacks brokers 1, 2 and 3, add them. Otherwise: .* wait for their ZooKeeper sessions to expire/,
   ],
   ['no broker is registered', 3, 'refused', zookeeper([]), /^critical: No broker answers.* -> Start Kafka/],
   [

@@ -1,44 +1,28 @@
 import { describe, expect, it } from 'vitest'
 import { steadyAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
-import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
-import type { ParserSink } from '../../../src/collect/logs/parse/parser.ts'
-import { RecentErrors } from '../../../src/collect/logs/parse/recent-errors.ts'
 import { parsePage } from '../../../src/collect/logs/remote/page-schema.ts'
 import { Feed } from '../../../src/commands/sidecar/feed.ts'
 import { complaintOf } from '../../../src/engine/questions/servers/complaints.ts'
 import { linesOf } from '../../../src/engine/questions/servers/log-writers.ts'
 import { complaintIn, complaintQuote } from '../../../src/engine/subjects/complaints.ts'
-import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import type { Logs } from '../../../src/model/facts/logs.ts'
-import { logsOf } from '../../../testbed/scenes/logs.ts'
 import { healthy, leaderless, quorumLost } from '../../../testbed/scenes/scenes.ts'
 import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
 import { ensemble, notServing } from '../../../testbed/scenes/coordinators.ts'
+import { logLine, parsedLog } from '../../support/parsed-log.ts'
+import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 import { running } from '../../support/restarts.ts'
 import { run } from '../../../testbed/exporter/analyze.ts'
 
 /** A line each second, counted from the scenes' beginning. `#` stands for that second. */
 function repeated(text: string, from: number, to = from): string {
-  return Array.from({ length: to - from + 1 }, (_, i) => {
-    const time = new Date(startedAt.wall + (from + i) * 1_000).toISOString().replace('T', ' ').replace('.', ',')
-    return `[${time.slice(0, -1)}] ${text.replace('#', String(Math.abs(from + i)))}\n`
-  }).join('')
+  return Array.from({ length: to - from + 1 }, (_, i) =>
+    logLine(startedAt.wall + (from + i) * 1_000, text.replace('#', String(Math.abs(from + i)))),
+  ).join('')
 }
 
-function parsed(log: string): Logs {
-  const [file, errors] = ['/logs/server.log', new RecentErrors()]
-  const newest: LogEvent[] = []
-  const sink: ParserSink = {
-    line: () => undefined,
-    event: (event) => newest.push(event),
-    error: (error) => errors.add(file, error, error.at ?? 0),
-  }
-  const parser = createParser({ file, component: 'kafka', timeZone: 'UTC' })
-  parser.take(log, sink)
-  parser.flush(sink)
-  return logsOf({ newest, errors: errors.all })
-}
+const parsed = (log: string): Logs => parsedLog([log])
 
 const fetcher = (leader: number): string => `[ReplicaFetcher replicaId=3, leaderId=${leader}, fetcherId=0]`
 const fetchWarning = (exception: string, leader = 1): string =>
@@ -124,7 +108,9 @@ it('quotes the repeated error of a start that timed out, and not its cancellatio
   const store = leaderless()
   expect(statusWith(store, repeated(wrongPassword, 5, 18)).advice).toMatch(/^Start broker 3.*Invalid username/)
   const { findings } = statusWith(store, repeated(wrongPassword, 5, 18) + repeated(fatal, 19))
-  expect(steadyAdviceOf(store.state)).toMatch(/^Look into what broker 3 keeps logging.*Invalid username or password/)
+  expect(steadyAdviceOf(store.state)).toMatch(
+    /^Check that broker 3 can reach ZooKeeper.*repeats: .*Invalid username or password/,
+  )
   expect(findings.map(({ text, advice }) => text + advice).join()).not.toContain('Cancellation')
 })
 
@@ -154,7 +140,7 @@ it('does not quote the previous process for a broker that is starting', () => {
   expect(advice).not.toContain('password')
 })
 
-it('replaces the guess about a lost quorum, in steady words, while the line repeats', () => {
+it('stands beside the check for a lost quorum, in steady words, while the line repeats', () => {
   const store = quorumLost()
   const adviceAfter = (seconds: number, lastLineAt: number): string => {
     const logs = parsed(repeated(slowSync, -20, lastLineAt))
@@ -166,10 +152,9 @@ it('replaces the guess about a lost quorum, in steady words, while the line repe
     return steadyAdviceOf(store.state)
   }
   const advice = adviceAfter(20, 2)
-  expect(advice).toContain('Look into what ZooKeeper server zk3:2181 keeps logging: "fsync-ing')
-  expect(advice).not.toContain('network')
+  expect(advice).toMatch(/^Check the network.* The log of ZooKeeper server zk3:2181 repeats: "fsync-ing/)
   expect(adviceAfter(2, 20)).toBe(advice)
-  expect(adviceAfter(70, 20)).toContain('Check the network')
+  expect(adviceAfter(70, 20)).not.toContain('fsync-ing')
 })
 
 it("serves a sidecar's warnings where an older exporter ignores them", () => {
@@ -178,4 +163,45 @@ it("serves a sidecar's warnings where an older exporter ignores them", () => {
   expect(parsePage(JSON.stringify(feed.page('', 0)))).toMatchObject({
     value: { errors: [{ level: 'error' }], warnings: [{ level: 'warn' }] },
   })
+})
+
+describe('a broker that stays out of sync from 120 s on', () => {
+  const error = (broker: number): string =>
+    `ERROR [SocketServer brokerId=${broker}] Closing socket (kafka.network.Processor)\na.b.OddException: Invalid version`
+
+  function adviceWith(log: string, isBlocked = true): string {
+    const cluster = new ReplicatingCluster().run(120)
+    if (isBlocked) cluster.block('3<1 3<2')
+    for (let second = 0; second < 200; second += 2) {
+      const { store } = cluster.run(2)
+      store.receives('configs', cluster.configs).receives('logs', parsed(second > 20 ? log : ''))
+    }
+    return statusOf(cluster.store.state, { version: '', changes: [] }).advice
+  }
+
+  it.each([
+    ['its own', 3, 'The log of broker 3 has: "Closing socket: Invalid version".'],
+    ["its leader's", 1, 'The log of its leader, broker 1, has: "Closing socket: Invalid version".'],
+  ])('gets %s single error beside the check', (_, broker, quote) => {
+    expect(adviceWith(repeated(error(broker), 135))).toBe(`${adviceWith('')} ${quote}`)
+  })
+
+  it.each([
+    ['an error from before the fault', repeated(error(1), 10)],
+    ["a client's warning at its leader", repeated(error(1).replace('ERROR', 'WARN'), 125, 140)],
+  ])('does not get %s', (_, log) => {
+    expect(adviceWith(log)).toBe(adviceWith(''))
+  })
+
+  it('quotes no single error while all replicas are in sync', () => {
+    expect(adviceWith(repeated(error(3), 135), false)).toBe('')
+  })
+})
+
+it('hides the exception of a line that has a secret', () => {
+  const line =
+    'WARN [Thing id=3] Cannot apply ssl.key.password=hunter2 (kafka.Any)\njava.lang.IllegalArgumentException: cannot decode hunter2'
+  const { errors } = parsed(repeated(line, 1))
+  expect(errors).toMatchObject([{ exception: 'java.lang.IllegalArgumentException' }])
+  expect(JSON.stringify(errors)).not.toContain('hunter2')
 })

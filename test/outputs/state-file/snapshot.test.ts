@@ -255,7 +255,7 @@ describe('after a restart', () => {
     const silence = liveness({ 1: down(), 2: down(), 3: down() })
     const adviceAfter = async (scene: TestStore, ms: number) =>
       stepsOf((await restarted(scene, ms)).receives('liveness', silence))
-    expect(await adviceAfter(leaderless(), 5_000)).toMatch(/^Start broker 1 or 2 first\./)
+    expect(await adviceAfter(leaderless(), 5_000)).toMatch(/^Wait 20 s .* then start broker 1 or 2 first\./)
     expect(await adviceAfter(leaderless(), 900_000)).toBe('')
     expect(await adviceAfter(totalOutage(), 900_000)).toMatch(/^Start broker 1 or 2 first\./)
   })
@@ -272,7 +272,7 @@ describe('after a restart', () => {
   const recorded = new URL('../../fixtures/state-1/', import.meta.url)
   const outages: Readonly<Record<string, readonly [advice: string, partitions: number, failovers: number]>> = {
     'kraft-4.4.0.json': ['Start brokers 1, 2 and 3 at the same time', 12, 0],
-    'zookeeper-2.6.0.json': ['Start broker 3 first', 6, 3],
+    'zookeeper-2.6.0.json': ['then start broker 3 first', 6, 3],
   }
   it.each(readdirSync(recorded))('loads %s, which an earlier release wrote', async (name) => {
     const text = readFileSync(new URL(name, recorded), 'utf8')

@@ -2,18 +2,31 @@
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { electionWindowMs, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import type { Life } from '../../subjects/lives/life.ts'
+import { votersOf } from '../servers/complaints.ts'
 import { combinedVoters } from '../servers/controllers.ts'
+import { lifeOf } from '../servers/exits.ts'
 import type { LostMember } from '../../records/failovers.ts'
+
+const toleratedElections = 3
 
 /**
  * One new leadership is tolerated for each voter, and at least three. A voter that restarts explains one more, because
- * both its stop and its return can cause an election. So three voters may have 3, and 6 in a rolling restart.
+ * both its stop and its return can cause an election. So three voters may have 3, and 6 in a rolling restart. That
+ * loses each voter once. If one is lost again without a turn, only three elections are tolerated.
  */
 export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   const { recentElections = 0, configuredVoters: voters = 3 } = situation.judgement.quorums.get(kind) ?? {}
-  const excess = recentElections - Math.max(3, voters)
+  if (recentElections <= toleratedElections) return false
+  // The record of a controller's address may not be matched to a voter.
+  const probed = serversOf(situation.view, kind).flatMap((server) => lifeOf(situation, server.kind, server.id) ?? [])
+  if ([...probed, ...votersOf(situation, kind)].some((life) => wasLostAgain(life, situation))) return true
+  const excess = recentElections - Math.max(toleratedElections, voters)
   return excess > 0 && excess > possibleRestarts(situation, kind, voters)
 }
+
+const wasLostAgain = ({ unplannedReturns = [] }: Life, { at }: Situation): boolean =>
+  unplannedReturns.filter((returnedAt) => at.mono - returnedAt < electionWindowMs).length > 1
 
 /** The address of a deleted pod vanishes, and refuses nothing. */
 const mayHaveExited = ({ hasEnded, lastReason }: LostMember): boolean =>

@@ -136,3 +136,8 @@ export function isQuorumSuspect(situation: Situation): boolean {
 export function hidesQuorum({ judgement: { service, quorums } }: Situation): boolean {
   return !service.hasQuorum && !quorums.has('kraft')
 }
+
+/** `mono` ms at which a lost quorum returned. undefined while it is lost, and if it never was. */
+export function quorumBackAt(situation: Situation): number | undefined {
+  return lostQuorum(situation) === undefined ? situation.history.quorumLostAt : undefined
+}

@@ -84,7 +84,9 @@ export interface ExitEvidence {
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
   /** A start has followed a signal without a completed shutdown. */
   readonly wasShutdownCut?: boolean
-  /** The log's time of the broker's last start, and of the last one that followed a start without an outcome. */
+  /** The event with which this server's starts begin. */
+  readonly firstEvent?: string | undefined
+  /** The log's time of the server's last start, and of the last one that followed a start without an outcome. */
   readonly begunAt?: number | undefined
   readonly retriedAt?: number | undefined
   /** The errors that took log directories offline. The `detail` of each is a directory or a file. */
@@ -165,7 +167,7 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
   }
 }
 
-/** One start logs several of these lines, but the broker's own only once. */
+/** One start may log several of these lines, but each only once. */
 function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEvidence {
   const exit = before.exit?.isLaunchError === true ? undefined : before.exit
   const cut = isShuttingDown(before) && { wasShutdownCut: true }
@@ -173,8 +175,9 @@ function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEv
     before.phase === 'starting'
       ? before
       : { ...before, ...cut, exit, clue: undefined, shutdown: undefined, phase: 'starting' }
-  if (event !== 'kafka_starting') return next
-  return { ...next, begunAt: at, retriedAt: at > (before.begunAt ?? at) ? at : before.retriedAt }
+  const { firstEvent = event } = before
+  if (event !== firstEvent) return next
+  return { ...next, firstEvent, begunAt: at, retriedAt: at > (before.begunAt ?? at) ? at : before.retriedAt }
 }
 
 function addSignal(before: ExitEvidence, at: number): ExitEvidence {

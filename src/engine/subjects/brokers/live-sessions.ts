@@ -1,6 +1,6 @@
 /** Describes the live ZooKeeper session of each broker: its server, its timeout and when it will expire. */
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
-import type { Instant } from '../../../model/time/instant.ts'
+import { wallOf, type Instant } from '../../../model/time/instant.ts'
 import { connectionMaxAgeMs, connectionOf, sessionMaxAgeMs } from '../../../model/facts/sessions.ts'
 import type { View } from '../../../model/view.ts'
 import { canHoldSessions, leadingServer } from '../../../model/facts/zookeeper.ts'
@@ -71,5 +71,7 @@ function expiryOf(
     const isOutdated = canEstimate && announced.at.wall < answeredAt && !isNotRenewed(known)
     if (!isOutdated || announced.expiresAt >= answeredAt + timeoutMs) return { at: announced.expiresAt, basis: 'dump' }
   }
-  return canEstimate ? { at: answeredAt + timeoutMs, basis: 'estimate' } : undefined
+  if (!canEstimate) return undefined
+  const isElectedSince = history.leaderChangedAt > (history.responseTimes.get(broker)?.answeredAt ?? -Infinity)
+  return { at: (isElectedSince ? wallOf(history.leaderChangedAt, now) : answeredAt) + timeoutMs, basis: 'estimate' }
 }

@@ -3,6 +3,8 @@
  * may still renew it, or a new process may be starting. From this, the exporter advises the operator to wait or to
  * start the broker.
  */
+import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
+import { maxDefaultTimeoutMs } from '../../../model/facts/sessions.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
 import { maxElectionMs, seemsAvailable, type QuorumKind, type QuorumVerdicts } from '../quorum/quorum.ts'
@@ -11,19 +13,22 @@ import type { OverdueElections } from '../quorum/overdue-elections.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { hasJustHandedOver, type Handovers } from './handovers.ts'
 import { lastResponseAt } from './responses.ts'
-import { kraftTimeoutMs, zookeeperTimeoutMs } from './session-timeout.ts'
+import { kraftTimeoutMs, lateExpiryMs, zookeeperTimeoutMs } from './session-timeout.ts'
 import { isPortClosed, downReasonOf, type BrokerVerdicts } from './brokers.ts'
 import type { ServerExit } from './exit-causes.ts'
 import type { UnseenHistory } from './unseen.ts'
 import type { LiveSessions } from './live-sessions.ts'
-import type { SessionHistory } from './sessions.ts'
+import { hasNoSession, type SessionHistory } from './sessions.ts'
 import type { Departures } from '../partitions/elr.ts'
 
 /** The state of the session of a broker that does not respond. Empty once the session has expired or is fenced. */
 export interface SessionState {
   /** Seconds until the session expires and other brokers take over the partitions. Absent if not known. */
   readonly expiresInSeconds?: number
-  /** Seconds during which a restarted broker would exit with NodeExists. In KRaft mode it waits instead of exiting. */
+  /**
+   * Set while a restarted broker would exit with NodeExists: the expected seconds, and at least 1. In KRaft mode it waits
+   * instead of exiting.
+   */
   readonly startBlockedSeconds?: number
   /**
    * The broker still renews its session, so its process is alive. Either the exporter's network path to the broker is
@@ -96,9 +101,10 @@ export function judgeSessionState(evidence: SessionEvidence, id: number): Sessio
   return mode === 'kraft' ? kraftSessionState(evidence, id, silentMs) : zookeeperSessionState(evidence, id, silentMs)
 }
 
-/** The time since the latest event that may have renewed the broker's session. It is 0 before the first topology. */
+/** The time since the latest event that may have renewed the broker's session. With KRaft, 0 before the first topology. */
 function unrenewedForMs(evidence: SessionEvidence, id: number): number {
-  const { at, mode, kraft, sessionHistory, unseen, quorumLostAt, watchedSince = at.mono } = evidence
+  const { at, mode, kraft, sessionHistory, unseen, quorumLostAt } = evidence
+  const { watchedSince = mode === 'kraft' ? at.mono : -Infinity } = evidence
   // A quorum election restarts the timeout of every session, including that of a dead broker.
   const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : sessionHistory.changedAt
   const renewals = [
@@ -172,23 +178,40 @@ function isElectingController({ at, quorums, kraft, quorumChangedAt }: SessionEv
   return isUndecided && hadLeader && at.mono - quorumChangedAt < maxElectionMs
 }
 
+/** A broker's start is blocked for as long as its znode exists. An expiry time only gives the countdown. */
 function zookeeperSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
   const { at, view, liveSessions } = evidence
+  if (hasLeftSince(evidence, id)) return {}
   const session = liveSessions.get(id)
-  if (session?.expiry === undefined || hasLeftSince(evidence, id)) return {}
-  const timeoutMs = zookeeperTimeoutMs(session.timeoutMs, view.configs?.value, id)
-  const extendedByMs = silentMs + session.expiry.at - at.wall - timeoutMs
-  const isExtended = session.expiry.basis === 'dump' && !session.isRunningOut && extendedByMs > expirySlackMs
-  const isRenewed = isExtended && silentMs > (timeoutMs * 2) / 3
-  if (isRenewed || silentMs > timeoutMs + certainlyAliveMs) return { sessionAlive: true }
-  if (!session.isRunningOut && isNewProcess(evidence, id)) return { hasNewProcess: true }
-  const left = secondsOf(session.expiry.at - at.wall)
-  // The broker will close its session, so there is no expiry to count down to. A start must wait all the same.
-  if (!session.isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, startBlockedSeconds: left }
+  const { expiry, isRunningOut = false } = session ?? {}
+  const timeoutMs = zookeeperTimeoutMs(session?.timeoutMs, view.configs?.value, id)
+  const leftMs = expiry === undefined ? timeoutMs + lateExpiryMs - silentMs : expiry.at - at.wall
+  if (session === undefined) {
+    if (leftMs <= 0 || !mayBeRegistered(evidence, id)) return {}
+  } else {
+    const extendedByMs = silentMs + leftMs - timeoutMs
+    const isExtended = expiry?.basis === 'dump' && !isRunningOut && extendedByMs > expirySlackMs
+    const isRenewed = isExtended && silentMs > (timeoutMs * 2) / 3
+    const isTimeoutKnown = expiry !== undefined || configuredSessionTimeoutMs(view.configs?.value, id) !== undefined
+    const longestMs = isTimeoutKnown ? timeoutMs : Math.max(timeoutMs, maxDefaultTimeoutMs)
+    if (isRenewed || silentMs > longestMs + certainlyAliveMs) return { sessionAlive: true }
+    if (!isRunningOut && isNewProcess(evidence, id)) return { hasNewProcess: true }
+  }
   const isRefused = isPortClosed(downReasonOf(evidence, id))
+  const blocked = isRefused ? { startBlockedSeconds: Math.max(1, secondsOf(leftMs)) } : {}
+  // The broker will close its session, so there is no expiry to count down to. A start must wait all the same.
+  if (!isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, ...blocked }
   // ZooKeeper also reports an expiry time for a session that is being renewed.
-  if (!isRefused && !session.isRunningOut && !wasFailureSeen(evidence, id)) return {}
-  return { expiresInSeconds: left, ...(isRefused && { startBlockedSeconds: left }) }
+  const isExpiring = expiry !== undefined && (isRefused || isRunningOut || wasFailureSeen(evidence, id))
+  return isExpiring ? { expiresInSeconds: secondsOf(leftMs), ...blocked } : blocked
+}
+
+/** For a broker whose znode cannot be read, as in the first seconds after ZooKeeper has regained its quorum. */
+function mayBeRegistered({ at, view, sessionHistory }: SessionEvidence, id: number): boolean {
+  const isMissing =
+    view.znodes?.value.brokers !== undefined || sessionHistory.brokers.get(id)?.missingSince !== undefined
+  if (isMissing || hasNoSession(sessionHistory, id, at)) return false
+  return (view.topology?.value ?? view.lastTopology)?.brokers.some((broker) => broker.id === id) === true
 }
 
 function isShuttingDown(evidence: SessionEvidence, id: number): boolean {

@@ -13,6 +13,9 @@ export function configuredKraftTimeoutMs(configs: Configs | undefined): number |
 /** Kafka's defaults for `zookeeper.session.timeout.ms` and `broker.session.timeout.ms`. */
 export const defaultSessionTimeoutMs = { zookeeper: 18_000, kraft: 9_000 } as const
 
+/** ZooKeeper expires a session up to a few ticks after its timeout. */
+export const lateExpiryMs = 7_000
+
 /** The timeout in KRaft mode: as configured, or else Kafka's default. */
 export function kraftTimeoutMs(configs: Configs | undefined): number {
   return configuredKraftTimeoutMs(configs) ?? defaultSessionTimeoutMs.kraft

@@ -12,7 +12,7 @@ import { leadingServer } from '../../../model/facts/zookeeper.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { isLeaderDump, type AcceptedDump } from './leader-dump.ts'
-import { nextResponseTimes, type ResponseTimes } from './responses.ts'
+import { lastResponseAt, nextResponseTimes, type ResponseTimes } from './responses.ts'
 import { withEnd, type Ends } from './session-ends.ts'
 
 export interface SessionHistory {
@@ -197,6 +197,16 @@ function withChangeTime(before: SessionHistory, after: SessionHistory, now: Inst
   const textOf = ({ brokers }: SessionHistory): string =>
     [...brokers].map(([id, { session, missingSince }]) => `${id} ${session} ${missingSince === undefined}`).join()
   return textOf(before) === textOf(after) ? after : { ...after, changedAt: now.mono }
+}
+
+/** Whether ZooKeeper was seen without a session of this broker, and nothing shows that the broker has run since. */
+export function hasNoSession(sessions: SessionHistory, id: number, at: Instant): boolean {
+  if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
+  const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
+  const answeredAt = lastResponseAt(sessions.responseTimes, id) ?? -Infinity
+  // The state file has the last response, but not the end of a session. The first list of sessions then shows it.
+  const firstListAt = at.mono - (at.wall - sessions.knownFrom)
+  return firstListAt > answeredAt || ends.some((end) => end.at.mono > answeredAt)
 }
 
 /**

@@ -36,6 +36,10 @@ export interface Life extends Pick<Server, 'kind' | 'id'> {
   readonly dirErrors: readonly ServerExit[]
   /** `mono` ms at which the server's last silence ended, whether or not it had exited. */
   readonly silentUntil?: number | undefined
+  /** `mono` ms of the last two returns from an exit or a long silence that was no maintenance. */
+  readonly unplannedReturns?: readonly number[] | undefined
+  /** Since when (`mono` ms) the state has been `starting`, through any number of attempts. */
+  readonly startingSince?: number | undefined
   readonly outage?: Outage | undefined
 }
 
@@ -89,7 +93,10 @@ export type Lives = ReadonlyMap<string, Life>
 export const lifeKey = ({ kind, id }: Pick<Server, 'kind' | 'id'>): string => `${kind} ${id}`
 
 export type LifeEvidence = Pick<Life, 'kind' | 'id' | 'nodeId' | 'dirErrors'> &
-  ({ readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence } | ({ readonly probe: 'silent' } & Silence))
+  (
+    | { readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence; readonly wasInMaintenance?: boolean }
+    | ({ readonly probe: 'silent' } & Silence)
+  )
 
 /** What is seen now of a server that does not respond. */
 export interface Silence extends Pick<Life, 'kind'> {
@@ -122,16 +129,43 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
   const hasResponded = before?.hasResponded === true || evidence.probe === 'responds'
   const wasSilent = before?.outage !== undefined && before.state !== 'unknown'
   const silentUntil = wasSilent && evidence.probe !== 'silent' ? now.mono : before?.silentUntil
-  const same = { kind, id, nodeId, hasResponded, dirErrors, silentUntil, returnedAt: before?.returnedAt }
+  const unplannedReturns = nextUnplannedReturns(before, evidence, now)
+  const same = {
+    kind,
+    id,
+    nodeId,
+    hasResponded,
+    dirErrors,
+    silentUntil,
+    unplannedReturns,
+    returnedAt: before?.returnedAt,
+  }
   if (evidence.probe === 'unknown') return { state: 'unknown', outage: before?.outage, ...same }
   if (evidence.probe === 'silent') {
     const outage = nextOutage(evidence, now)
-    return { state: silentState(outage, evidence), outage, ...same }
+    const state = silentState(outage, evidence)
+    const startingSince = state === 'starting' ? (before?.startingSince ?? outage.attempt?.since) : undefined
+    return { state, startingSince, outage, ...same }
   }
   const state = isShuttingDown(evidence.log) ? 'stopping' : 'running'
   return before?.outage?.hasExited === true
     ? { ...same, state, dirErrors: [], returnedAt: now.mono }
     : { state, ...same }
+}
+
+/** A shorter absence proves nothing: a new leader briefly reports every voter as missing, and a probe may be lost. */
+export const minAbsenceMs = 5_000
+
+function nextUnplannedReturns(
+  before: Life | undefined,
+  evidence: LifeEvidence,
+  now: Instant,
+): Life['unplannedReturns'] {
+  const { outage, unplannedReturns } = before ?? {}
+  if (outage === undefined || evidence.probe !== 'responds' || evidence.wasInMaintenance === true)
+    return unplannedReturns
+  const wasLost = outage.hasExited === true || now.mono - outage.since >= minAbsenceMs
+  return wasLost ? [...(unplannedReturns ?? []).slice(-1), now.mono] : unplannedReturns
 }
 
 function silentState({ failedStart, cause, attempt }: Outage, { process }: Silence): Life['state'] {
@@ -204,7 +238,9 @@ function newFailedStart(before: Outage, cause: ServerExit | undefined, silence: 
     const hasDied = hasClosedAgain(silence) && silence.log.phase !== 'interrupted'
     const { retriedAt = before.retriedAt } = silence.log
     const isFollowedByStart = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
-    return hasDied || isFollowedByStart ? { id: now.wall, isEarly: isQuorumLost || mayHaveOldSession } : undefined
+    // A voter waits for its quorum without exiting.
+    const isEarly = silence.kind === 'broker' && (isQuorumLost || mayHaveOldSession)
+    return hasDied || isFollowedByStart ? { id: now.wall, isEarly } : undefined
   }
   const wasEarly = before.failedStart?.id === id && before.failedStart.isEarly
   const isEarly = cause?.cause === 'quorum_timeout' ? isQuorumLost : cause?.cause === 'id_in_use' && mayHaveOldSession

@@ -10,6 +10,8 @@ export interface OutOfSync {
   readonly dropped: number
   /** Replicas that a reassignment is adding. */
   readonly adding: number
+  /** The leaders of both kinds. */
+  readonly leaders: ReadonlySet<number>
 }
 
 /** Broker id -> its counts. Brokers without such replicas are omitted. */
@@ -19,7 +21,7 @@ export function countOutOfSync(
   adding: Adding,
 ): ReadonlyMap<number, OutOfSync> {
   const { leader, replicas, isr } = partitions
-  const byBroker = new Map<number, { dropped: number; adding: number }>()
+  const byBroker = new Map<number, { dropped: number; adding: number; leaders: Set<number> }>()
   for (let row = 0; row < leader.length; row++) {
     const leaderId = leader[row] ?? noLeader
     if (!isUnderReplicated(partitions, row) || leaderId === noLeader || reachOf(leaderId) === reach.down) continue
@@ -27,9 +29,10 @@ export function countOutOfSync(
     for (let i = replicas.starts[row] ?? 0; i < end; i++) {
       const id = replicas.values[i] ?? -1
       if (listHas(isr, row, id)) continue
-      const counts = byBroker.get(id) ?? { dropped: 0, adding: 0 }
+      const counts = byBroker.get(id) ?? { dropped: 0, adding: 0, leaders: new Set() }
       if (adding.get(row)?.includes(id) === true) counts.adding++
       else counts.dropped++
+      counts.leaders.add(leaderId)
       byBroker.set(id, counts)
     }
   }

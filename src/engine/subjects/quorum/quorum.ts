@@ -41,6 +41,8 @@ export interface QuorumVerdict {
   readonly absent: readonly string[]
   /** ZooKeeper: the servers (`host:port`) that do not respond to the exporter, which the other servers contradict. */
   readonly unseen?: readonly string[]
+  /** ZooKeeper: the servers (`host:port`) that run standalone beside others. */
+  readonly strays?: readonly string[]
   /** ZooKeeper: no server responds to the exporter, but a broker still reads from it. */
   readonly isProvenByBroker?: boolean
   /** KRaft: voters that run and fetch, but lag behind the leader. They are also listed in `absent`. */

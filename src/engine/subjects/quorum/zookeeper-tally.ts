@@ -5,7 +5,7 @@
 import { epochOf, type Ensemble, type EnsembleServer } from '../../../model/facts/zookeeper.ts'
 import { isOlderEpoch, majorityOf, type Leadership } from './quorum.ts'
 import { smallestQuorum, weightedMargin, type WeightedVoter } from './weighted-quorum.ts'
-import { isStandalone, type Voters } from './zookeeper-voters.ts'
+import type { Voters } from './zookeeper-voters.ts'
 
 /**
  * The states of a voter, from best to worst.
@@ -17,7 +17,7 @@ import { isStandalone, type Voters } from './zookeeper-voters.ts'
  *   clients does.
  * - `silent`: it has responded before, and now no packet comes back. It is cut off, perhaps only from the exporter.
  * - `dead`: it has responded before, and now refuses connections or hangs. A server that has never responded is also
- *   dead if it refuses connections while a broker is waiting for ZooKeeper.
+ *   dead if it refuses connections while a broker is waiting for ZooKeeper. So is a stray, which never votes.
  */
 const voterStates = ['leads', 'follows', 'idle', 'unknown', 'mute', 'silent', 'dead'] as const
 
@@ -79,8 +79,9 @@ export function tallyOf(
   isBrokerWaiting = false,
 ): Tally {
   const addresses = ensemble.addresses.filter((address) => !voters.nonVoters.has(address))
-  const { leader, claims } = findLeader(addresses, ensemble, newest, now)
+  const { leader, claims } = findLeader(addresses, ensemble, voters.standalone.isEnsemble, newest, now)
   const stateOf = (address: string): VoterState => {
+    if (voters.standalone.strays.includes(address)) return 'dead'
     const server = ensemble.servers.get(address)
     const isRefusing = server?.failure?.reason === 'refused'
     const isKnown = voters.answered.has(address) || (isBrokerWaiting && isRefusing)
@@ -108,10 +109,11 @@ export function tallyOf(
 function findLeader(
   addresses: readonly string[],
   ensemble: Ensemble,
+  isStandalone: boolean,
   newest: Leadership | undefined,
   now: number,
 ): Pick<Tally, 'leader' | 'claims'> {
-  const leading = isStandalone(ensemble) ? 'standalone' : 'leader'
+  const leading = isStandalone ? 'standalone' : 'leader'
   const claims = addresses.flatMap((address) => {
     const server = ensemble.servers.get(address)
     return server?.state === leading ? [{ address, server }] : []

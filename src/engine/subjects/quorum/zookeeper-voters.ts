@@ -13,6 +13,7 @@ import {
   type Membership,
 } from '../../../model/facts/zookeeper.ts'
 import { weightedVoters, type WeightedVoter } from './weighted-quorum.ts'
+import { nextStandalone, type Standalone } from './zookeeper-standalone.ts'
 
 /** The voters of an ensemble, matched to the configured servers. The last known values are kept during an outage. */
 export interface Voters {
@@ -36,6 +37,7 @@ export interface Voters {
   /** `zk_quorum_size`, which gives the number of voters when their ids are unknown. */
   readonly quorumSize: number | undefined
   readonly bySession: IdsBySession
+  readonly standalone: Standalone
 }
 
 /**
@@ -56,12 +58,13 @@ export function nextVoters(before: Voters | undefined, ensemble: Ensemble, znode
   const ids = identifyServers(ensemble, membership, bySession, before)
   const { nonVoters, foreign } = findNonVoters(ensemble, membership, ids, before)
   const configured = ensemble.addresses.length - nonVoters.size
-  const reported = isStandalone(ensemble) ? 1 : ((membership && participants(membership).length) ?? quorumSize)
+  const standalone = nextStandalone(before?.standalone, ensemble)
+  const reported = standalone.isEnsemble ? 1 : ((membership && participants(membership).length) ?? quorumSize)
   const count = reported ?? (hasUnconfiguredVoters(ensemble, nonVoters, before) ? undefined : configured)
   const conflicting = memberships.filter((other) => membership !== undefined && !sameMembers(other, membership)).length
   return {
     count,
-    weighted: isStandalone(ensemble) ? undefined : weightedVoters(membership),
+    weighted: standalone.isEnsemble ? undefined : weightedVoters(membership),
     isReported: reported !== undefined,
     answered: nextAnswered(before?.answered, ensemble),
     ids,
@@ -71,6 +74,7 @@ export function nextVoters(before: Voters | undefined, ensemble: Ensemble, znode
     membership,
     quorumSize,
     bySession,
+    standalone,
   }
 }
 
@@ -166,12 +170,6 @@ function nextAnswered(before: Voters['answered'] = new Set(), { servers }: Ensem
   const answering = [...servers].filter(([, { state }]) => state !== 'unreachable' && state !== 'hung')
   const all = [...before, ...answering.map(([address]) => address)]
   return new Set(withoutLongGone(all, (address) => servers.has(address)))
-}
-
-/** A server in standalone mode is an ensemble of one. */
-export function isStandalone({ servers }: Ensemble): boolean {
-  const states = [...servers.values()].map(({ state }) => state)
-  return states.includes('standalone') && !states.includes('leader') && !states.includes('follower')
 }
 
 /**

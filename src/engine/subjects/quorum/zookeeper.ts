@@ -90,6 +90,7 @@ export function judgeZookeeper(
     ...(voters.weighted && { weighted: { voters: voters.weighted, serving: undefined } }),
   }
   if (ensemble === undefined) return { ...unknownQuorum, ...configured }
+  const { strays } = voters.standalone
   const isBrokerWaiting = hasLasted(witnesses.configs?.unansweredSince, brokerWaitMs, now)
   const tally = tallyOf(voters, ensemble, memory.newest, now, isBrokerWaiting)
   const isProvenByBroker = isServingBrokers(witnesses, memory.unheardSince, now)
@@ -117,6 +118,7 @@ export function judgeZookeeper(
     lag: leader === undefined ? new Map() : lags(leader, ensemble, name),
     absent: available === true ? absent(tally, name) : [],
     ...(unseen.length > 0 && { unseen }),
+    ...(strays.length > 0 && { strays }),
     ...(isProvenByBroker && { isProvenByBroker }),
     ...(tally.weighted && {
       weighted: { voters: tally.weighted.voters, serving: servingIds(tally, nonServing) },

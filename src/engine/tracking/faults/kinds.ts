@@ -539,6 +539,15 @@ export const faultKinds = {
     forStop: { coveredBy: 'migration' },
     runbook: 'KafkaMigrationUnsafe',
   },
+  /** A broker that connects to such a server finds other data there. If the others are no majority, the quorum is lost too. */
+  zookeeper_standalone: {
+    detect: redundancy.zookeeperStandalone,
+    severity: 'warning',
+    shows: 'steps',
+    forStop: { blocks: 'any', clause: 'a ZooKeeper server runs standalone' },
+    withoutBrokers: true,
+    runbook: 'KafkaQuorumNoFailureMargin',
+  },
   voters_missing: {
     detect: redundancy.votersMissing,
     severity: 'warning',

@@ -77,6 +77,10 @@ export function votersMissing(situation: Situation, { maintenance }: Context): r
   })
 }
 
+export function zookeeperStandalone(situation: Situation): readonly OfQuorum[] {
+  return neededQuorums(situation).flatMap(([kind, { strays }]) => (strays === undefined ? [] : [ofQuorum(kind)]))
+}
+
 /** The probes alone count these voters as missing, and the fault is probably in the exporter's own connection. */
 function lacksOnlyUnseenVoters({ isCountedByProbes, unseen = [], absent }: QuorumVerdict): boolean {
   return isCountedByProbes === true && unseen.length > 0 && absent.length === unseen.length

@@ -27,6 +27,8 @@ import {
   type ServerLog,
 } from '../../subjects/lives/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
+import { lifeOf } from '../../questions/servers/exits.ts'
+import { maintainedServers } from '../turn-phases.ts'
 import { brokerSigns } from './signs.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
@@ -131,8 +133,21 @@ function evidenceOf(
   const log =
     own === undefined ? noEvidence : evidenceSince(withoutNewLaunchErrors(own, server.launchedUntil), from, respondedAt)
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
-  if (outage === undefined)
-    return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
+  if (outage === undefined) {
+    const before = lifeOf(situation, kind, id)
+    const wasInMaintenance = maintainedServers(situation).some(
+      (each) => lifeOf(situation, each.kind, each.id) === before,
+    )
+    return {
+      kind,
+      id,
+      nodeId,
+      dirErrors,
+      log,
+      wasInMaintenance,
+      probe: isRunning(server, situation) ? 'responds' : 'unknown',
+    }
+  }
   const logAccess = accessTo(situation, own)
   return {
     kind,

@@ -15,7 +15,7 @@ import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-c
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
-import type { Outage } from '../../subjects/lives/life.ts'
+import { minAbsenceMs, type Outage } from '../../subjects/lives/life.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeparture } from '../failovers/departure.ts'
 import { sessionTimeoutMs } from './signs.ts'
@@ -156,9 +156,6 @@ export function isDeregistered(id: number, { view }: Moment): boolean {
   const isInNoAnswer = answers.length > 0 && answers.every(({ brokerIds }) => !brokerIds.includes(id))
   return isInNoAnswer || view.topology?.value.brokers.every((broker) => broker.id !== id) === true
 }
-
-/** A shorter absence proves nothing: a new leader briefly reports every voter as missing, and a probe may be lost. */
-const minAbsenceMs = 5_000
 
 /** Whether a working quorum has missed a voter that went down at this time (`mono` ms). */
 export function hasLeftQuorum(kind: Process['kind'], since: number, { at, judgement }: Moment): boolean {

@@ -21,21 +21,30 @@ import { alertTextOf } from '../../../../src/outputs/alerts/alert-text.ts'
 interface Moment {
   readonly epoch?: number
   readonly stopped?: number | undefined
-  readonly reason?: 'refused' | 'no_route'
+  readonly reason?: 'refused' | 'no_route' | 'timeout'
+  readonly voters?: number
 }
 
-function poll(store: TestStore, kraft: boolean, { epoch, stopped, reason = 'refused' }: Moment): void {
+function poll(
+  store: TestStore,
+  kraft: boolean,
+  { epoch, stopped, reason = 'refused', voters: count = 3 }: Moment,
+): void {
+  const all = Array.from({ length: count }, (_, i) => i)
   const leader = stopped === 0 ? 1 : 0
   const answers = <T>(ofLeader: T, ofOthers: T, ofStopped: T) =>
-    [0, 1, 2].map((i) => (i === stopped ? ofStopped : i === leader && epoch !== undefined ? ofLeader : ofOthers))
+    all.map((i) => (i === stopped ? ofStopped : i === leader && epoch !== undefined ? ofLeader : ofOthers))
   store.tick(1_000).receives('liveness', liveness({ 1: up({ kraft }), 2: up({ kraft }), 3: up({ kraft }) }))
   store.receives('topology', topology())
   if (kraft) {
-    const voters = [leader, 1 - leader, 2].map((i) => replica(101 + i, 500, 0))
+    const voters = [leader, 1 - leader, ...all.slice(2)].map((i) => replica(101 + i, 500, 0))
     store.receives('quorum', kraftQuorum(answers(described(voters, epoch), notLeader, silent(store.now.mono, reason))))
   } else {
     const others = epoch === undefined ? notServing : follows(epoch)
-    store.receives('zookeeper', ensemble(...answers(leads(stopped === undefined ? 2 : 1, epoch), others, dead(reason))))
+    store.receives(
+      'zookeeper',
+      ensemble(...answers(leads(count - (stopped === undefined ? 1 : 2), epoch), others, dead(reason))),
+    )
   }
 }
 
@@ -75,6 +84,13 @@ describe.each([
         return { epoch: 1 + step, stopped: step % 2 === 1 ? (step - 1) / 2 : undefined, reason: 'no_route' }
       },
     ],
+    [
+      'a rolling restart of five voters',
+      (s) => {
+        const step = Math.min(10, Math.floor(s / 15))
+        return { epoch: 1 + step, stopped: step % 2 === 1 ? (step - 1) / 2 : undefined, voters: 5 }
+      },
+    ],
   ])('is quiet after %s', (_why, momentAt) => {
     expect(play(420, momentAt)).toEqual({ pages: [], firing: [], wasShown: false })
   })
@@ -82,6 +98,14 @@ describe.each([
   it('alerts once if the leader is lost every 30 s, and resolves when that ends', () => {
     const seen = play(600, (s) => (s < 180 && s % 30 >= 22 ? {} : { epoch: 1 + Math.min(6, Math.floor(s / 30)) }))
     expect(seen).toEqual({ pages: ['KafkaControllerUnstable'], firing: [], wasShown: true })
+  })
+
+  it.each(['refused', 'timeout'] as const)('alerts once if a leader dies every 55 s (%s)', (reason) => {
+    const seen = play(700, (s) => {
+      const round = Math.floor(s / 55)
+      return { epoch: 1 + round, stopped: round > 0 && s % 55 < 10 ? round % 3 : undefined, reason }
+    })
+    expect(seen).toMatchObject({ pages: ['KafkaControllerUnstable'], firing: ['KafkaControllerUnstable'] })
   })
 
   it('names the instability in a page that arrives between two losses', () => {

@@ -1,0 +1,59 @@
+/**
+ * Ends a wait whose evidence keeps being renewed. A supervisor can begin one start after another, and each election in
+ * the quorum restarts the timeout of a dead broker's session.
+ */
+import { quorumBackAt } from '../../engine/questions/quorum/proof.ts'
+import { lifeOf } from '../../engine/questions/servers/exits.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { quorumName } from './failover-text.ts'
+import { brokerStep, type Step } from './recovery.ts'
+import { targetsText, type Words } from './step-words.ts'
+
+/** A session's expiry, an election and a shrinking ISR each take less than a minute. Log recovery takes longer. */
+const maxWaitMs = ({ reason }: Step): number => (reason === 'starting' ? slowStartMs : 120_000)
+
+const outages = [
+  'cluster_unreachable',
+  'quorum_lost',
+  'leaderless',
+  'unreachable_leader',
+  'unreachable_isr',
+  'writes_stalled',
+  'under_min_isr',
+] as const
+
+const isWait = ({ action, notBefore }: Step): boolean => action === 'wait' || notBefore !== undefined
+
+/** A turn expires, and a lag that stops shrinking gets another step. */
+const endsByItself = ({ reason, kind }: Step): boolean =>
+  reason === 'maintenance' || (reason === 'catching_up' && kind === 'broker')
+
+/** If an outage has had nothing but waits for too long: the first of them, and a look at its servers. */
+export function overdueWait(
+  situation: Situation,
+  steps: readonly Step[],
+): readonly [wait: Step, look: Step] | undefined {
+  const listed = steps.filter(({ reason }) => reason !== 'stuck')
+  const wait = listed.every(isWait) ? listed.find((step) => !endsByItself(step)) : undefined
+  if (wait === undefined || situation.at.mono - waitingSince(situation, wait) < maxWaitMs(wait)) return undefined
+  const { kind, targets } =
+    wait.targets.length > 0 ? wait : brokerStep('wait', [...situation.judgement.brokers.keys()], wait.reason)
+  return [wait, { action: 'check_broker', kind, targets, needed: targets.length, reason: 'wait_overdue' }]
+}
+
+/** `mono` ms of the last progress: the quorum's return, or a change in the state of an awaited server. */
+function waitingSince(situation: Situation, { kind, targets }: Step): number {
+  const began = faultsOf(situation, outages).flatMap(({ holds, since }) => (holds === true ? (since ?? []) : []))
+  const lives = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? [])
+  const changes = lives.flatMap((life) => life.startingSince ?? life.outage?.since ?? life.silentUntil ?? [])
+  return Math.max(Math.min(...began), quorumBackAt(situation) ?? -Infinity, ...changes)
+}
+
+export const overdueWaitWords: Words = (step, situation) => ({
+  instruction: `Look for progress in the log of ${targetsText(step)}: the wait takes unusually long.`,
+  why: '',
+  details: step.kind === 'broker' ? [`If it shows no cause, read the logs of ${quorumName(situation)}.`] : [],
+  cautions: [],
+})

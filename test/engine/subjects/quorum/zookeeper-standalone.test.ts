@@ -1,0 +1,72 @@
+import { describe, expect, it } from 'vitest'
+import type { EnsembleServer } from '../../../../src/model/facts/zookeeper.ts'
+import { dead, ensemble, follows, leads, notServing, server, znodes } from '../../../../testbed/scenes/coordinators.ts'
+import { outcome } from '../../../../testbed/scenes/stops.ts'
+import { statusIn, stepsIn } from '../../../support/outages.ts'
+import { running, type Restarts } from '../../../support/restarts.ts'
+
+const alone = (packets: number): EnsembleServer =>
+  server('standalone', { zxid: BigInt(packets), metrics: new Map([['packets_received', packets]]) })
+
+type Poll = (second: number) => readonly EnsembleServer[]
+
+function play(cluster: Restarts, seconds: number, poll: Poll): Restarts {
+  for (let second = 0; second < seconds; second++) cluster.poll(1_000).receives('zookeeper', ensemble(...poll(second)))
+  return cluster
+}
+
+const healthy = (): Restarts => play(running(), 3, () => [follows(), follows(), leads()])
+const quorumOf = ({ state }: Restarts) => state.judgement.quorums.get('zookeeper')
+
+describe('a standalone server beside others', () => {
+  it('is a warning while the others have a quorum, and no broker may stop', () => {
+    const cluster = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
+    expect(statusIn(cluster)).toMatchObject({
+      level: 'warning',
+      summary: 'ZooKeeper server zk1:2181 runs standalone, outside the ensemble.',
+    })
+    expect(stepsIn(cluster)).toEqual(['repair zk1:2181 (standalone)'])
+    expect(outcome(cluster, 'broker=2')).not.toMatch(/^yes/)
+  })
+
+  it.each<[string, () => Restarts, Poll]>([
+    ['two of three', healthy, (s) => [alone(s), alone(s), notServing]],
+    ['all, with equal counts', healthy, (s) => [alone(s), alone(s), alone(s)]],
+    ['all, for a new exporter', running, (s) => [alone(900 + s), alone(40 + s), alone(10 + s)]],
+  ])('loses the quorum: %s', (_, before, poll) => {
+    const cluster = play(before(), 2, poll)
+    expect(quorumOf(cluster)).toMatchObject({ configuredVoters: 3, available: false })
+    expect(statusIn(cluster).level).toBe('critical')
+    expect(statusIn(cluster).advice).toMatch(/^Check the server list/)
+  })
+
+  it('proves no quorum in the first poll', () => {
+    expect(quorumOf(play(running(), 1, () => [alone(900), alone(40)]))?.available).toBeUndefined()
+  })
+
+  it("does not count as the source of Kafka's znodes", () => {
+    const cluster = play(healthy(), 2, (s) => [alone(s), follows(), leads()])
+    const from = (address: string) => cluster.receives('znodes', znodes({ server: address })).state.view.znodes
+    expect(from('zk1:2181')).toBeUndefined()
+    expect(from('zk2:2181')).toBeDefined()
+  })
+
+  it('is over when the server has rejoined', () => {
+    const cluster = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
+    expect(statusIn(play(cluster, 3, () => [follows(), follows(), leads()])).level).toBe('ok')
+  })
+})
+
+it.each<[string, Poll]>([
+  ['under two names', (s) => [alone(10 * s + (s % 2)), alone(10 * s + 1 - (s % 2))]],
+  [
+    'whose counters are reset between its two names',
+    (s) => [alone(s < 3 ? 90 + 2 * s : s), alone(s < 4 ? 91 + 2 * s : s)],
+  ],
+  ['that starts', (s) => [s < 1 ? notServing : alone(2 * s), alone(2 * s + 1)]],
+  ['beside an address that never responds', (s) => [alone(s), dead()]],
+])('one server %s is an ensemble of one', (_, poll) => {
+  const quorum = quorumOf(play(running(), 8, poll))
+  expect(quorum).toMatchObject({ configuredVoters: 1, available: true })
+  expect(quorum?.strays).toBeUndefined()
+})
