@@ -103,6 +103,10 @@ export class Exporter {
     ])
   }
 
+  get state(): Store['state'] {
+    return this.#store.state
+  }
+
   get pace(): 'calm' | 'alert' {
     return this.#store.mode
   }

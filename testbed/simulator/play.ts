@@ -14,6 +14,8 @@ import { Watch } from './watch.ts'
 export interface PlayOptions {
   /** Skips polls and checks while nothing changes. A violation that this finds must be confirmed by an exact run. */
   readonly isCoarse?: boolean
+  /** For a caller that only samples. */
+  readonly skipsInvariants?: boolean
   /** Ends the story at the first violation with this signature. */
   readonly until?: string
   /** Gets one line for each second. */
@@ -29,7 +31,7 @@ export const coarseStepMs = 4_000
 const repairs: readonly Act['do'][] = ['roll', 'follow-steps', 'heal']
 
 export async function play(story: Story, options: PlayOptions = {}): Promise<readonly Violation[]> {
-  const { isCoarse = false, until, trace, sample } = options
+  const { isCoarse = false, skipsInvariants = false, until, trace, sample } = options
   const cluster = createCluster(story)
   const random = new Prng(story.setup.timing ?? 0)
   const readAtMs = random.below(stepMs)
@@ -75,7 +77,8 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
       const isComparable = cluster.isCanaryWriting !== (story.setup.canary === true) && !operator.haveTurnsDiverged
       const plans = asksForPlan() ? await Promise.all(pollers.exporters.map((each) => each.restartPlan())) : []
       const check = (): void => {
-        checker.check(exporter, isComparable ? fresh : undefined, plans)
+        if (skipsInvariants) checker.status = exporter.status()
+        else checker.check(exporter, isComparable ? fresh : undefined, plans)
         if (cluster.now % coarseStepMs === 0) sample?.(truth, exporter)
       }
       // Both exporters must judge at the same times.

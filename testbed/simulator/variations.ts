@@ -102,7 +102,7 @@ const chances: readonly (readonly [Variation, number])[] = [
   [exporterRestart, 0.15],
 ]
 
-/** About half of the stories stay as `draw` gives them, or none with `isAlways`. */
+/** About half of the stories get a variation, or all with `isAlways`. Half of those with ZooKeeper have its default whitelist. */
 export function varied(draw: (seed: number) => Story, isAlways = false): (seed: number) => Story {
   return (seed) => {
     const random = new Prng(seed ^ 0x5bd1e995)
@@ -111,6 +111,7 @@ export function varied(draw: (seed: number) => Story, isAlways = false): (seed: 
     do {
       for (const [vary, chance] of chances) if (random.chance(chance)) story = vary(story, random)
     } while (isAlways && story === plain)
-    return story
+    const allowsOnlySrvr = story.setup.mode === 'zookeeper' && random.chance(0.5)
+    return allowsOnlySrvr ? { ...story, setup: { ...story.setup, allowsOnlySrvr } } : story
   }
 }

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { optimizeLater } from '../../../testbed/helpers/v8-flags.ts'
 import { bundle } from '../../../testbed/simulator/bundle.ts'
-import { pacePlants, reportPlants, stopPlants, triggerPlants, type Plant } from './plants.ts'
+import { advicePlants, pacePlants, reportPlants, stopPlants, triggerPlants, type Plant } from './plants.ts'
 
 interface Judge {
   readonly suite: 'unit' | 'simulator'
@@ -68,6 +68,12 @@ const stories: Judge = {
 /** Each kind of bug meets only the tests that can catch it, the quickest first. */
 const kinds: readonly { readonly plants: readonly Plant[]; readonly judges: readonly Judge[] }[] = [
   { plants: stopPlants, judges: [vitest('unit', 'test/answers/may-stop', 'test/engine/questions/what-if'), stories] },
+  {
+    plants: advicePlants,
+    judges: [
+      vitest('unit', 'test/answers/status/own-trouble', 'test/collect/sources/configs/configs.', 'test/suites/advice'),
+    ],
+  },
   { plants: reportPlants, judges: [stories] },
   { plants: pacePlants, judges: [vitest('simulator', 'test/suites/simulator/detection.')] },
   { plants: triggerPlants, judges: [vitest('unit', 'test/server/triggers.')] },

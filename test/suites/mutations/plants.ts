@@ -233,3 +233,25 @@ export const triggerPlants: readonly Plant[] = [
     replace: '',
   },
 ]
+
+/** Each one undoes a caution, or a check that keeps the exporter from doing harm. */
+export const advicePlants: readonly Plant[] = [
+  {
+    name: 'advice: a quoted step loses its cautions',
+    file: 'src/answers/advice/complaint-text.ts',
+    find: 'return { ...words, details:',
+    replace: 'return { ...words, cautions: [], details:',
+  },
+  {
+    name: 'advice: a broker with a live session counts towards a dead host',
+    file: 'src/engine/questions/servers/hosts.ts',
+    find: 'isSilence(server.failure) && !isContradicted(situation, server)',
+    replace: 'isSilence(server.failure)',
+  },
+  {
+    name: 'advice: an unlisted ZooKeeper is never asked',
+    file: 'src/collect/sources/configs/configs.ts',
+    find: 'isListed ? ensemble : found',
+    replace: 'ensemble',
+  },
+]

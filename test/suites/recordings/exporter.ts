@@ -46,6 +46,7 @@ export interface Exporter {
   read<Result>(reader: (routes: Routes) => Result): Result
   /** What the sources can read of the store. */
   view(): object
+  state(): object
 }
 
 export type StartExporter = (setup: Setup) => Exporter

@@ -65,6 +65,7 @@ export const startExporter: StartExporter = ({ argv, configFile, stateFile, ...s
     releaseTurn: (query, name) => exporter.releaseTurn(query, name),
     read: (reader) => exporter.atOneInstant(() => reader(routes)),
     view: () => store.state.view,
+    state: () => store.state,
   }
 }
 

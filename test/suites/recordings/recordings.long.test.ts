@@ -8,6 +8,7 @@ import { recordingNames } from '../../../testbed/recordings/recording.ts'
 import { checkNews } from '../../../testbed/monitoring/transcripts/message-checks.ts'
 import { directMessagesIn, faultsOf } from '../../outputs/rules/rendered-messages.ts'
 import { cautionFlaws } from '../../support/cautions.ts'
+import { OppositeFaults } from '../advice/opposite-faults.ts'
 import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
 import type { StartExporter } from './exporter.ts'
 import { wrongVerdicts } from './outages.ts'
@@ -26,7 +27,9 @@ beforeAll(async () => {
 const joinPieces = (line: string): string => line.replaceAll(/ \d+\/000\//g, '\n').replaceAll(/ \d+\/\d{3}\//g, '')
 
 it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
-  const { timeline } = await replay(name, startExporter)
+  const faults = new OppositeFaults()
+  const { timeline } = await replay(name, faults.observing(startExporter))
+  expect.soft([...faults.found]).toEqual([])
   expect.soft(wrongVerdicts(name, timeline)).toEqual([])
   const whole = timeline
     .replaceAll(/^kafka_ha_alert_brief.*/gm, '')

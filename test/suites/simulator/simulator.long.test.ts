@@ -9,6 +9,7 @@ import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
 import { shrink } from '../../../testbed/simulator/shrink.ts'
 import { storyText, type Story } from '../../../testbed/simulator/story.ts'
 import type * as Suite from '../../../testbed/simulator/suite.ts'
+import { OppositeFaults } from '../advice/opposite-faults.ts'
 
 /** The test runner's indirection for each import would slow the stories down. */
 async function bundledSuite(): Promise<typeof Suite> {
@@ -26,7 +27,9 @@ const { batches, describeFinding, play, search } = await bundledSuite()
 
 describe('the exporter on a simulated cluster', () => {
   it.each(Object.entries(fixedStories))('keeps every invariant in the story %s', async (_, story) => {
-    expect(await play(story)).toEqual([])
+    const faults = new OppositeFaults()
+    expect(await play(story, { sample: (_truth, { state }) => faults.observe(state) })).toEqual([])
+    expect([...faults.found]).toEqual([])
   })
 
   it.each(batches)(
