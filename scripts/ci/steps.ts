@@ -73,6 +73,8 @@ const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: 
   ['drills-harm',           'all',  'paired', "requests that hold a broker's threads",     root(shell('npm run trial -- harm last-broker hung-disk --arms one,late'))],
   ['drills-config-lock',    'all',  'paired', "a held lock on a broker's configs",         root(shell('npm run trial -- harm config-lock --arms late'))],
   ['drills-lost-request',   'all',  'paired', 'lost requests to a healthy broker',         shell('npm run trial -- lost-request')],
+  ['repair-zookeeper',      'all',  'paired', 'following the steps repairs Kafka 2.6',     root(shell('npm run trial -- repair'))],
+  ['repair-kraft',          'all',  'paired', 'following the steps repairs KRaft',         root(shell('npm run trial -- repair --kraft'))],
   ['own-connections',       'all',  'paired', "only the exporter's connections fail",      root(shell('npm run trial -- own-connections --minutes 4'))],
   ['integration-security',  'all',  'paired', 'TLS, authentication and addresses',         integration('addresses ca-files certificates connections hostile java-parsers kerberos logins named secured')],
   ['integration-zookeeper', 'all',  'paired', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],

@@ -57,7 +57,10 @@ async function through(
 ): Promise<void> {
   const controllers = mode === 'kraft' ? 'separate' : undefined
   const sessionTimeoutMs = mode === 'kraft' ? 9_000 : 18_000
-  const site = await startSite({ kafka, mode, controllers, plan: 'loopback', sessionTimeoutMs, whitelist: 'default' }, 5)
+  const site = await startSite(
+    { kafka, mode, controllers, plan: 'loopback', sessionTimeoutMs, whitelist: 'default' },
+    5,
+  )
   const began = Date.now()
   try {
     for (const stage of stages) {

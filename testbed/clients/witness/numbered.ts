@@ -11,6 +11,11 @@ export interface Rhythm {
   readonly writeDeadlineMs: number
 }
 
+interface Topic {
+  readonly name: string
+  readonly partitions: readonly number[]
+}
+
 const USUAL: Rhythm = { everyMs: 250, writeDeadlineMs: 10_000 }
 const READ_DEADLINE_MS = 60_000
 
@@ -40,6 +45,7 @@ export class NumberedProducer {
   underMinIsr = 0
   readonly #bootstrap: () => readonly string[]
   readonly #rhythm: Rhythm
+  readonly #topic: Topic
   /** Distinguishes this producer's records from those of earlier producers. */
   readonly #name = randomUUID()
   readonly #acknowledged = new Set<string>()
@@ -48,7 +54,12 @@ export class NumberedProducer {
   #witnesses: readonly Witness[] = []
 
   /** `bootstrap` must leave out the broken broker: kafkajs would keep asking it for metadata. */
-  constructor(bootstrap: readonly string[] | (() => readonly string[]), rhythm = USUAL) {
+  constructor(
+    bootstrap: readonly string[] | (() => readonly string[]),
+    rhythm = USUAL,
+    topic: Topic = { name: TOPIC, partitions: PARTITIONS },
+  ) {
+    this.#topic = topic
     this.#rhythm = rhythm
     this.#bootstrap = typeof bootstrap === 'function' ? bootstrap : () => bootstrap
   }
@@ -58,9 +69,13 @@ export class NumberedProducer {
   }
 
   async start(): Promise<void> {
-    this.#witnesses = PARTITIONS.map((partition) => this.#witnessOf(partition))
+    this.#witnesses = this.#topic.partitions.map((partition) => this.#witnessOf(partition))
     for (const witness of this.#witnesses) witness.start()
-    await waitUntil('the first writes', () => this.#acknowledgedAt.size === PARTITIONS.length, READ_DEADLINE_MS)
+    await waitUntil(
+      'the first writes',
+      () => this.#acknowledgedAt.size === this.#topic.partitions.length,
+      READ_DEADLINE_MS,
+    )
   }
 
   silentSeconds(partition: number): number {
@@ -76,11 +91,11 @@ export class NumberedProducer {
     const client = clientOf(cluster.bootstrap, { ...optionsOf(USUAL), retry: { retries: 8 } })
     const consumer = client.consumer({ groupId: `drill-${Date.now()}`, maxWaitTimeInMs: 100 })
     const missing = new Set(this.#acknowledged)
-    const unread = new Set<number>(PARTITIONS)
+    const unread = new Set(this.#topic.partitions)
     try {
       await withDeadline(
         'the consumer subscribes',
-        consumer.subscribe({ topic: TOPIC, fromBeginning: true }),
+        consumer.subscribe({ topic: this.#topic.name, fromBeginning: true }),
         READ_DEADLINE_MS,
       )
       const running = consumer.run({
@@ -92,7 +107,7 @@ export class NumberedProducer {
         },
       })
       await withDeadline('the consumer joins', running, READ_DEADLINE_MS)
-      await waitUntil(`${TOPIC} is read to its end`, () => unread.size === 0, READ_DEADLINE_MS)
+      await waitUntil(`${this.#topic.name} is read to its end`, () => unread.size === 0, READ_DEADLINE_MS)
       return missing.size
     } finally {
       await consumer.disconnect()
@@ -102,6 +117,7 @@ export class NumberedProducer {
   #witnessOf(partition: number): Witness {
     return new Witness({
       ...optionsOf(this.#rhythm),
+      topic: this.#topic.name,
       bootstrap: this.#bootstrap,
       partition,
       recordOf: (number) => `${this.#name}:${partition}:${number}`,
