@@ -47,7 +47,9 @@ export function overdueWait(
 function waitingSince(situation: Situation, { kind, targets }: Step): number {
   const began = faultsOf(situation, outages).flatMap(({ holds, since }) => (holds === true ? (since ?? []) : []))
   const lives = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? [])
-  const changes = lives.flatMap((life) => life.startingSince ?? life.outage?.since ?? life.silentUntil ?? [])
+  const changes = lives.flatMap((life) =>
+    [life.startingSince, life.outage?.since, life.silentUntil].flatMap((at) => at ?? []),
+  )
   return Math.max(Math.min(...began), quorumBackAt(situation) ?? -Infinity, ...changes)
 }
 

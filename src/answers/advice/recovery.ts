@@ -468,11 +468,11 @@ export function quorumToStart(situation: Situation): QuorumKind | undefined {
  * would not start all the same.
  */
 function isEverythingRefusing(situation: Situation): boolean {
-  const { reachable, mode } = situation.judgement
+  const { reachable, mode, quorums } = situation.judgement
+  // Beside controllers, ZooKeeper may have been retired by a migration.
+  if (mode === 'kraft' || quorums.has('kraft')) return false
   const servers = quorumServers(situation, 'zookeeper')
-  return (
-    reachable === false && mode !== 'kraft' && servers.length > 0 && servers.every(({ reason }) => reason === 'refused')
-  )
+  return reachable === false && servers.length > 0 && servers.every(({ reason }) => reason === 'refused')
 }
 
 /** The steps that bring back the missing servers of a quorum. */

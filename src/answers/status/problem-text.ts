@@ -313,8 +313,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
 function straySentences({ judgement }: Situation): readonly string[] {
   const { strays } = judgement.quorums.get('zookeeper') ?? {}
   if (strays === undefined) return []
-  const [servers, run] = strays.length === 1 ? ['server', 'runs'] : ['servers', 'run']
-  return [`ZooKeeper ${servers} ${list(strays)} ${run} standalone, outside the ensemble.`]
+  const [servers, have] = strays.length === 1 ? ['server', 'has'] : ['servers', 'have']
+  return [`ZooKeeper ${servers} ${list(strays)} ${have} started standalone, outside the ensemble.`]
 }
 
 function missingVotersText(quorum: QuorumKind, verdict: QuorumVerdict | undefined): string {

@@ -89,6 +89,21 @@ describe('after a power cut', () => {
     expect(stepsIn(powerCut().run(45, { zookeeper: led(6), ids: all }))).toEqual(['check_network 1&2&3 (lives)'])
   })
 
+  it("a znode shows no running broker right after an unseen election, behind ZooKeeper's load balancer", () => {
+    const cluster = new Cluster().run(3, { up: all, zookeeper: ensemble(follows(5)), ids: all })
+    cluster.run(90, { zookeeper: ensemble(dead()) }).run(1, { zookeeper: ensemble(follows(6)) })
+    expect(stepsIn(cluster.receives('znodes', { ...registered(all), connection: 2 }))).toEqual([
+      'start 1&2&3 (all_down)',
+    ])
+    expect(cluster.startsIn).toBeGreaterThan(0)
+  })
+
+  it('the wait for an election is not overdue when the voters have just started', () => {
+    const cluster = new Cluster().run(200, { up: all, zookeeper: ensemble(notServing, dead(), dead()) })
+    cluster.run(1, { up: all, zookeeper: ensemble(notServing, notServing, notServing) })
+    expect(stepsIn(cluster).join()).toMatch(/^wait [^,]* \(no_majority\)$/)
+  })
+
   it('a new exporter starts with ZooKeeper, although it has never heard from it', () => {
     const store = new TestStore({ seeds: all.map((id) => `kafka${id}:9092`) })
     store
@@ -99,12 +114,13 @@ describe('after a power cut', () => {
   })
 
   it.each([
-    ['before it has read the znodes', undefined, false],
-    ['while the brokers are registered', all, false],
-    ['when none is', [], true],
-  ])('a new exporter says "Start Kafka" %s: %j, %s', (_, ids, starts) => {
+    ['before it has read the znodes', undefined, false, 5],
+    ['if it never can', undefined, true, 70],
+    ['while the brokers are registered', all, false, 70],
+    ['when none is', [], true, 5],
+  ])('a new exporter says "Start Kafka" %s: %j, %s', (_, ids, starts, seconds) => {
     const store = new TestStore({ seeds: all.map((id) => `kafka${id}:9092`) })
-    for (let second = 0; second < 5; second++) {
+    for (let second = 0; second < seconds; second++) {
       store
         .pass(1_000)
         .receives('liveness', liveness({ 1: down(), 2: down(), 3: down() }))

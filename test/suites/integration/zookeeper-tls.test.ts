@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
+import { ALL_WORDS } from '../../../testbed/servers/config-files.ts'
 import { startEnsemble, type Ensemble } from '../../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../../outputs/web/http/tls-material.ts'
@@ -26,6 +27,7 @@ describe('a real ensemble behind TLS', () => {
       kafka: '3.9.1',
       servers: allOf.length,
       configOf: ({ id, kafkaPort }, nodes) => ({
+        ...ALL_WORDS,
         ...Object.fromEntries(
           nodes
             .filter((node) => node.id === observer)

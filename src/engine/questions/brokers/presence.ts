@@ -1,7 +1,9 @@
 /** Looks up whether a broker that does not respond still runs, and what is happening to its session. */
+import { maxDefaultTimeoutMs } from '../../../model/facts/sessions.ts'
 import type { Situation } from '../../situation.ts'
 import type { Presence } from '../../subjects/brokers/presence.ts'
 import type { SessionState } from '../../subjects/brokers/session-state.ts'
+import { lateExpiryMs } from '../../subjects/brokers/session-timeout.ts'
 import { hasNoSession } from '../../subjects/brokers/sessions.ts'
 
 export function presenceOf({ judgement }: Pick<Situation, 'judgement'>, id: number): Presence {
@@ -16,7 +18,10 @@ export function isWithoutSession({ at, history }: Situation, id: number): boolea
   return hasNoSession(history.sessions, id, at)
 }
 
-/** ZooKeeper is watched, and has not shown that every broker's znode is gone. */
-export function mayHaveRegisteredBrokers({ view, judgement }: Pick<Situation, 'view' | 'judgement'>): boolean {
-  return judgement.quorums.has('zookeeper') && view.znodes?.value.brokers?.size !== 0
+/** For brokers that the exporter has never heard from. Znodes that cannot be read are gone after the longest timeout. */
+export function mayHaveRegisteredBrokers({ at, view, history, judgement }: Situation): boolean {
+  const registered = view.znodes?.value.brokers
+  if (registered !== undefined) return registered.size > 0
+  const since = Math.max(judgement.startedAt, history.sessions.leaderChangedAt, history.quorumLostAt ?? -Infinity)
+  return judgement.quorums.has('zookeeper') && at.mono - since < maxDefaultTimeoutMs + lateExpiryMs
 }

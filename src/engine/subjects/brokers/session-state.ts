@@ -194,7 +194,10 @@ function zookeeperSessionState(evidence: SessionEvidence, id: number, silentMs: 
     const isRenewed = isExtended && silentMs > (timeoutMs * 2) / 3
     const isTimeoutKnown = expiry !== undefined || configuredSessionTimeoutMs(view.configs?.value, id) !== undefined
     const longestMs = isTimeoutKnown ? timeoutMs : Math.max(timeoutMs, maxDefaultTimeoutMs)
-    if (isRenewed || silentMs > longestMs + certainlyAliveMs) return { sessionAlive: true }
+    // Without an expiry the leader is not known, so an election may have passed unseen.
+    const connectedMs =
+      expiry === undefined ? at.mono - (evidence.sessionHistory.connected?.since ?? at.mono) : Infinity
+    if (isRenewed || Math.min(silentMs, connectedMs) > longestMs + certainlyAliveMs) return { sessionAlive: true }
     if (!isRunningOut && isNewProcess(evidence, id)) return { hasNewProcess: true }
   }
   const isRefused = isPortClosed(downReasonOf(evidence, id))

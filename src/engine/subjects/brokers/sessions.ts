@@ -23,6 +23,8 @@ export interface SessionHistory {
   /** `mono` ms of the first list of sessions. A session that first appears later is a new one. */
   readonly firstAt: number | undefined
   readonly lastDump: AcceptedDump | undefined
+  /** The exporter's connection for reading znodes, and `mono` ms of its first read. An election closes every connection. */
+  readonly connected?: { readonly id: Znodes['connection']; readonly since: number }
   readonly responseTimes: ResponseTimes
   /**
    * KRaft: brokers that have stopped responding to the exporter, but have kept fetching the metadata log ever since.
@@ -120,6 +122,7 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
   if (registered === undefined) return before
   const { view } = context
   const brokers = new Map(before.brokers)
+  const { connected = { id: connection, since: at.mono } } = before
   let ends = before.ends
   for (const [broker, { session, czxid }] of registered) {
     const known = brokers.get(broker)
@@ -146,6 +149,7 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
     ends,
     knownFrom: before.knownFrom ?? at.wall,
     firstAt: before.firstAt ?? at.mono,
+    connected: connected.id === connection ? connected : { id: connection, since: at.mono },
   }
 }
 

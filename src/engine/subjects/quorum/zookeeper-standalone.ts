@@ -7,28 +7,41 @@ import type { Ensemble, EnsembleServer } from '../../../model/facts/zookeeper.ts
 export interface Standalone {
   /** The listed servers are one server in standalone mode. */
   readonly isEnsemble: boolean
-  /** The `host:port` of each stray. */
+  /** The `host:port` of each stray. One that stops stays a stray until it has rejoined, because it keeps its data. */
   readonly strays: readonly string[]
-  /** The listed addresses lead to different servers. undefined until two polls have been compared. */
-  readonly areDistinct: boolean | undefined
+  /** The listed addresses have reported different roles at once, so they lead to different servers. */
+  readonly haveDifferedInRole: boolean
+  /** What the last comparisons of their counters suggest, the newest last. */
+  readonly comparisons: readonly boolean[]
+  /** The last verdict on which these comparisons agreed. */
+  readonly haveOwnCounters: boolean | undefined
   readonly last: Ensemble
 }
+
+/** A late reply makes one server's counters look like those of two, but not in several polls in a row. */
+const agreeingComparisons = 3
 
 export function nextStandalone(before: Standalone | undefined, ensemble: Ensemble): Standalone {
   if (before?.last === ensemble) return before
   const known = before?.last.addresses.join() === ensemble.addresses.join() ? before : undefined
   const responding = [...ensemble.servers].filter(([, { failure }]) => failure === undefined)
   const standalone = responding.filter(([, { state }]) => state === 'standalone')
-  const areDistinct =
-    known?.areDistinct === true ||
-    differInRole(responding.map(([, server]) => server)) ||
-    (haveOwnCounters(standalone, known?.last) ?? known?.areDistinct)
+  const haveDifferedInRole = known?.haveDifferedInRole === true || differInRole(responding.map(([, server]) => server))
+  const comparisons = [known?.comparisons ?? [], compareCounters(standalone, known?.last) ?? []]
+    .flat()
+    .slice(-agreeingComparisons)
+  const isAgreed = comparisons.length === agreeingComparisons && new Set(comparisons).size === 1
+  const haveOwnCounters = isAgreed ? comparisons[0] : known?.haveOwnCounters
+  const areDistinct = haveDifferedInRole || haveOwnCounters
   const hasStrays = areDistinct === true && responding.length > 1
+  const stopped = (known?.strays ?? []).filter((address) => ensemble.servers.get(address)?.failure !== undefined)
   const isUndecided = areDistinct === undefined && new Set(standalone.map(([, { zxid }]) => zxid)).size > 1
   return {
     isEnsemble: standalone.length > 0 && !hasStrays && !isUndecided,
-    strays: hasStrays ? standalone.map(([address]) => address) : [],
-    areDistinct,
+    strays: [...(hasStrays ? standalone.map(([address]) => address) : []), ...stopped],
+    haveDifferedInRole,
+    comparisons,
+    haveOwnCounters,
     last: ensemble,
   }
 }
@@ -40,14 +53,15 @@ function differInRole(servers: readonly EnsembleServer[]): boolean {
 
 /**
  * One server has received more packets in each poll than in the last, under whichever name. So a count below another
- * name's last one comes from another server. undefined if there is nothing to compare, or the counts were reset.
+ * name's last one comes from another server. undefined if there is nothing to compare, or a count has not grown:
+ * it was reset, or the poll repeats an old reply.
  */
-function haveOwnCounters(servers: readonly (readonly [string, EnsembleServer])[], last: Ensemble | undefined) {
+function compareCounters(servers: readonly (readonly [string, EnsembleServer])[], last: Ensemble | undefined) {
   const counts = servers.flatMap(([address, server]) => {
     const [previous, current] = [countOf(last?.servers.get(address)), countOf(server)]
     return previous === undefined || current === undefined ? [] : [{ previous, current }]
   })
-  if (counts.length < 2 || counts.some(({ previous, current }) => current < previous)) return undefined
+  if (counts.length < 2 || counts.some(({ previous, current }) => current <= previous)) return undefined
   return counts.some(({ current }) => counts.some(({ previous }) => current < previous))
 }
 

@@ -23,7 +23,7 @@ describe('a standalone server beside others', () => {
     const cluster = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
     expect(statusIn(cluster)).toMatchObject({
       level: 'warning',
-      summary: 'ZooKeeper server zk1:2181 runs standalone, outside the ensemble.',
+      summary: 'ZooKeeper server zk1:2181 has started standalone, outside the ensemble.',
     })
     expect(stepsIn(cluster)).toEqual(['repair zk1:2181 (standalone)'])
     expect(outcome(cluster, 'broker=2')).not.toMatch(/^yes/)
@@ -34,7 +34,7 @@ describe('a standalone server beside others', () => {
     ['all, with equal counts', healthy, (s) => [alone(s), alone(s), alone(s)]],
     ['all, for a new exporter', running, (s) => [alone(900 + s), alone(40 + s), alone(10 + s)]],
   ])('loses the quorum: %s', (_, before, poll) => {
-    const cluster = play(before(), 2, poll)
+    const cluster = play(before(), 4, poll)
     expect(quorumOf(cluster)).toMatchObject({ configuredVoters: 3, available: false })
     expect(statusIn(cluster).level).toBe('critical')
     expect(statusIn(cluster).advice).toMatch(/^Check the server list/)
@@ -51,6 +51,13 @@ describe('a standalone server beside others', () => {
     expect(from('zk2:2181')).toBeDefined()
   })
 
+  it('keeps its caution while it is stopped', () => {
+    const stray = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
+    const cluster = play(stray, 20, () => [dead(), follows(), leads()])
+    expect(stepsIn(cluster)[0]).toBe('repair zk1:2181 (standalone)')
+    expect(statusIn(cluster).brief?.action).toContain('its data may have diverged')
+  })
+
   it('is over when the server has rejoined', () => {
     const cluster = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
     expect(statusIn(play(cluster, 3, () => [follows(), follows(), leads()])).level).toBe('ok')
@@ -63,6 +70,7 @@ it.each<[string, Poll]>([
     'whose counters are reset between its two names',
     (s) => [alone(s < 3 ? 90 + 2 * s : s), alone(s < 4 ? 91 + 2 * s : s)],
   ],
+  ['whose reply comes late', (s) => [alone(s === 1 ? 2 : s === 2 ? 3 : 10 * s), alone(10 * s + 5)]],
   ['that starts', (s) => [s < 1 ? notServing : alone(2 * s), alone(2 * s + 1)]],
   ['beside an address that never responds', (s) => [alone(s), dead()]],
 ])('one server %s is an ensemble of one', (_, poll) => {
