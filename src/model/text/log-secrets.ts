@@ -89,7 +89,9 @@ export const concernsSecret = (text: string): boolean => mentionsSecret.test(tex
 export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
   const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))
   const redacted = chain.map(withoutSecrets)
-  const firstWithSecret = [message, ...chain].findIndex(
+  // A request's body is hidden only as a precaution, and the exception says why the request failed.
+  const line = isAboutSecret ? message : message.replace(/(?:RequestData\(|\bbody=).*/s, '')
+  const firstWithSecret = [line, ...chain].findIndex(
     (text) => withoutSecrets(text) !== text || namesSecretSetting(text),
   )
   return redacted.map((text, i) => {

@@ -205,3 +205,9 @@ it('hides the exception of a line that has a secret', () => {
   expect(errors).toMatchObject([{ exception: 'java.lang.IllegalArgumentException' }])
   expect(JSON.stringify(errors)).not.toContain('hunter2')
 })
+
+it('keeps the exception of a line whose request body is hidden as a precaution', () => {
+  const line =
+    'WARN [Thing id=3] Failed: FetchRequestData(replicaId=3) (kafka.Any)\njava.lang.IllegalStateException: odd'
+  expect(parsed(repeated(line, 1)).errors).toMatchObject([{ exception: 'java.lang.IllegalStateException: odd' }])
+})
