@@ -86,6 +86,28 @@ it.each([
   expect((await analyzeInput(log)).verdict).toBe('No loss of a node found in these logs')
 })
 
+describe('without a lost node, the verdict opens with the worst line', () => {
+  const rejected = `${append}org.apache.kafka.common.errors.NotEnoughReplicasException: x\n`
+  const odd = `${line('Cannot tidy up', 'WARN', '09:00:00')}java.lang.IllegalStateException: odd\n`
+  const rejection = /^The leader rejected an acks=all write: the partition is under min ISR, at 10:00:00/
+
+  it.each([
+    ['a rejected write', rejected, rejection],
+    ['a rejected write, beside an earlier warning', odd + rejected, rejection],
+    ['one warning with an exception', odd, /^A warning with an exception, at .*IllegalStateException: odd"/],
+  ])('%s', async (_, log, opening) => {
+    const { verdict } = await analyzeInput(log)
+    expect(verdict).toMatch(opening)
+    expect(verdict).toMatch(/\. No loss of a node found in these logs$/)
+  })
+
+  it('and denies no loss beside an error that no rule knows', async () => {
+    const { verdict } = await analyzeInput(rejected + line('It broke'))
+    expect(verdict).toMatch(rejection)
+    expect(verdict).toMatch(/1 unrecognized error: whether a node was lost/)
+  })
+})
+
 describe('an error that a rule knows', () => {
   const tooFew = (second: number): string =>
     `${append.replace('10:00:00', new Date(36e6 + second * 1_000).toISOString().slice(11, 19))}org.apache.kafka.common.errors.NotEnoughReplicasException: x\n`

@@ -17,6 +17,7 @@ import { count, capitalize, truncate } from '../../../model/text/text.ts'
 import { logClockOf, duration, named, type LogClock } from '../wording.ts'
 import { fileList, omissionsOf, type Omissions } from './omissions.ts'
 import { errorCountText, errorGroupsOf, type ErrorGroups } from './unknown-errors.ts'
+import { worstLineOf, type WorstLine } from './worst-line.ts'
 
 /** The timeline, and the input that it was built from. */
 interface Findings {
@@ -162,9 +163,23 @@ function verdictOf(
     }
   }
   if (omissions !== undefined) return incompleteVerdict(omissions, findings, clock)
-  if (errors.lines === 0) return verdictWithoutLoss(findings, clock)
-  return { head: errorCountText(errors), rest: ': whether a node was lost or clients were affected is not known' }
+  const line = worstLineOf(severeLines.lines, reading.unknownErrors)
+  if (errors.lines === 0) return withWorstLine(verdictWithoutLoss(findings, clock), line, clock)
+  const doubt = {
+    head: errorCountText(errors),
+    rest: ': whether a node was lost or clients were affected is not known',
+  }
+  return withWorstLine(doubt, line?.isGrave === true ? line : undefined, clock)
 }
+
+function withWorstLine(verdict: Verdict, line: WorstLine | undefined, clock: LogClock): Verdict {
+  if (line === undefined) return verdict
+  const quote = `, at ${clock.time(line.at)}: "${truncate(line.text, maxQuoteLength)}"`
+  return { head: line.meaning, rest: `${quote}. ${verdict.head}${verdict.rest}` }
+}
+
+/** Leaves room for a message and its exception. */
+const maxQuoteLength = 300
 
 /** Besides fatal errors, the lines that say that a server left the cluster or the quorum. */
 const lossEvents: ReadonlySet<string> = new Set([
