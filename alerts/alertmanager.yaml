@@ -9,8 +9,8 @@ route:
       receiver: chat
       group_by: [job, namespace, cluster, kafka_cluster, alertname]
       group_wait: 5s
-      # Outlasts Prometheus' resends of resolved alerts, which would notify again.
-      group_interval: 135s
+      # Outlasts Prometheus' resends of resolved alerts, which would notify again. A warning fires for at least 75 s.
+      group_interval: 75s
       repeat_interval: 12h
       routes:
         # Drops what the full rules send for 1.2.0's routes.
@@ -27,10 +27,10 @@ route:
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"']
               group_by: [job, namespace, cluster, kafka_cluster]
               group_interval: 80s
-        # A warning that ends within the interval is never sent as firing, so only those about groups wait that long.
-        # Each broker has its own message, which the resends of other brokers' alerts cannot repeat.
-        - matchers: ['consumergroup=""']
-          group_by: [job, namespace, cluster, kafka_cluster, alertname, broker]
+        # Warnings about groups, topics and addresses can be many, so they share a message.
+        # Any other has its own, which comes at once, and which the resends of other alerts cannot repeat.
+        - matchers: ['consumergroup=""', 'topic=""', 'address=""']
+          group_by: [job, namespace, cluster, kafka_cluster, alertname, broker, log_dir, kind, problem, source, instance]
           group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
@@ -51,7 +51,7 @@ receivers:
           {{ or .Annotations.summary .Labels.alertname }} {{ .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }}
           {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
-          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
+          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} at {{ .EndsAt.UTC.Format "15:04:05" }} UTC {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
           {{ end }}
   - name: page
     pagerduty_configs:

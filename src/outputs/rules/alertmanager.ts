@@ -18,11 +18,12 @@ const pairsOf = (field: string): string =>
 const firstAlert = '(index (or .Alerts.Firing .Alerts) 0)'
 
 /** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
-const outlastingResends = (evaluationSeconds: number): string =>
-  `${(Math.floor(60 / evaluationSeconds) + 1) * evaluationSeconds + 15}s`
+const outlastingResends = (evaluationSeconds: number, marginSeconds: number): string =>
+  `${(Math.floor(60 / evaluationSeconds) + 1) * evaluationSeconds + marginSeconds}s`
 
 export function alertmanagerFileOf(settings: Settings, header: string): string {
   const labels = settings.clusterLabels.join(', ')
+  const evaluationSeconds = Number.parseInt(settings.interval)
   const names = namingLabels(settings).map((label) => `.CommonLabels.${label}`)
   const cluster = `{{ or ${names.join(' ')} "Kafka" }}`
   return `${header.replaceAll(/^/gm, '# ')}
@@ -35,8 +36,8 @@ route:
       receiver: chat
       group_by: [${labels}, alertname]
       group_wait: 5s
-      # Outlasts Prometheus' resends of resolved alerts, which would notify again.
-      group_interval: ${outlastingResends(60)}
+      # Outlasts Prometheus' resends of resolved alerts, which would notify again. A warning fires for at least 75 s.
+      group_interval: ${outlastingResends(evaluationSeconds, 10)}
       repeat_interval: 12h
       routes:
         # Drops what the full rules send for 1.2.0's routes.
@@ -52,11 +53,11 @@ route:
             # The less urgent ones about Kafka share one.
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"${withOwnIncident.join('|')}"']
               group_by: [${labels}]
-              group_interval: ${outlastingResends(Number.parseInt(settings.interval))}
-        # A warning that ends within the interval is never sent as firing, so only those about groups wait that long.
-        # Each broker has its own message, which the resends of other brokers' alerts cannot repeat.
-        - matchers: ['consumergroup=""']
-          group_by: [${labels}, alertname, broker]
+              group_interval: ${outlastingResends(evaluationSeconds, 15)}
+        # Warnings about groups, topics and addresses can be many, so they share a message.
+        # Any other has its own, which comes at once, and which the resends of other alerts cannot repeat.
+        - matchers: ['consumergroup=""', 'topic=""', 'address=""']
+          group_by: [${labels}, alertname, broker, log_dir, kind, problem, source, instance]
           group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
@@ -77,7 +78,7 @@ receivers:
           ${summary} {{ .Annotations.description | ${escaped} }}
           {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
-          Resolved: {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
+          Resolved: {{ .Labels.alertname }} ${subject} at {{ .EndsAt.UTC.Format "15:04:05" }} UTC {{ or .Annotations.group_url .Annotations.incident_url .Annotations.status_url }}
           {{ end }}
   - name: page
     pagerduty_configs:

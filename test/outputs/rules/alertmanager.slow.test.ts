@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { parse, stringify } from 'yaml'
+import { resolveAfterMs } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { startAlertmanager } from '../../../testbed/monitoring/monitoring.ts'
 import { messageOf, openingsOf } from '../../../testbed/monitoring/transcripts/message.ts'
 import { redirected, startReceivers, type Receivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
@@ -42,12 +43,19 @@ it('critical alerts are repeated every 4 hours, and warnings every 12', () => {
 })
 
 it.each([
-  ['5s', '80s'],
-  ['30s', '105s'],
-  ['60s', '135s'],
-])("with an interval of %s, the shared incident waits %s, which outlasts Prometheus' resends", (interval, wait) => {
-  const [route] = fileFor(`--interval=${interval}`).route.routes ?? []
-  expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(['135s', wait])
+  ['5s', '75s', '80s'],
+  ['30s', '100s', '105s'],
+  ['60s', '130s', '135s'],
+])(
+  "with an interval of %s, shared messages wait %s or %s, which outlasts Prometheus' resends",
+  (interval, ...waits) => {
+    const [route] = fileFor(`--interval=${interval}`).route.routes ?? []
+    expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(waits)
+  },
+)
+
+it('a warning fires for long enough to be in the next shared message', () => {
+  expect(Number.parseInt(ours?.group_interval ?? '') * 1_000).toBeLessThanOrEqual(resolveAfterMs)
 })
 
 it('a warning about a server that fails again waits at most 15 s', () => {
@@ -225,6 +233,39 @@ describe.each([
     await expect.poll(notified).toHaveLength(1)
     await fire('KafkaBrokerDown broker=2')
     await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaBrokerDown'])
+  })
+
+  it.concurrent.for([
+    ['KafkaDiskFullSoon broker=1', 'log_dir'],
+    ['KafkaQuorumNoFailureMargin', 'kind'],
+    ['KafkaMigrationStuck', 'problem'],
+    ['KafkaHaExporterDown', 'instance'],
+  ])('%s with another %s: each is sent once, and ends once despite resends', async ([name, label], { expect }) => {
+    const { fire, end, messages } = cluster()
+    const alerts = ['a', 'b', 'c'].map((value) => `${name} ${label}=${value}`)
+    const [first = '', second = '', last = ''] = alerts
+    const said = () => messages().map(({ firing, resolved }) => `${firing.length} firing, ${resolved.length} resolved`)
+    for (const [index, alert] of alerts.entries()) {
+      await fire(alert)
+      await expect.poll(said).toHaveLength(index + 1)
+    }
+    await end(first)
+    await expect.poll(said).toHaveLength(4)
+    await end(second)
+    await expect.poll(said).toHaveLength(5)
+    await end(first)
+    await end(last)
+    await expect.poll(() => messages().at(-1)?.resolved).toMatchObject([{ [label ?? '']: 'c' }])
+    expect(said()).toEqual([...alerts.map(() => '1 firing, 0 resolved'), ...alerts.map(() => '0 firing, 1 resolved')])
+  })
+
+  it.concurrent('warnings about many addresses share a message, and a later one is not missed', async ({ expect }) => {
+    const { fire, messages } = cluster()
+    const counts = () => messages().map(({ firing }) => firing.length)
+    await fire(...['a', 'b', 'c'].map((address) => `KafkaHaRemoteLogsNotRead address=${address}`))
+    await expect.poll(counts).toEqual([3])
+    await fire('KafkaHaRemoteLogsNotRead address=d')
+    await expect.poll(counts).toEqual([3, 4])
   })
 
   it("the manual's silence covers one broker and its consequences", async () => {

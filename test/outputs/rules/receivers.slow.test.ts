@@ -33,7 +33,7 @@ describe('a message', () => {
       ...annotations,
     },
   })
-  const resolved = (alert: Notified) => ({ ...alert, status: 'resolved' })
+  const resolved = (alert: Notified) => ({ ...alert, status: 'resolved', endsAt: '2027-01-04T04:12:04+01:00' })
 
   it("has each firing alert's summary, description and links, and no steps of a resolved one", () => {
     const alerts = [resolved(down(1)), down(2)]
@@ -44,7 +44,7 @@ describe('a message', () => {
     expect(chatOf(alerts, cluster).text.split('\n')).toEqual([
       'A broker is down. Start broker 2.',
       'KafkaBrokerDown 2 https://s/ https://r',
-      'Resolved: KafkaBrokerDown 1 https://i',
+      'Resolved: KafkaBrokerDown 1 at 03:12:04 UTC https://i',
     ])
   })
 

@@ -12,6 +12,7 @@ interface Alert {
   readonly labels: Labels
   readonly annotations: Labels
   readonly startsAt: string
+  readonly endsAt?: string
 }
 
 export function faultsOf(messages: readonly Message[], cluster: string): readonly string[] {
@@ -80,7 +81,11 @@ function* notificationsOf(evaluations: Evaluations): Iterable<readonly Alert[]> 
     }
     const resolved = [...before]
       .filter(([key]) => !now.has(key))
-      .map(([, alert]): Alert => ({ ...alert, status: 'resolved' }))
+      .map(([, alert]): Alert => ({
+        ...alert,
+        status: 'resolved',
+        endsAt: new Date(index * intervalSeconds * 1_000).toISOString(),
+      }))
     if (resolved.length > 0 || now.size > before.size) yield [...now.values(), ...resolved]
     before = now
   }
