@@ -67,6 +67,7 @@ export interface SavedImpact extends ImpactPeriods {
   readonly areGroupsKnown: boolean
   /** The groups were unknown while `__consumer_offsets` took no writes. */
   readonly mayHaveMissedGroups?: boolean | undefined
+  readonly lackedOffsetsReplica?: true | undefined
   readonly latestRuns: readonly Run[]
   readonly longestRuns: readonly Run[]
   readonly events: readonly Event[]
@@ -221,6 +222,7 @@ export class ClientImpact {
   readonly #groups: Durations
   #areGroupsKnown: boolean
   #mayHaveMissedGroups: boolean
+  #lackedOffsetsReplica: true | undefined
   #span: Period | undefined
   /** Its `periods` lack the latest runs, whose ends may still be corrected. */
   #past: ImpactPeriods
@@ -237,6 +239,7 @@ export class ClientImpact {
     this.#groups = new Durations(saved?.groups)
     this.#areGroupsKnown = saved?.areGroupsKnown ?? false
     this.#mayHaveMissedGroups = saved?.mayHaveMissedGroups ?? false
+    this.#lackedOffsetsReplica = saved?.lackedOffsetsReplica
     this.#span = saved?.span
     this.#latestRuns = saved?.latestRuns ?? []
     this.#longestRuns = saved?.longestRuns ?? []
@@ -274,6 +277,7 @@ export class ClientImpact {
     }
     this.#areGroupsKnown ||= sample.groups !== undefined
     this.#mayHaveMissedGroups ||= sample.groups === undefined && sample.unwritable.has(offsetsTopic)
+    if (sample.lacksOffsetsReplica === true) this.#lackedOffsetsReplica = true
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
     this.#followRuns(sample, changes, dating)
     this.#followStretches(sample)
@@ -317,6 +321,7 @@ export class ClientImpact {
       moreTopics: this.#unwritable.count - topics.length,
       groups: groups.length > 0 || (this.#areGroupsKnown && !this.#mayHaveMissedGroups) ? groups : undefined,
       moreGroups: this.#groups.count - groups.length,
+      lackedOffsetsReplica: this.#lackedOffsetsReplica,
       runs: this.runs,
       ...this.#past,
       periods: periodsOf(this.#latestRuns, this.#past.periods),
@@ -333,6 +338,7 @@ export class ClientImpact {
       groups: this.#groups.save(),
       areGroupsKnown: this.#areGroupsKnown,
       mayHaveMissedGroups: this.#mayHaveMissedGroups,
+      lackedOffsetsReplica: this.#lackedOffsetsReplica,
       latestRuns: this.#latestRuns,
       longestRuns: this.#longestRuns,
       events: this.#events,

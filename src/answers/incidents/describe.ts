@@ -21,6 +21,7 @@ import {
   serversByKindText,
   serversWere,
 } from './loss-text.ts'
+import { failoverSlackMs } from './outcome.ts'
 import { testNote } from './older-records.ts'
 import {
   briefMs,
@@ -89,6 +90,8 @@ export function describeIncident(
     // A record of an earlier release may lack some of its periods.
     impactMs: Math.max(totalOf(periods) + unlistedMs, ...topics.map(({ unwritableMs }) => unwritableMs)),
     ending: endingOf(record, now, kind === 'maintenance' && !isTest),
+    failedOverAt: failedOverAt(record, until ?? now),
+    lackedOffsetsReplica: impact.lackedOffsetsReplica,
     consequences: consequencesOf(record),
     symptom: symptomOf(record),
   })
@@ -152,6 +155,14 @@ function testEvents({ notes, test, from }: IncidentRecord): readonly Event[] {
 /** No leader was elected for a broker that only the exporter missed. */
 const hasElection = (loss: Loss, record: IncidentRecord): boolean =>
   loss.electedAt !== undefined && howLost(loss, record).cause !== 'unconfirmed'
+
+/** The brokers must stay away for a while after their election, or a topic may have recovered through their return. */
+function failedOverAt(record: IncidentRecord, now: number): number | undefined {
+  const lost = record.losses.filter(({ kind }) => kind === 'broker')
+  if (lost.length === 0 || !lost.every((loss) => hasElection(loss, record))) return undefined
+  const at = Math.max(...lost.map(({ electedAt = 0 }) => electedAt))
+  return lost.every(({ backAt = now }) => backAt > at + 2 * failoverSlackMs) ? at : undefined
+}
 
 /** A loss counts the partitions of the whole cluster, so an election that ends several losses is told once. */
 function sharedElections(record: IncidentRecord): readonly Event[] {

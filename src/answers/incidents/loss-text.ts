@@ -112,9 +112,11 @@ function sessionEndText(member: LostMember): string {
 }
 
 export function electedText({ led = 0, leaderless = 0 }: LostMember): string {
-  return leaderless > 0
-    ? `${count(leaderless, 'partition')} ${leaderless === 1 ? 'stays' : 'stay'} offline: no leader can be elected yet`
-    : `${count(led, 'partition')} ${led === 1 ? 'has' : 'have'} a leader again`
+  const elected = led - leaderless
+  const again = `${count(elected, 'partition')} ${elected === 1 ? 'has' : 'have'} a leader again`
+  if (leaderless === 0) return again
+  const offline = `${count(leaderless, 'partition')} ${leaderless === 1 ? 'stays' : 'stay'} offline: no leader can be elected yet`
+  return elected > 0 ? `${again}, and ${offline}` : offline
 }
 
 /** A point on the timeline of a failover. It is left out if its time is undefined. */

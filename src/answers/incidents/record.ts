@@ -108,6 +108,8 @@ export interface ImpactRecord extends ImpactPeriods {
   /** undefined: the consumer groups were not known. */
   readonly groups?: readonly GroupImpact[] | undefined
   readonly moreGroups: number
+  /** `__consumer_offsets` took no writes, and had only one replica. */
+  readonly lackedOffsetsReplica?: true | undefined
   /** The longest run of each severity. */
   readonly runs: readonly Run[]
   readonly events: readonly Event[]

@@ -2,6 +2,7 @@
  * Reads from the state what matters to an incident at one moment: who is affected, whether something is wrong, and
  * whether the recovery is proven. Takes no time per partition or topic, because it runs several times a second.
  */
+import { offsetsTopic } from '../../model/facts/groups.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { decidesFailover, type Server } from '../../engine/subjects/quorum/metadata-mode.ts'
@@ -14,6 +15,7 @@ import {
   isQuorumStillLost,
 } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
+import { hasOneOffsetsReplica } from '../../engine/questions/groups/internal-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import { isDoubted, isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
 import { allServers } from '../../engine/tracking/failovers/servers.ts'
@@ -37,6 +39,8 @@ export interface Sample {
   readonly unreadable: AffectedByName
   /** undefined: unknown. */
   readonly groups: AffectedByName | undefined
+  /** `__consumer_offsets` takes no writes, and has only one replica. */
+  readonly lacksOffsetsReplica?: boolean
   /** One for each process. */
   readonly servers: readonly Server[]
   /** The quorums that Kafka needs. */
@@ -105,6 +109,7 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
     unwritable: unwritable?.open ?? nothingAffected,
     unreadable: unreadable?.open ?? nothingAffected,
     groups,
+    lacksOffsetsReplica: unwritable?.open.has(offsetsTopic) === true && hasOneOffsetsReplica(state),
     servers,
     quorums,
     counts,

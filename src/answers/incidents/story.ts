@@ -18,6 +18,7 @@ import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { causeKinds, type Cause } from './cause-kinds.ts'
 import type { ConsequenceKind } from './cause-traits.ts'
 import { extentOf, extentText, peakText } from './extent.ts'
+import { maxNameLength, outcomeOf, wholeShare } from './outcome.ts'
 import { hostLostWithinMs, lengthOf, type Period, type Run } from './record.ts'
 
 /** A state of the whole cluster that a cause brought about. */
@@ -60,6 +61,9 @@ export interface StoryFacts extends Pick<
   readonly consequences?: readonly Consequence[] | undefined
   /** How many partitions took no writes at each time. The topics have only their peaks. */
   readonly stretches?: readonly Run[] | undefined
+  /** When Kafka had elected new leaders in place of the lost brokers, if the impact went on after that. */
+  readonly failedOverAt?: number | undefined
+  readonly lackedOffsetsReplica?: boolean | undefined
   /** Why an interruption may have been missed, as a clause. */
   readonly blindSpot?: string | undefined
 }
@@ -78,11 +82,42 @@ export function tellStory(facts: StoryFacts): Story {
     category: categoryOf(withImpact),
     title: titleOf(byHost),
     summary,
+    outcome: outcomeOf({ ...withImpact, failoverMs: failoverMsOf(facts), isOngoing: ending.kind === 'ongoing' }),
+    hasLostQuorum: facts.consequences?.some(({ kind }) => kind === 'quorum_lost'),
     causes,
     ending,
     impactPeriods,
     impactMs,
   }
+}
+
+/** Only one observed failure has a time of failover. An unclean election is none. */
+function failoverMsOf({
+  kind,
+  isTest,
+  causes,
+  ending,
+  failedOverAt,
+  dataLoss,
+  isLowerBound,
+}: StoryFacts): number | undefined {
+  const at = ending.kind === 'failover' ? ending.at : failedOverAt
+  const mayHaveLoss = dataLoss.state === 'lost' || dataLoss.isSuspected === true
+  const [first] = causes
+  if (at === undefined || first === undefined || mayHaveLoss || isLowerBound) return undefined
+  return (kind === 'outage' || isTest === true) && isOneFailure(causes) ? at - first.at : undefined
+}
+
+function isOneFailure(causes: readonly Cause[]): boolean {
+  const [first] = causes
+  return (
+    first !== undefined &&
+    first.isStartUnseen !== true &&
+    causes.every(
+      (cause) =>
+        causeKinds[cause.kind].about === 'lost_server' && cause.isRepeated !== true && isTogether(first, cause),
+    )
+  )
 }
 
 /** Servers that were lost with their host are reported as that host, at the time of the first of them. */
@@ -133,19 +168,13 @@ function categoryOf({
   dataLoss,
   consequences = [],
 }: FactsWithImpact): Category {
-  const [first] = causes
   if (kind === 'maintenance' && isTest === true) return 'failover_test'
   const isRoutine =
     ending.kind === 'failover' &&
     impactMs <= maxFailoverMs &&
     dataLoss.state !== 'lost' &&
     consequences.every((consequence) => consequence.kind === 'under_min_isr') &&
-    first !== undefined &&
-    first.isStartUnseen !== true &&
-    causes.every(
-      (cause) =>
-        causeKinds[cause.kind].about === 'lost_server' && cause.isRepeated !== true && isTogether(first, cause),
-    )
+    isOneFailure(causes)
   return kind === 'outage' && isRoutine ? 'failover' : kind
 }
 
@@ -239,15 +268,10 @@ function availabilityClause(facts: FactsWithImpact): string {
   return `Clients ${verb} for ${duration}${periods}${isOngoing ? ' so far' : ''}${effects === '' ? '' : `: ${effects}`}`
 }
 
-const maxNameLength = 80
-
 /**
- * The effects of one failure end a few polls apart, so this share counts as the whole. Of an impact of 20 s, 18 s need
- * no remark, 15 s are "most" and 10 s are "part". The value is a choice, and affects only the wording.
+ * A share of the whole impact: of 20 s, 18 s need no remark, 15 s are "most" and 10 s are "part". A report's tables have
+ * the duration of each topic and group.
  */
-const wholeShare = 0.9
-
-/** A share of the whole impact. A report's tables have the duration of each topic and group. */
 function shareText(ms: number, facts: FactsWithImpact): string {
   const { impactMs } = facts
   if (ms >= wholeShare * impactMs) return ''

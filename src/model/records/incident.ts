@@ -72,6 +72,13 @@ export interface Story {
   readonly title: string
   /** Three complete sentences: what clients suffered and for how long, what caused it, and what ended it. */
   readonly summary: { readonly impact: string; readonly cause: string; readonly end: string }
+  /**
+   * What failed over and how fast, and then what took longer, each with its own duration. Absent unless topics failed
+   * over, or groups or internal topics were affected for longer than any user topic.
+   */
+  readonly outcome?: string | undefined
+  /** The quorum was lost during the incident. */
+  readonly hasLostQuorum?: boolean | undefined
   /** The faults in the order in which they were seen, without their symptoms. Empty: the cause is not known. */
   readonly causes: readonly Cause[]
   readonly ending: Ending

@@ -1,10 +1,11 @@
-/** Says what clients suffered in an incident, without amounts. The figures beside this sentence have them. */
+/** Says what clients suffered in an incident. It has amounts only where the figures beside it would mislead. */
 import type { Incident } from '../../model/records/incident.ts'
 import { count, fullList, truncate } from '../../model/text/text.ts'
 
 /** For an incident with an impact on clients. */
 export function effectText(incident: Incident): string {
-  const { topics, groups = [] } = incident
+  const { topics, groups = [], outcome } = incident
+  if (outcome !== undefined) return outcome
   const isOngoing = incident.origin === 'exporter' && incident.impactPeriods.some(({ until }) => until === undefined)
   const [were, had, stopped] = isOngoing ? ['have been', 'have had', 'stops'] : ['were', 'had', 'stopped']
   if (topics.length === 0) return groups.length > 0 ? `Consumer groups ${were} blocked.` : `Clients ${were} affected.`

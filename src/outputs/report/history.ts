@@ -5,7 +5,15 @@ import { count, records } from '../../model/text/text.ts'
 import { effectText } from './effects.ts'
 import { badgesOf } from './html.ts'
 import { sentence } from './sentence.ts'
-import { categories, impactText, isImpactUnknown, lengthText, type ReportOptions } from './summary.ts'
+import {
+  categories,
+  categoryNameOf,
+  impactText,
+  isImpactUnknown,
+  isWithoutFailover,
+  lengthText,
+  type ReportOptions,
+} from './summary.ts'
 import { dateText, dayMs, momentText, utc } from './time.ts'
 
 export interface ListOptions extends ReportOptions {
@@ -42,7 +50,7 @@ export function incidentList(incidents: readonly Incident[], now: number, { href
   return markup`<ol class="ir-rows ir-list">\n${rows}</ol>`
 }
 
-/** What an incident cost, in one line. It has no duration, because the duration of the impact stands beside it. */
+/** What an incident cost, in one line. The duration of the impact stands beside it. */
 export function outcomeOf(incident: Incident): string {
   const { dataLoss, impact } = incident
   const sentences: string[] = []
@@ -79,17 +87,19 @@ function dayCell(day: number, incidents: readonly Incident[], { hrefOf, recorded
     const text = `${date}: ${isRecorded ? 'no incident recorded' : 'no record'}`
     return markup`<span class="strip-${isRecorded ? 'calm' : 'unrecorded'}" role="img" title="${text}"></span>`
   }
-  const { name, tone, symbol } = categories[worst.category]
+  const { tone, symbol } = categories[worst.category]
   const more = incidents.length > 1 ? `, and ${count(incidents.length - 1, 'more incident')}` : ''
-  const text = `${date}: ${name}. ${worst.title}${more}`
+  const text = `${date}: ${categoryNameOf(worst)}. ${worst.title}${more}`
   return markup`<a class="strip-${tone}" href="${hrefOf(worst)}" title="${text}" aria-label="${text}">${symbol}</a>`
 }
 
 /** Doubles as the legend of the symbols. */
 function totalsOf(incidents: readonly Incident[], { recordedSince }: StripOptions): string {
   const totals = [...totalTexts].flatMap(([category, textOf]) => {
-    const number = incidents.filter((incident) => incident.category === category).length
-    return number === 0 ? [] : [`${categories[category].symbol} ${textOf(number)}`.replaceAll(' ', '\u00a0')]
+    const same = incidents.filter((incident) => incident.category === category)
+    const lost = same.filter(isWithoutFailover).length
+    const texts = [lost > 0 && `${lost} with a lost quorum`, same.length > lost && textOf(same.length - lost)]
+    return texts.flatMap((text) => (text ? [`${categories[category].symbol} ${text}`.replaceAll(' ', '\u00a0')] : []))
   })
   if (totals.length > 0) return totals.join(' · ')
   return `No incident recorded${recordedSince === undefined ? '' : ` since ${momentText(recordedSince, utc)}`}`

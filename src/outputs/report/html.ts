@@ -10,6 +10,7 @@ import {
   briefOf,
   briefText,
   categories,
+  categoryNameOf,
   chronologyOf,
   downtimeOf,
   figuresOf,
@@ -69,9 +70,9 @@ export function incidentHtml(incident: Incident, now: number, options: HtmlOptio
 
 /** The category of an incident, and whether it can still change. */
 export function badgesOf(incident: Incident): Html {
-  const { name, tone, symbol } = categories[incident.category]
+  const { tone, symbol } = categories[incident.category]
   const open = openText(incident)
-  return markup`<span class="ir-badge ir-${tone}" data-symbol="${symbol}">${name}</span>${open !== undefined && markup` <span class="ir-badge ir-open">${open}</span>`}`
+  return markup`<span class="ir-badge ir-${tone}" data-symbol="${symbol}">${categoryNameOf(incident)}</span>${open !== undefined && markup` <span class="ir-badge ir-open">${open}</span>`}`
 }
 
 type Part = Html | false

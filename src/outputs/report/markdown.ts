@@ -7,7 +7,7 @@ import {
   bookkeepingTitle,
   briefOf,
   briefText,
-  categories,
+  categoryNameOf,
   chronologyOf,
   downtimeOf,
   figuresOf,
@@ -76,7 +76,7 @@ const tableOf = (header: readonly string[], rows: readonly (readonly string[])[]
 function summaryOf(incident: Incident, now: number, zone: TimeZone, cluster: string | undefined): string {
   const origin = incident.origin === 'logs' ? 'reconstructed from log files' : 'recorded by kafka-ha-exporter'
   const statements = [
-    { name: categories[incident.category].name, text: `${periodOf(incident, zone)}.` },
+    { name: categoryNameOf(incident), text: `${periodOf(incident, zone)}.` },
     ...statementsOf(incident, now, zone, cluster),
     { name: 'Source', text: `Incident ${incident.id}, ${origin}.` },
   ]

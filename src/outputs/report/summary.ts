@@ -46,10 +46,19 @@ export const categories: Readonly<Record<Category, CategoryLook>> = {
   maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
 }
 
-/** The story with all its amounts, for plain text that has no figures beside it. */
-export const openingOf = ({ summary }: Incident): readonly string[] => [summary.impact, summary.cause, summary.end]
+/** Without a quorum nothing fails over, which is worse than its category says. */
+export const isWithoutFailover = ({ category, hasLostQuorum }: Incident): boolean =>
+  category === 'reduced_redundancy' && hasLostQuorum === true
 
-/** The summary below a report's figures. It repeats none of their amounts, so that it stays short in a long outage. */
+export const categoryNameOf = (incident: Incident): string =>
+  isWithoutFailover(incident) ? 'Quorum lost' : categories[incident.category].name
+
+/** The story with all its amounts, for plain text that has no figures beside it. */
+export function openingOf({ outcome, summary }: Incident): readonly string[] {
+  return [...(outcome === undefined ? [] : [outcome]), summary.impact, summary.cause, summary.end]
+}
+
+/** The summary below a report's figures. It stays short in a long outage. */
 export function briefOf(incident: Incident): readonly string[] {
   const { impact, cause, end } = incident.summary
   return [incident.impactMs > 0 ? effectText(incident) : impact, cause, end]

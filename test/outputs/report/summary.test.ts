@@ -71,7 +71,7 @@ it.each<[string, Partial<Incident>, string]>([
   ],
   [
     'reads went on',
-    { topics: [{ ...topicImpact('a', 9), unreadableMs: 0 }] },
+    { topics: [{ ...topicImpact('a', 9), unreadableMs: 0 }], groups: [] },
     'Writes with acks=all to a were interrupted.',
   ],
   ['only groups', { topics: [] }, 'Consumer groups were blocked.'],

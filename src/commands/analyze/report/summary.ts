@@ -2,7 +2,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Incident } from '../../../model/records/incident.ts'
 import { count, truncate } from '../../../model/text/text.ts'
-import { categories, lengthText, measuredText, openingOf } from '../../../outputs/report/summary.ts'
+import { categoryNameOf, lengthText, measuredText, openingOf } from '../../../outputs/report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { decimalBytesText } from '../wording.ts'
 import type { Report } from './report.ts'
@@ -16,15 +16,15 @@ const rowsOf = (lines: readonly string[]): number =>
 
 /** `outage: 2, maintenance: 1` */
 export const tallyText = ({ incidents }: Report): string =>
-  [...groupBy(incidents, ({ incident }) => categories[incident.category].name)]
+  [...groupBy(incidents, ({ incident }) => categoryNameOf(incident))]
     .map(([name, { length }]) => `${name.toLowerCase()}: ${length}`)
     .join(', ')
 
 export function headingOf(incident: Incident, { clock, logsEndAt }: Report): string {
-  const { from, until, category, title } = incident
+  const { from, until, title } = incident
   const end = until === undefined ? 'the end of the logs' : clock.seconds(until)
   const length = (until ?? logsEndAt) > from ? ` (${lengthText(incident, incident, logsEndAt)})` : ''
-  return `${categories[category].name}, ${clock.seconds(from)} to ${end}${length}: ${title}`
+  return `${categoryNameOf(incident)}, ${clock.seconds(from)} to ${end}${length}: ${title}`
 }
 
 /** One line of a list of incidents. */
@@ -33,7 +33,7 @@ export function entryOf(incident: Incident, { clock }: Report): string {
   const unseen = incident.isLowerBound && category !== 'maintenance' ? ', effect on clients not known' : ''
   const doubt = dataLoss.isSuspected === true ? ', records may be lost' : ''
   const impact = impactMs === 0 ? unseen : `, clients affected for ${measuredText(impactMs, incident)}`
-  return `${categories[category].name}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : doubt}${impact}: ${title}`
+  return `${categoryNameOf(incident)}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : doubt}${impact}: ${title}`
 }
 
 /** Empty if every error was recognized. */

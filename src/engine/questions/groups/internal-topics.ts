@@ -5,6 +5,7 @@
 import { highestMinIsr, minReplicationFactor, type BrokerConfig } from '../../../model/facts/configs.ts'
 import { shareStateTopic } from '../../../model/facts/coordinators.ts'
 import { offsetsTopic } from '../../../model/facts/groups.ts'
+import { listLength } from '../../../model/helpers/int-lists.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
 import { transactionTopic } from '../../../model/facts/transactions.ts'
 import type { Situation } from '../../situation.ts'
@@ -100,4 +101,12 @@ export function misconfiguredTopics(
 ): { readonly names: readonly string[]; readonly topics: readonly UnusableTopic[] } | undefined {
   const topics = unusableTopics(situation).filter(({ cause }) => cause !== 'brokers_down')
   return topics.length === 0 ? undefined : { names: topics.map(({ topic }) => topic), topics }
+}
+
+/** Whether no partition of `__consumer_offsets` has a second replica, so that none can fail over. */
+export function hasOneOffsetsReplica({ judgement: { partitions } }: Situation): boolean {
+  const topic = partitions && topicsByName(partitions.layout).get(offsetsTopic)
+  if (partitions === undefined || topic === undefined) return false
+  const rows = Array.from({ length: topic.count }, (_, index) => topic.first + index)
+  return rows.every((row) => listLength(partitions.replicas, row) === 1)
 }

@@ -4,7 +4,7 @@ import { markup, type Html, type HtmlValue } from '../../../../model/text/html.t
 import type { Incident } from '../../../../model/records/incident.ts'
 import { durationText } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
-import { categories } from '../../../report/summary.ts'
+import { categoryNameOf } from '../../../report/summary.ts'
 import { legendOf, stateNames, stripSvg } from '../../../report/timeline.ts'
 import { statesByRank } from '../../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../../../answers/status/fleet.ts'
@@ -59,7 +59,7 @@ ${figure('brokers', brokers && brokerCount(brokers, toleratedFailures))}${figure
 
 function recentLine(incident: Incident, now: number, root: string): Html {
   const ago = durationText(Math.max(1, Math.round((now - (incident.until ?? now)) / 1_000)))
-  return markup`<a href="${root}${incidentHref(incident)}">${categories[incident.category].name}</a> ${sentence(ago)} ago`
+  return markup`<a href="${root}${incidentHref(incident)}">${categoryNameOf(incident)}</a> ${sentence(ago)} ago`
 }
 
 /** Not every problem has a step. Its advice is then all there is to do. */
