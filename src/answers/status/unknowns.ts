@@ -1,4 +1,5 @@
 /** The wording of the faults that consist in a missing fact. */
+import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import type { OverLimit } from '../../model/source-status.ts'
@@ -78,8 +79,9 @@ export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writ
   const { omitted } = detail
   const unread = omitted === undefined ? leaders : subjectOf(omitted, omitted.includes).text
   const unwatched = omitted === undefined ? unwatchedText(state, silent) : ''
+  const others = (countFailingWrites(state) ?? 0) > 0 ? ' to the other partitions' : ''
   const wording = {
-    text: `Not known whether writes succeed: the exporter cannot read the offsets of ${unread}.${unwatched}`,
+    text: `Not known whether writes${others} succeed: the exporter cannot read the offsets of ${unread}.${unwatched}`,
     advice:
       omitted === undefined
         ? `Check the disk and the request queue of ${leaders}.`

@@ -99,8 +99,8 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   const { text, count } = subjectOf(health, isCounted, { withTotal: true })
   if (count === 0) return undefined
   const [subject, has, takes] = count === 1 ? [capitalize(text), 'has', 'takes'] : [capitalize(text), 'have', 'take']
-  const end =
-    isInternal && stalledGroups.some(({ cause }) => cause === 'unwritable') ? ', which stalls consumer groups.' : '.'
+  const stalls = isInternal ? ', which stalls consumer groups.' : '; consumer groups are stalled too.'
+  const end = stalledGroups.some(({ cause }) => cause === 'unwritable') ? stalls : '.'
   if (areAll('leaderless')) return `${subject} ${has} no leader${end}`
   if (areAll('leaderless', 'unreachable_leader')) return `${subject} ${has} no reachable leader${end}`
   if (areAll('under_min_isr')) return `Writes with acks=all are rejected by ${text} (under min ISR)${end}`

@@ -6,6 +6,7 @@ import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import { wordCount } from '../../../src/model/text/text.ts'
 import { dead, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { groupsOf } from '../../../testbed/scenes/consumer-groups.ts'
 import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
@@ -73,6 +74,27 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     ] as const
     for (const [, text] of texts) expect(wordCount(text)).toBeLessThan(280)
     await expect(wordingOf(texts)).toMatchFileSnapshot('__snapshots__/lost-nodes.txt')
+  })
+
+  it('keeps the stalled groups in the headline when a second broker fails', () => {
+    const store = oneLost('refused')
+    const known = Array.from({ length: 9 }, (_, i) => `group-${i}`)
+    store.receives('groups', groupsOf([], store.now.mono, { knownIds: known }))
+    expect(statusIn(store).summary).toContain('which stalls consumer groups')
+    store
+      .pass(1_000)
+      .receives('liveness', answering([3]))
+      .receives('topology', metadata([3]))
+    expect(statusIn(store).summary).toMatch(/^Partition test-topic-2 has no leader; consumer groups are stalled too/)
+  })
+
+  it('doubts only the writes that are not known to fail', () => {
+    const store = twoLost('timeout')
+    for (let i = 0; i < 60; i++) {
+      store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: survivor }))
+      store.receives('topology', metadata([2, 3])).receives('zookeeper', onBrokerHosts(dead(), dead(), notServing))
+    }
+    expect(textIn(store)).toContain('Not known whether writes to the other partitions succeed')
   })
 
   it("keeps its words when a probe's error code changes", () => {
