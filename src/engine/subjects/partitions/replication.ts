@@ -49,13 +49,12 @@ export function judgeReplication(
     const removed = isCanary ? listOf(replicas, row).filter(isRemoved).length : 0
     if (removed > 0) counts.removed += listOf(offline, row).filter(isRemoved).length
     const all = listLength(replicas, row) - removed
-    if (inSync < all) {
-      if (adding.size === 0 || inSync < countedReplicas(partitions, row, adding) - removed) counts.under++
-      if (inSync === 1) counts.single++
-    }
+    const isUnder = inSync < all && (adding.size === 0 || inSync < countedReplicas(partitions, row, adding) - removed)
+    if (isUnder) counts.under++
+    if (inSync === 1 && inSync < all) counts.single++
     const needed = neededInSync(minIsr, partitions, row)
     if (inSync < needed && !isCanary) counts.underMin++
-    if (inSync === needed && inSync < all) counts.atMin++
+    if (inSync === needed && isUnder) counts.atMin++
     const leaderId = leader[row] ?? -1
     if (leaderId >= 0 && !isPreferred(partitions, row)) counts.notPreferred++
     if (leaderId >= 0 && !listHas(replicas, row, leaderId)) counts.notReplica++

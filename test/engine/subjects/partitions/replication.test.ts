@@ -106,6 +106,14 @@ describe('judgeReplication', () => {
     expect(underReplicated).toBe(expected)
   })
 
+  it.each([
+    ['is being added', [3], 0],
+    ['has left the ISR', [], 1],
+  ])('at min ISR, if the third replica %s', (_, adding, atMinIsr) => {
+    const topics = { b: [{ leader: 1, replicas: [3, 1, 2], isr: [1, 2] }] }
+    expect(counted(topics, new Map([[0, adding]]))).toMatchObject({ atMinIsr, underReplicated: atMinIsr })
+  })
+
   it("omits the min ISR counts if any topic's min.insync.replicas is unknown", () => {
     const topics = { a: [{ leader: 1, replicas: [1, 2], isr: [1] }], z: [{ leader: 1, replicas: [1] }] }
     expect(counted(topics)).toMatchObject({ underMinIsr: undefined, atMinIsr: undefined, singleIsr: 1 })
