@@ -88,7 +88,7 @@ function margins(): AnyPanel {
       ...half,
       title: 'Broker failure margin',
       description:
-        'Broker failures tolerated in the worst case before a partition goes offline or rejects acks=all writes. Below 0, that has already happened. Topics that never tolerate a failure are ignored.',
+        'Broker failures tolerated in the worst case before a partition goes offline or rejects acks=all writes. Below 0, that has already happened. Unlike on the overview, partitions that never tolerate a failure are ignored.',
       queries: [
         [until('leader'), 'until partitions go offline'],
         [until('acks_all'), 'until writes are rejected'],

@@ -5,7 +5,7 @@ import { page } from './frame.ts'
 import { alerts, brokersDown, failureMargin, serves, unavailablePartitions, verdictNow } from './overview.ts'
 import { clusterTitles, list, margin, redFromOne, total } from './panels.ts'
 import type { AnyPanel, Colours, Texts } from './panels.ts'
-import { memory, on, over, unfiltered } from './queries.ts'
+import { memory, notKnown, on, over, unfiltered } from './queries.ts'
 
 export function fleet(): Dashboard {
   return page({
@@ -33,11 +33,11 @@ or kafka_ha_cluster_configured unless on (job, namespace, kafka_cluster) kafka_h
 const verdict = unfiltered(verdictNow)
 const failing = verdicts.indexOf('records_lost')
 /** The table sorts by values. An unknown cluster may be down, so it comes right after those that are failing. */
-const [noExporter, notKnown] = [failing - 0.25, failing - 0.5]
+const [noExporter, noVerdict] = [failing - 0.25, failing - 0.5]
 const rank = `${verdict}
-or ${notKnown} + 0 * ${over('max', [], 'kafka_ha_cluster_reachable')}
+or ${noVerdict} + 0 * ${over('max', [], 'kafka_ha_cluster_reachable')}
 or ${noExporter} + 0 * ${known}`
-const rankTexts: Texts = { ...serves, [noExporter]: ['NO EXPORTER', 'red'], [notKnown]: ['NOT KNOWN', 'orange'] }
+const rankTexts: Texts = { ...serves, [noExporter]: ['NO EXPORTER', 'red'], [noVerdict]: ['NOT KNOWN', 'orange'] }
 
 function totals(): readonly AnyPanel[] {
   const tile = (title: string, description: string, count: string, colours: Colours): AnyPanel =>
@@ -75,13 +75,14 @@ function totals(): readonly AnyPanel[] {
 
 function clusters(): AnyPanel {
   // Every query has every row. Grafana merges tables by their common labels, so a query that lacked a label would mix up clusters.
-  const column = (vector: string, otherwise = 'NaN'): string => `${unfiltered(vector)}\nor ${otherwise} * ${known}`
+  const column = (vector: string, otherwise = notKnown): string =>
+    `${unfiltered(vector)}\nor ${otherwise} + 0 * ${known}`
   const alertCount = (severity: string): string =>
     column(
       over('count', [], `${firing(`alertname=~"Kafka.+", severity="${severity}"`)} and ${on()} (${remembered})`),
-      '0',
+      0,
     )
-  const texts: Texts = { NaN: ['-', 'text'] }
+  const texts: Texts = { [notKnown]: ['-', 'text'] }
   return list({
     width: 24,
     height: 15,

@@ -7,6 +7,7 @@ import {
   clusterTitles,
   duration,
   graph,
+  grey,
   list,
   margin,
   noneIsGood,
@@ -20,7 +21,7 @@ import {
   type Texts,
   type Tile,
 } from './panels.ts'
-import { maxOf, minOf, ofJob, on, over, scraped, select, untilThen, worstOf } from './queries.ts'
+import { maxOf, minOf, notCurrent, ofJob, on, over, scraped, select, untilThen, worstOf } from './queries.ts'
 import { quorumTile } from './quorum-tile.ts'
 import { nextSteps } from './steps.ts'
 
@@ -33,6 +34,7 @@ export function overview(): Dashboard {
       {
         panels: [
           serving(),
+          exporters(),
           ...partitionTiles(),
           ...clusterTiles(),
           nextSteps(),
@@ -78,11 +80,13 @@ export const unavailablePartitions = maxOf('kafka_ha_unavailable_partitions')
 export const brokersDown = maxOf('kafka_ha_down_brokers')
 const stalledWrites = maxOf('kafka_ha_stalled_write_partitions')
 const hasQuorum = minOf('kafka_ha_quorum_available', 'kind')
-/** The last metadata stays valid for some seconds after the last broker has died. */
-const whileReachable = (family: string): string =>
-  over('max', [], `${select(family)} and ${ofJob('kafka_ha_cluster_reachable')} == 1`)
-const underMinIsr = whileReachable('kafka_ha_under_min_isr_partitions')
-const spare = select('kafka_ha_broker_failure_margin', 'scope="redundant"')
+const whileCurrent = (family: string): string => `${select(family)} and ${ofJob('kafka_ha_metadata_current')} == 1`
+/** A count from Kafka's metadata. Frozen metadata still gives 0. */
+const ofMetadata = (family: string): string =>
+  over('max', [], `${whileCurrent(family)}\nor ${notCurrent} + (${select('kafka_ha_metadata_current')} == 0)`)
+const ifFrozen: Texts = { [notCurrent]: ['not current', grey] }
+const underMinIsr = over('max', [], whileCurrent('kafka_ha_under_min_isr_partitions'))
+const spare = select('kafka_ha_broker_failure_margin', 'scope="all"')
 /** While min ISR is unknown there is no margin for writes, and the one for leaders alone would promise too much. */
 export const failureMargin = over(
   'min',
@@ -90,10 +94,13 @@ export const failureMargin = over(
   `${spare} <= 0\nor ${spare} and ${on('instance')} ${ofJob('kafka_ha_under_min_isr_partitions')}`,
 )
 
+/** The tiles stand in four columns of width 5, and one of this width. */
+const lastColumn = 4
+
 function serving(): AnyPanel {
   return verdict(
     {
-      width: 6,
+      width: 24 - lastColumn,
       height: 4,
       title: 'Is Kafka serving?',
       description:
@@ -106,12 +113,11 @@ function serving(): AnyPanel {
 }
 
 function partitionTiles(): readonly AnyPanel[] {
-  const small = { width: 4, height: 4 }
+  const small = { width: 5, height: 3 }
   return [
     verdict(
       {
         ...small,
-        width: 3,
         title: 'Unavailable',
         description:
           'Partitions that are offline, or whose leader is unreachable. Clients can neither read nor write them.',
@@ -123,14 +129,13 @@ function partitionTiles(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
-        width: 3,
         title: 'Leaderless',
         description:
-          'Offline partitions: Kafka reports no leader. A dead leader stays listed until the failover, and counts only as unavailable.',
+          'Offline partitions: Kafka reports no leader. Not current: Kafka still lists a dead broker, or nothing fails over.',
         more: 'kafka-ha-brokers',
-        queries: [[whileReachable('kafka_ha_leaderless_partitions'), '']],
+        queries: [[ofMetadata('kafka_ha_leaderless_partitions'), '']],
       },
-      { colours: noneIsGood },
+      { texts: ifFrozen, colours: noneIsGood },
     ),
     verdict(
       {
@@ -138,9 +143,9 @@ function partitionTiles(): readonly AnyPanel[] {
         title: 'Under min ISR',
         description: 'Partitions with fewer in-sync replicas than min.insync.replicas. They reject acks=all writes.',
         more: 'kafka-ha-brokers',
-        queries: [[underMinIsr, '']],
+        queries: [[ofMetadata('kafka_ha_under_min_isr_partitions'), '']],
       },
-      { colours: noneIsGood },
+      { texts: ifFrozen, colours: noneIsGood },
     ),
     verdict(
       {
@@ -156,13 +161,15 @@ function partitionTiles(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
+        width: lastColumn,
         title: 'Under-replicated',
         description:
-          'Partitions with replicas outside the ISR. Without a quorum the ISR cannot shrink, so this number does not rise.',
+          'Partitions with replicas outside the ISR. Not current: Kafka still lists a dead broker, or nothing fails over.',
         more: 'kafka-ha-brokers',
-        queries: [[whileReachable('kafka_ha_under_replicated_partitions'), '']],
+        queries: [[ofMetadata('kafka_ha_under_replicated_partitions'), '']],
       },
       {
+        texts: ifFrozen,
         colours: [
           ['green', 0],
           ['orange', 1],
@@ -173,7 +180,7 @@ function partitionTiles(): readonly AnyPanel[] {
 }
 
 function clusterTiles(): readonly AnyPanel[] {
-  const small = { width: 4, height: 3 }
+  const small = { width: 5, height: 3 }
   return [
     verdict(
       {
@@ -201,15 +208,14 @@ function clusterTiles(): readonly AnyPanel[] {
         ...small,
         title: 'Broker margin',
         description:
-          'Broker failures tolerated in the worst case, with every partition online and accepting acks=all writes. Topics that never tolerate a failure are ignored.',
+          'Broker failures tolerated in the worst case, with every partition online and accepting acks=all writes. A partition with one replica tolerates none.',
         more: 'kafka-ha-brokers',
         queries: [[failureMargin, '']],
       },
       { texts: margin, colours: [['green', 0]] },
     ),
     quorumTile({ ...small, more: 'kafka-ha-quorum' }),
-    controller({ ...small, more: 'kafka-ha-quorum' }),
-    exporters(),
+    controller({ ...small, width: lastColumn, more: 'kafka-ha-quorum' }),
   ]
 }
 
@@ -229,8 +235,8 @@ export function controller(place: Pick<Tile, 'width' | 'height' | 'more'>): AnyP
 function exporters(): AnyPanel {
   return total(
     {
-      width: 4,
-      height: 3,
+      width: lastColumn,
+      height: 4,
       title: 'Exporters',
       description: 'Whether Prometheus can scrape all selected exporters that are still among its targets.',
       more: 'kafka-ha-exporter',

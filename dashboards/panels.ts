@@ -6,7 +6,7 @@ import * as stat from '@grafana/grafana-foundation-sdk/stat'
 import * as statetimeline from '@grafana/grafana-foundation-sdk/statetimeline'
 import * as table from '@grafana/grafana-foundation-sdk/table'
 import * as timeseries from '@grafana/grafana-foundation-sdk/timeseries'
-import { identity, orNotKnown } from './queries.ts'
+import { identity, notKnown, orNotKnown } from './queries.ts'
 
 export const datasource = { type: 'prometheus', uid: '${datasource}' }
 /** It ends each legend, so that cutting it off costs nothing if there is only one cluster. */
@@ -34,8 +34,10 @@ export interface Tile {
   readonly more?: string
 }
 
+/** For what is unknown. Grafana gives a missing value the colour of the lowest threshold, so that must be this one. */
+export const grey = '#6b6f7a'
 /** Blue is only for maintenance. */
-type Colour = 'green' | 'dark-green' | 'light-green' | 'orange' | 'red' | 'blue' | 'text'
+type Colour = 'green' | 'dark-green' | 'light-green' | 'orange' | 'red' | 'blue' | 'text' | typeof grey
 /** The lower bound of each colour. An unknown value gets none of these colours. */
 export type Colours = readonly (readonly [colour: Colour, from: number])[]
 
@@ -45,8 +47,6 @@ export const noneIsGood: Colours = [
 ]
 /** In a table, most numbers are 0, so only the other numbers are coloured. */
 export const redFromOne: Colours = [['red', 1]]
-/** Grafana gives a missing value the colour of the lowest threshold, so that colour must be grey and not green. */
-const unknown = '#6b6f7a'
 /** Grafana's unit for a duration in hours, minutes and seconds. */
 export const duration = 'dtdhms'
 
@@ -65,23 +65,27 @@ export interface Look {
   readonly colours?: Colours
 }
 
+const unknownText = 'not known'
+
+/** A neutral number gets no background colour, because it would be the brightest tile on the dashboard. */
+const isJudgedBy = ({ texts, colours }: Look): boolean => texts !== undefined || colours !== undefined
+
 /** A tile with one number or word per series. */
 export function verdict(tile: Tile & { readonly queries: readonly Query[] }, look: Look) {
   // Grafana shows cluster names only if there are two values. Without a placeholder for an unknown cluster, another's green would pass for both.
   const queries = tile.queries.map(([expression, legend]): Query => [`${expression}\n${orNotKnown}`, legend])
-  return total({ ...tile, queries }, look)
+  const texts: Texts = { ...look.texts, [notKnown]: [tile.emptyText ?? unknownText, grey] }
+  return total({ ...tile, queries }, { ...look, texts }, isJudgedBy(look))
 }
 
 /** A tile without a placeholder for each cluster, for a number about all clusters. */
-export function total(tile: Tile & { readonly queries: readonly Query[] }, look: Look) {
-  // A neutral number gets no background colour, because it would be the brightest tile on the dashboard.
-  const isJudged = look.texts !== undefined || look.colours !== undefined
+export function total(tile: Tile & { readonly queries: readonly Query[] }, look: Look, isJudged = isJudgedBy(look)) {
   const panel = new stat.PanelBuilder()
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(['lastNotNull']))
     .colorMode(isJudged ? common.BigValueColorMode.Background : common.BigValueColorMode.None)
     .graphMode(common.BigValueGraphMode.None)
     .textMode(tile.queries.length > 1 ? common.BigValueTextMode.ValueAndName : common.BigValueTextMode.Auto)
-  return withQueries(finish(panel, tile, look, isJudged ? unknown : 'text'), tile.queries, 'instant')
+  return withQueries(finish(panel, tile, look, isJudged ? grey : 'text'), tile.queries, 'instant')
 }
 
 export function graph(
@@ -116,7 +120,7 @@ export function graph(
 export function states(tile: Tile & { readonly queries: readonly Query[] }, texts: Texts) {
   const panel = new statetimeline.PanelBuilder()
     // With colours from thresholds, a timeline shows the thresholds' ranges instead of the mapped values.
-    .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor(unknown))
+    .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor(grey))
     .mergeValues(true)
     .showValue(common.VisibilityMode.Never)
     .rowHeight(0.8)
@@ -246,7 +250,7 @@ function finish<P extends Builder>(
   { unit = 'short', decimals, texts = {}, colours = [] }: Look,
   lowest = 'text',
 ): P {
-  const { title, description, emptyText = 'not known', width, height, more } = tile
+  const { title, description, emptyText = unknownText, width, height, more } = tile
   panel.title(title).description(description).datasource(datasource).span(width).height(height).noValue(emptyText)
   panel.unit(unit).mappings(mappings(texts)).thresholds(thresholds(colours, lowest))
   if (decimals !== undefined) panel.decimals(decimals)
@@ -286,13 +290,14 @@ function mappings(texts: Texts): dashboard.ValueMapping[] {
   const ranges = results.filter(([value]) => /^[<>]/.test(value))
   const patterns = results.filter(([value]) => value === '_' || value.startsWith('/'))
   return [
+    // The first match applies, and `notKnown` is in the range below 0.
+    ...(named.length === 0
+      ? []
+      : [{ type: dashboard.MappingType.ValueToText, options: Object.fromEntries(named) } as const]),
     ...ranges.map(([range, result]): dashboard.ValueMapping => ({
       type: dashboard.MappingType.RangeToText,
       options: { ...boundsOf(range), result },
     })),
-    ...(named.length === 0
-      ? []
-      : [{ type: dashboard.MappingType.ValueToText, options: Object.fromEntries(named) } as const]),
     ...patterns.map(([value, result]): dashboard.ValueMapping => ({
       type: dashboard.MappingType.RegexToText,
       options: { pattern: value === '_' ? '/_/g' : value, result },

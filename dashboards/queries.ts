@@ -25,7 +25,7 @@ export function unfiltered(expression: string): string {
   return expression.replaceAll(`{${targets}}`, '').replaceAll('{job=~"$job"}', '').replaceAll(`${targets}, `, '')
 }
 
-export function over(how: 'max' | 'min' | 'sum' | 'count', by: readonly string[], vector: string): string {
+export function over(how: 'max' | 'min' | 'sum' | 'count' | 'group', by: readonly string[], vector: string): string {
   return `${how} by (${[...identity, ...by].join(', ')}) (${vector})`
 }
 
@@ -49,8 +49,12 @@ export const memory = '6h'
 export const scraped = `up{${orUnlabelled}, instance=~"$instance"}
 and on (job, namespace, cluster, instance) last_over_time(${select('kafka_ha_exporter_build_info')}[${memory}])`
 
-/** Appended to a query, this adds NaN for each cluster of the time range for which the query has no value. */
-export const orNotKnown = `or ${on()} NaN * ${over('max', [], `last_over_time(${select('kafka_ha_cluster_reachable')}[$__range])`)}`
+/** Values that no count or margin has. NaN cannot stand in for them, because VictoriaMetrics drops it. */
+export const notKnown = -999
+export const notCurrent = -998
+
+/** Appended to a query, this adds `notKnown` for each cluster of the time range for which the query has no value. */
+export const orNotKnown = `or ${on()} ${notKnown} * ${over('group', [], `last_over_time(${select('kafka_ha_cluster_reachable')}[$__range])`)}`
 
 /** A counter's increase between two points of the graph. An event that several exporters saw counts once. */
 export function increaseOf(counter: string, ...by: readonly string[]): string {

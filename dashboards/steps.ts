@@ -34,6 +34,8 @@ const byAction: Readonly<Record<Action, string>> = {
 
 /** The steps whose action alone would mislead. The reasons of a row are alternatives. */
 const byReason: readonly (readonly [Action, readonly (Reason | 'old_session')[], string])[] = [
+  ['repair', ['standalone'], 'Check the server list of $1, and read the runbook before it rejoins.'],
+  ['check_broker', ['wait_overdue'], 'Look for progress in the log of $1.'],
   ['wait', ['unclean_election'], 'Do not start $1 yet.'],
   ['wait', ['old_session'], 'Wait until the old ZooKeeper session of $1 has expired.'],
   ['wait', ['failover'], 'Wait for the failover from $1.'],
@@ -58,6 +60,7 @@ const byReason: readonly (readonly [Action, readonly (Reason | 'old_session')[],
 const pattern = (action: string, reason: string): string => `/^${action} (?:${reason}) (.*)$/`
 
 const instructions: Texts = Object.fromEntries([
+  ['caution', ['Do not restart running brokers, unless a step says so.', 'orange']] as const,
   ...byReason.map(([action, reasons, text]) => [pattern(action, reasons.join('|')), [text, 'text']] as const),
   ...Object.entries(byAction).map(([action, text]) => [pattern(action, '\\w+'), [text, 'text']] as const),
 ])
@@ -72,6 +75,9 @@ export function nextSteps(): AnyPanel {
   // The lists of two exporters stay apart, because a mixture of them could give a harmful order.
   const steps = maxOf('kafka_ha_next_step', 'instance', 'order', 'action', 'kind', 'target', 'reason')
   const named = `label_replace(${steps}, "kind", "ZooKeeper", "kind", "zookeeper")`
+  // "!" sorts before the digits, so that the caution never scrolls out of sight.
+  const caution = maxOf('kafka_ha_restart_caution', 'instance')
+  const firstRow = `label_replace(label_replace(${caution}, "step", "caution", "", ""), "order", "!", "", "")`
   return list({
     width: 24,
     height: 7,
@@ -86,7 +92,7 @@ export function nextSteps(): AnyPanel {
       reason: { title: 'Why', wraps: true, texts: reasons },
     },
     hidden: ['action', 'kind', 'target'],
-    values: [[`label_join(${named}, "step", " ", "action", "reason", "kind", "target")`, undefined]],
+    values: [[`label_join(${named}, "step", " ", "action", "reason", "kind", "target")\nor ${firstRow}`, undefined]],
     sort: [...clusterTitles, 'Exporter', 'Step'],
   })
 }

@@ -84,6 +84,7 @@ export const contract: readonly string[] = `
   kafka_ha_unreadable_records gauge
   kafka_ha_trouble_seconds gauge trouble broker kind
   kafka_ha_next_step gauge order action kind target reason
+  kafka_ha_restart_caution gauge
   kafka_ha_advice_info gauge advice
   kafka_ha_open_incident_info gauge incident_url
   kafka_ha_trouble_overdue gauge trouble broker kind
@@ -134,6 +135,7 @@ export const contract: readonly string[] = `
   kafka_ha_broker_up gauge broker
   kafka_ha_broker_verdict gauge broker reason
   kafka_ha_down_brokers gauge
+  kafka_ha_metadata_current gauge
   kafka_ha_broker_down_reason gauge broker reason
   kafka_ha_broker_degraded gauge broker reason
   kafka_ha_stuck_replicas gauge broker leader

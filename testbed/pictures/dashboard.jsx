@@ -222,3 +222,10 @@ window.draw = ({ panels }, width, time) =>
       </ThemeContext.Provider>,
     )
   })
+
+/** The texts that overflow their element. */
+window.cutOff = () =>
+  [...document.querySelectorAll('*')]
+    .filter((element) => element.children.length === 0 && element.scrollWidth > element.clientWidth + 1)
+    .filter((element) => getComputedStyle(element).overflowX === 'hidden')
+    .map(({ textContent }) => textContent)

@@ -21,7 +21,7 @@ const INSTALL_DEADLINE_MS = 10 * 60_000
 const PAGE = fileURLToPath(new URL('dashboard.jsx', import.meta.url))
 
 /** Installs the packages into the cache on first use, and returns their directory. */
-async function components(): Promise<string> {
+export async function components(): Promise<string> {
   const folder = join(cacheRoot(), 'grafana-components-13.2')
   if (existsSync(folder)) return folder
   const unfinished = `${folder}.unfinished-${process.pid}`
@@ -92,13 +92,5 @@ export async function drawDashboard(page: Page, options: PictureOptions): Promis
   // Tables and graphs measure themselves before they draw their rows and lines.
   await page.waitForTimeout(1_000)
   await page.screenshot({ path: picture, fullPage: true })
-  return page.evaluate(cutOff)
-}
-
-/** Runs in the browser, and finds text that overflows its element. */
-function cutOff(): readonly string[] {
-  return [...document.querySelectorAll('*')]
-    .filter((element) => element.children.length === 0 && element.scrollWidth > element.clientWidth + 1)
-    .filter((element) => getComputedStyle(element).overflowX === 'hidden')
-    .map(({ textContent }) => textContent)
+  return page.evaluate<readonly string[]>('cutOff()')
 }

@@ -11,6 +11,7 @@ import type { Cluster } from '../types.ts'
 const ruleFiles = { plain: 'alerts/plain/kafka-ha.rules.yaml', full: 'alerts/kafka-ha.rules.yaml' }
 
 export interface Chat {
+  readonly prometheus: string
   messages(): readonly Message[]
   stop(): Promise<void>
 }
@@ -41,6 +42,7 @@ export async function startChat(
   })
   if (monitoring?.alertmanager === undefined) throw new MissingTool('Install Prometheus and Alertmanager.')
   return {
+    prometheus: monitoring.prometheus,
     messages: () => receivers.received.map(messageOf),
     async stop() {
       await monitoring.stop()

@@ -9,6 +9,7 @@ import { evidenceDirectory } from '../helpers/evidence.ts'
 import { exitWithNpm } from '../helpers/parent.ts'
 import { reexecInObserver } from '../observer.ts'
 import { openBrowser } from '../pictures/browser.ts'
+import { components, openDashboardPage } from '../pictures/dashboards.ts'
 import { defaultVersion } from '../servers/distribution.ts'
 import { startSidecar } from '../sidecars/sidecar.ts'
 import { chains } from './chains.ts'
@@ -28,6 +29,7 @@ Needs root, Prometheus, Alertmanager and Chromium. A chain takes about 3 minutes
   --beside DIR    also runs this built checkout, with the same sidecars. Not for I with 1.5.0, which blocks broker 3
   --hold SECONDS  how long each fault lasts before it is read; default 60
   --resolved      waits until the chat has resolved every alert, up to 4 minutes for each chain
+  --pictures      also draws the overview dashboard and the status page, at 1280 and 1600 pixels
   --out DIR       for the texts, reports and screenshots
 
 A letter selects its whole chain. Default: all.
@@ -46,6 +48,7 @@ function readArguments() {
     beside: text,
     hold: text,
     resolved: flag,
+    pictures: flag,
     out: text,
     help: flag,
     'on-nodes': flag,
@@ -76,11 +79,14 @@ if (beside !== undefined) builds.push({ name: 'beside', checkout: resolve(beside
 const kafka = kraft ? defaultVersion('kraft') : '2.6.0'
 
 exitWithNpm()
+// The observer's namespace cannot download them.
+if (values.pictures === true) await components()
 const code = await reexecInObserver([kafka])
 if (code !== undefined) process.exit(code)
 
 const out = values.out ?? evidenceDirectory('scenarios')
 const browser = isOnNodes ? undefined : await openBrowser()
+const studio = values.pictures === true && browser ? { browser, easel: await openDashboardPage(browser) } : undefined
 const cluster = await startCluster({
   kafka,
   mode: kraft ? 'kraft' : 'zookeeper',
@@ -94,7 +100,7 @@ try {
   await createTestTopic(cluster)
   await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, [], mainOf(resolve(checkout)))))
   for (const chain of new Set(named.length > 0 ? named : playable)) {
-    const settings = { builds, holdMs: Number(hold) * 1_000, awaitsResolved: resolved, isOnNodes, out, browser }
+    const settings = { builds, holdMs: Number(hold) * 1_000, awaitsResolved: resolved, isOnNodes, out, browser, studio }
     table.push(...(await play(cluster, chain, settings)))
     writeFileSync(join(out, 'table.md'), `${table.join('\n')}\n`)
   }

@@ -1,4 +1,5 @@
 /** Plays one chain and its recovery. Each chain has new exporters and Alertmanagers, so that no alert carries over. */
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright-core'
 import { TEST_TOPIC } from '../clients/test-topic.ts'
@@ -9,6 +10,7 @@ import type { Cluster, Unit } from '../types.ts'
 import type { Chain } from './chains.ts'
 import { startChat, type Chat } from './chat.ts'
 import { figuresOf } from './figures.ts'
+import { drawBoth, type Studio } from './pictures.ts'
 import { startReader, type Build, type Reader } from './reader.ts'
 
 const DEADLINE_MS = 300_000
@@ -26,6 +28,8 @@ export interface Settings {
   /** Each build has exporters on two of the nodes, and the full rules. */
   readonly isOnNodes: boolean
   readonly browser: Browser | undefined
+  /** Set if the first build's dashboard and page are drawn in each phase. */
+  readonly studio: Studio | undefined
 }
 
 /** The exporters of one build, and the chat that they feed together. */
@@ -57,7 +61,7 @@ export async function play(
   { name, verb, phases }: Chain,
   settings: Settings,
 ): Promise<readonly string[]> {
-  const { builds, holdMs, awaitsResolved, browser } = settings
+  const { builds, holdMs, awaitsResolved, browser, studio, out } = settings
   const producers = startTraffic(cluster, TEST_TOPIC)
   const stopConsumer = await startConsumer(cluster)
   const sites = await Promise.all(builds.map((build) => startSite(cluster, build, settings)))
@@ -66,10 +70,16 @@ export async function play(
     verb === 'cut' ? [] : readers.filter(({ node }) => node !== undefined && unit === `node${node}`)
   const calm = () => waitUntil('a steady OK', () => readers.every(isCalm), DEADLINE_MS)
   const rows: string[] = []
+  const draw = async (phase: string): Promise<void> => {
+    const [prometheus, target] = [sites[0]?.chat.prometheus, readers[0]?.target]
+    if (studio === undefined || prometheus === undefined) return
+    await drawBoth(studio, { prometheus, exporter: `http://${target}/` }, join(out, phase))
+  }
   const measure = async (phase: string, act: () => Promise<unknown>): Promise<void> => {
     const from = Date.now()
     await act()
     const statuses = await Promise.all(readers.map((reader) => reader.status(phase)))
+    await draw(phase)
     const reports = await Promise.all(readers.map((reader) => reader.saveOutputs(phase, browser)))
     for (const [index, reader] of readers.entries()) {
       const messages = sites.find((site) => site.readers.includes(reader))?.chat.messages() ?? []
@@ -86,6 +96,7 @@ export async function play(
   }
 
   await calm()
+  await draw(`${name}-before`)
   for (const [phase, unit] of Object.entries(phases))
     await measure(phase, () =>
       Promise.all([...diesWith(unit).map((reader) => reader.kill()), cluster.act(verb, unit), sleep(holdMs)]),

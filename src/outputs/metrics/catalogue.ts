@@ -26,7 +26,7 @@ import { timestampFamilies } from './timestamps.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
-import { adviceFamily, nextStepFamily } from './next-steps.ts'
+import { adviceFamily, nextStepFamily, restartCautionFamily } from './next-steps.ts'
 import { heldBack, transactionFamilies } from './transactions.ts'
 import { omittedMntrValues, zookeeperFamilies } from './zookeeper.ts'
 import { migrationFamilies } from './migration.ts'
@@ -62,6 +62,7 @@ export function catalogue({
     ...alertFamilies(exporterState),
     ...heldAlertFamilies(exporterState),
     nextStepFamily,
+    restartCautionFamily,
     adviceFamily,
     maintenanceFamily,
     ...podFamilies,

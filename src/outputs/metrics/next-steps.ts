@@ -1,9 +1,10 @@
 /** The families that expose the next steps, for dashboards and earlier releases' rules. */
-import { aggregation, fitsLabel, gauge, maxLabelBytes, maxSeries, series } from './family.ts'
+import { aggregation, fitsLabel, gauge, maxLabelBytes, maxSeries, scalarGauge, series } from './family.ts'
 import { templateSafe } from '../alerts/chat-safe.ts'
 import { cautionsBeside, steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { sessionWaitBefore } from '../../answers/advice/recovery.ts'
+import type { Scope } from '../../answers/advice/sentences.ts'
 import type { State } from '../../engine/store.ts'
 
 export const nextStepFamily = gauge(
@@ -17,6 +18,15 @@ export const nextStepFamily = gauge(
         targets.map(({ id: target }) => series({ order: i + 1, action, kind, target, reason }, 1)),
       )
       .slice(0, maxSeries),
+)
+
+/** The cautions that forbid the restart of any running broker. */
+const againstRestarts = new Set<Scope | undefined>(['all_servers', 'brokers_without_metadata', 'running_brokers'])
+
+export const restartCautionFamily = scalarGauge(
+  'kafka_ha_restart_caution',
+  `1 while the next steps say not to restart running brokers, as without a quorum. Otherwise absent, which does not make a restart safe. ${aggregation.max}`,
+  (state) => (cautionsBeside(state, []).some(({ scope }) => againstRestarts.has(scope)) ? 1 : undefined),
 )
 
 export const adviceFamily = gauge(

@@ -56,12 +56,12 @@ export const partitionFamilies: readonly Family[] = [
   ),
   scalarGauge(
     'kafka_ha_under_replicated_partitions',
-    `Partitions with replicas outside the ISR, ignoring replicas that a reassignment is adding. ${aggregation.max}`,
+    `Partitions with replicas outside the ISR, ignoring replicas that a reassignment is adding. Unlike JMX, includes leaderless partitions. ${aggregation.max}`,
     ({ judgement }) => judgement.underReplicated,
   ),
   scalarGauge(
     'kafka_ha_under_min_isr_partitions',
-    `Partitions whose ISR is smaller than min.insync.replicas: acks=all writes are rejected. ${aggregation.max}`,
+    `Partitions whose ISR is smaller than min.insync.replicas: acks=all writes are rejected. Unlike JMX, includes leaderless partitions. ${aggregation.max}`,
     ({ judgement }) => judgement.replication?.underMinIsr,
   ),
   scalarGauge(

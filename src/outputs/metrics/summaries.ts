@@ -6,6 +6,7 @@ import { exceeds, areAllGroupsKnown } from '../../engine/questions/groups/breach
 import { labelsOf } from '../../model/settings/limit-matching.ts'
 import { blockedGroups } from '../../engine/questions/groups/blocked.ts'
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
+import { isMetadataCurrent } from '../../engine/questions/partitions/counts.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { writeStates } from '../../engine/subjects/partitions/health.ts'
@@ -26,6 +27,14 @@ export const summaryFamilies: readonly Family[] = [
     'kafka_ha_down_brokers',
     `Expected brokers that do not respond to this exporter, including those in maintenance. Absent instead of 0 while a broker's state is unknown. ${aggregation.min}`,
     downBrokers,
+  ),
+  scalarGauge(
+    'kafka_ha_metadata_current',
+    `0 while the counts of leaderless, under-replicated and under-min-ISR partitions may be too low: no broker responds, nothing fails over, or an unreachable broker is still a leader or in an ISR. ${aggregation.max}`,
+    (state) => {
+      const isCurrent = isMetadataCurrent(state)
+      return isCurrent === undefined ? undefined : Number(isCurrent)
+    },
   ),
   scalarGauge(
     'kafka_ha_stalled_write_partitions',

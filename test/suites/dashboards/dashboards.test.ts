@@ -101,6 +101,10 @@ describe('the queries of panels, annotations and variables', () => {
     expect(simple).toBeGreaterThan(all.length / 2)
   })
 
+  it('have no NaN, which VictoriaMetrics drops', () => {
+    expect(all.filter((query) => query.includes('NaN'))).toEqual([])
+  })
+
   it('need nothing that only the full rules have', () => {
     expect(all.flatMap(metricsOf).filter((metric) => metric.includes(':'))).toEqual([])
     expect(all.filter((query) => /KafkaNextStepsChanged|KafkaOutageWorsened/.test(query))).toEqual([])
@@ -154,7 +158,8 @@ it.each([
   const mappings = overrides
     .filter(({ matcher }) => matcher.options === 'What to do')
     .flatMap(({ properties }) => properties.filter(({ id }) => id === 'mappings'))
-    .flatMap(({ value }) => value as { options: { pattern: string; result: { text: string } } }[])
+    .flatMap(({ value }) => value as { type: string; options: { pattern: string; result: { text: string } } }[])
+    .filter(({ type }) => type === 'regex')
     .map(({ options }) => [new RegExp(options.pattern.slice(1, -1)), options.result.text] as const)
   const [pattern = '', text = ''] = mappings.find(([candidate]) => candidate.test(step)) ?? []
   expect(step.replace(pattern, text)).toBe(sentence)

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { dashboards } from '../../../dashboards/all.ts'
+import { notCurrent, notKnown } from '../../../dashboards/queries.ts'
 import { verdicts, type Verdict } from '../../../src/answers/status/verdict.ts'
 import { promtoolTest } from '../../support/promtool.ts'
 
@@ -69,7 +70,7 @@ function failuresOf(input_series: readonly Series[], promql_expr_test: readonly 
 type Step = readonly [order: string, action: string, kind: string, target: string, reason: string]
 
 const stepsOf = (lists: Readonly<Record<string, readonly Step[]>>): Expectation => ({
-  expr: queryOf('Next steps, one list for each exporter'),
+  expr: `(${queryOf('Next steps, one list for each exporter')}) and on (instance, order) kafka_ha_next_step`,
   eval_time,
   exp_samples: Object.entries(lists).flatMap(([instance, steps]) =>
     steps.map(([order, action, kindLabel, target, reason]) => {
@@ -109,8 +110,7 @@ describe('the overview shows', () => {
   })
 
   const tile = (title: string, value?: number, file?: string): Expectation => ({
-    // The comparison drops the NaN that stands for "not known".
-    expr: `sum((${queryOf(title, file)}) >= -Inf)`,
+    expr: `sum((${queryOf(title, file)}) != ${notKnown})`,
     eval_time,
     exp_samples: value === undefined ? [] : [{ labels: '{}', value }],
   })
@@ -134,18 +134,13 @@ describe('the overview shows', () => {
   }
 
   it('nothing green about writes or the controller while every broker is dead', () => {
-    const tiles = [tile('Controller', 0), tile('Without writes', 6), tile('Under min ISR'), tile('Broker margin')]
+    const tiles = [
+      tile('Controller', 0),
+      tile('Without writes', 6),
+      tile('Under min ISR', notCurrent),
+      tile('Broker margin'),
+    ]
     expect(failuresOf(seriesOf('total-outage'), tiles)).toBe('')
-  })
-
-  it('nothing green from the last metadata of a cluster that has just died', () => {
-    expect(
-      failuresOf(healthyExcept('kafka_ha_cluster_reachable', 0), [
-        tile('Under min ISR'),
-        tile('Leaderless'),
-        tile('Under-replicated'),
-      ]),
-    ).toBe('')
   })
 
   it('green on every tile of a healthy cluster', () => {
@@ -168,8 +163,7 @@ describe('the overview shows', () => {
       values: values.replace('x8', 'x1 stale'),
     }))
     const unknown = Object.keys(whenHealthy).map((title) => ({
-      // Only NaN differs from itself.
-      expr: `count by (kafka_cluster) ((${queryOf(title)}) != (${queryOf(title)}))`,
+      expr: `count by (kafka_cluster) ((${queryOf(title)}) == ${notKnown})`,
       eval_time,
       exp_samples: [{ labels: '{kafka_cluster="gone"}', value: 1 }],
     }))
@@ -191,7 +185,7 @@ describe('the overview shows', () => {
     [1, false, undefined],
     [0, false, 0],
   ])('for a margin of %i, if min ISR is known: %s, the margin %s', (margin, isKnown, shown) => {
-    const input = healthyExcept('kafka_ha_broker_failure_margin{guarantee="leader",scope="redundant"}', margin).filter(
+    const input = healthyExcept('kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}', margin).filter(
       ({ series }) => isKnown || !series.startsWith('kafka_ha_under_min_isr_partitions'),
     )
     expect(failuresOf(input, [tile('Broker margin', shown)])).toBe('')
@@ -432,7 +426,7 @@ describe('a fleet', () => {
   it('shows no number for a cluster whose exporter is gone', () => {
     const numbers = queriesOf(file, table)
       .slice(3)
-      .map((expr) => byCluster(`(${expr}) >= -Inf`, {}))
+      .map((expr) => byCluster(`(${expr}) != ${notKnown}`, {}))
     expect(failuresOf(gone('orphan', 'asia'), numbers)).toBe('')
   })
 
@@ -504,15 +498,13 @@ describe('the dashboard of groups', () => {
     ['.*', 3],
     ['payments', 2],
     ['logistics', 0],
-    ['unknown', Number.NaN],
+    ['unknown', notKnown],
   ])('counts for the team %s %d groups over their limit', (team, value) => {
     const counts = Object.entries({ '': 1, payments: 2, logistics: 0 }).map(([group_team, count]) =>
       one('over_limit_consumergroups', { group_team }, count),
     )
-    const [query = ''] = queriesOf(file, 'Groups over their limit', team)
-    // promtool does not match NaN with itself.
-    const expr = Number.isNaN(value) ? `(${query}) != bool (${query})` : query
-    const exp_samples = [{ labels: '{}', value: Number.isNaN(value) ? 1 : value }]
+    const [expr = ''] = queriesOf(file, 'Groups over their limit', team)
+    const exp_samples = [{ labels: '{}', value }]
     expect(failuresOf([...input, ...counts], [{ expr, eval_time, exp_samples }])).toBe('')
   })
 

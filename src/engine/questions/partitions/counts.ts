@@ -1,6 +1,7 @@
 /** How many partitions are in each state. A count that is not known is undefined. The keys are those of the public JSON. */
 import type { Situation } from '../../situation.ts'
 import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
+import { lostQuorum } from '../quorum/proof.ts'
 
 export interface PartitionCounts {
   readonly total?: number | undefined
@@ -39,4 +40,16 @@ export function countAvailableUnderMinIsr({ judgement: { health, replication } }
   const all = replication?.underMinIsr
   if (all === undefined || all === 0) return all
   return health && ifKnown(health.state.filter((state) => state === states.underMinIsr).length, health)
+}
+
+/**
+ * Whether Kafka's leaders and ISRs follow the state of the brokers. They keep naming a dead broker until its failover,
+ * and without a controller for good. The counts from them are then too low.
+ */
+export function isMetadataCurrent(situation: Situation): boolean | undefined {
+  const { health, hasMetadata, reachable, failsOver } = situation.judgement
+  if (reachable === false) return false
+  if (!hasMetadata || health === undefined) return undefined
+  const isFrozen = !failsOver || lostQuorum(situation) !== undefined
+  return !isFrozen && health.unreachableLeader === 0 && (health.unreachableIsr ?? 0) === 0
 }
