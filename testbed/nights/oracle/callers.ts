@@ -114,7 +114,8 @@ function queryOf({ cluster }: Site, { names }: Target): string | undefined {
   const parts = names.map(([kind, value]) => {
     if (kind === 'host') return `host=${cluster.brokers[Number(value) - 1]?.host ?? ''}`
     const server = cluster.zookeepers[Number(value) - 1]
-    return kind === 'zookeeper-address' ? `zookeeper=${server?.host ?? ''}:${server?.port ?? 0}` : `${kind}=${value}`
+    // ZooKeeper's default whitelist hides a server's id, so the operator always gives the address.
+    return kind.startsWith('zookeeper') ? `zookeeper=${server?.host ?? ''}:${server?.port ?? 0}` : `${kind}=${value}`
   })
   return parts.join('&')
 }
