@@ -49,6 +49,8 @@ export interface Total {
   /** The peak number of affected partitions. */
   readonly partitions: number
   readonly isInternal: boolean
+  /** The first moment that `ms` includes. Absent in the files of earlier releases. */
+  readonly from?: number | undefined
   /** The last moment that `ms` includes. */
   readonly until: number
 }
@@ -156,7 +158,7 @@ class Durations {
         total.until = now
         total.partitions = Math.max(total.partitions, partitions)
       } else if (this.#totals.size < maxNames) {
-        this.#totals.set(name, { name, ms: now - start, partitions, isInternal, until: now })
+        this.#totals.set(name, { name, ms: now - start, partitions, isInternal, from: start, until: now })
       }
     }
     this.#current = affected
@@ -311,8 +313,15 @@ export class ClientImpact {
   record(): ImpactRecord {
     const topics = this.#unwritable
       .longest(maxItems.topics)
-      .map(({ name, isInternal, ms, partitions }): TopicImpact => {
-        return { topic: name, isInternal, unwritableMs: ms, unreadableMs: this.#unreadable.msOf(name), partitions }
+      .map(({ name, isInternal, from, ms, partitions }): TopicImpact => {
+        return {
+          topic: name,
+          isInternal,
+          from,
+          unwritableMs: ms,
+          unreadableMs: this.#unreadable.msOf(name),
+          partitions,
+        }
       })
     const groups = this.#groups.longest(maxItems.groups).map(({ name, ms }) => ({ group: name, stalledMs: ms }))
     return {

@@ -6,6 +6,7 @@ import { offsetsTopic } from '../../model/facts/groups.ts'
 import type { Incident, TopicImpact } from '../../model/records/incident.ts'
 import { elapsedText } from '../../model/text/elapsed.ts'
 import { count, fullList, truncate } from '../../model/text/text.ts'
+import { lengthOf, type Period } from './record.ts'
 
 /** Different polls show an election and the first write after it. */
 export const failoverSlackMs = 3_000
@@ -17,10 +18,10 @@ export const maxNameLength = 80
 
 interface Facts extends Pick<
   Incident,
-  'topics' | 'moreTopics' | 'groups' | 'moreGroups' | 'impactMs' | 'isLowerBound'
+  'topics' | 'moreTopics' | 'groups' | 'moreGroups' | 'impactPeriods' | 'isLowerBound'
 > {
-  /** How long Kafka took to fail over from the incident's only failure. undefined: it did not, or that is not known. */
-  readonly failoverMs: number | undefined
+  /** From the incident's only failure to the election of new leaders. undefined: there was none, or it is not known. */
+  readonly failover: Period | undefined
   readonly lackedOffsetsReplica?: boolean | undefined
   readonly isOngoing: boolean
 }
@@ -28,34 +29,53 @@ interface Facts extends Pick<
 const longestOf = (topics: readonly TopicImpact[]): number => Math.max(0, ...topics.map((each) => each.unwritableMs))
 
 export function outcomeOf(facts: Facts): string | undefined {
-  const { topics, moreTopics, impactMs, failoverMs = -Infinity } = facts
+  const { topics, moreTopics } = facts
   const ofUsers = topics.filter(({ isInternal }) => !isInternal)
-  const failedOver = ofUsers.filter(({ unwritableMs }) => unwritableMs <= failoverMs + failoverSlackMs)
+  const failedOver = failedOverOf(ofUsers, facts)
   const others = ofUsers.filter((topic) => !failedOver.includes(topic))
   const outlasts = (ms: number): boolean => longestOf(ofUsers) < wholeShare * ms - failoverSlackMs
-  // The list has the longest outages, so the topics that it leaves out recovered no later than its last.
-  const [moreFailedOver, moreOthers] = failedOver.length > 0 ? [moreTopics, 0] : [0, moreTopics]
-  const durationOf = (ms: number, isLongest: boolean): string => {
-    const bound = facts.isLowerBound ? 'at least ' : isLongest ? 'up to ' : ''
-    return `${bound}${elapsedText(ms)}${facts.isOngoing && ms >= wholeShare * impactMs ? ' so far' : ''}`
-  }
-  const unwritable = (some: readonly TopicImpact[], more = 0): string => {
-    const areOffline = some.every(({ unreadableMs, unwritableMs }) => unreadableMs >= wholeShare * unwritableMs)
-    const effect = areOffline ? 'had no working leader' : 'took no writes with acks=all'
-    return `Partitions of ${namesOf(some, more)} ${effect} for ${durationOf(longestOf(some), some.length + more > 1)}.`
-  }
   const internal = topics.filter(({ isInternal, unwritableMs }) => isInternal && outlasts(unwritableMs))
-  const blocked = blockedSentence(facts, outlasts, durationOf)
+  const blocked = blockedSentence(facts, outlasts)
   const isOutlasted = ofUsers.length > 0 && (blocked !== undefined || internal.length > 0)
   if (failedOver.length === 0 && !isOutlasted) return undefined
+  const within = failedOver.length + moreTopics > 1 ? 'within' : 'in'
   return [
     failedOver.length > 0 &&
-      `${namesOf(failedOver, moreFailedOver)} failed over ${failedOver.length + moreFailedOver > 1 ? 'within' : 'in'} ${elapsedText(longestOf(failedOver))}.`,
-    others.length > 0 && unwritable(others, moreOthers),
-    blocked ?? (internal.length > 0 && unwritable(internal)),
+      `${namesOf(failedOver, moreTopics)} failed over ${within} ${elapsedText(longestOf(failedOver))}.`,
+    others.length > 0 && unwritableSentence(others, failedOver.length > 0 ? 0 : moreTopics, facts),
+    blocked ?? (internal.length > 0 && unwritableSentence(internal, 0, facts)),
   ]
     .filter((sentence) => sentence !== false)
     .join(' ')
+}
+
+/**
+ * The topics whose outage began before the election, and lasted no longer than the failover. A topic that the list
+ * leaves out had a shorter outage. It shares their verdict only if the whole impact began before the election.
+ */
+function failedOverOf(topics: readonly TopicImpact[], facts: Facts): readonly TopicImpact[] {
+  const { failover, impactPeriods, moreTopics } = facts
+  const lastStart = impactPeriods.at(-1)?.from ?? Infinity
+  if (failover === undefined || (moreTopics > 0 && lastStart > failover.until)) return []
+  return topics.filter(
+    ({ from = lastStart, unwritableMs }) =>
+      from <= failover.until && unwritableMs <= lengthOf(failover) + failoverSlackMs,
+  )
+}
+
+/** While the impact lasts, it is not known here which of the durations have stopped growing. */
+function durationOf(ms: number, isLongest: boolean, { isLowerBound, isOngoing }: Facts): string {
+  const bound = isLowerBound ? 'at least ' : isLongest ? 'up to ' : ''
+  return `${bound}${elapsedText(ms)}${isOngoing ? ' so far' : ''}`
+}
+
+function unwritableSentence(topics: readonly TopicImpact[], more: number, facts: Facts): string {
+  const subject = `Partitions of ${namesOf(topics, more)}`
+  const duration = durationOf(longestOf(topics), topics.length + more > 1, facts)
+  if (topics.every(({ unreadableMs, unwritableMs }) => unreadableMs >= wholeShare * unwritableMs))
+    return `${subject} ${facts.isOngoing ? 'have had' : 'had'} no working leader for ${duration}.`
+  const reads = topics.some(({ unreadableMs }) => unreadableMs > 0) ? ', and some could not be read' : ''
+  return `${subject} ${facts.isOngoing ? 'have taken' : 'took'} no writes with acks=all for ${duration}${reads}.`
 }
 
 function namesOf(topics: readonly TopicImpact[], more: number): string {
@@ -64,19 +84,17 @@ function namesOf(topics: readonly TopicImpact[], more: number): string {
 }
 
 /** Only for the groups that were blocked for longer than any user topic explains. */
-function blockedSentence(
-  { groups = [], moreGroups, topics, lackedOffsetsReplica }: Facts,
-  outlasts: (ms: number) => boolean,
-  durationOf: (ms: number, isLongest: boolean) => string,
-): string | undefined {
+function blockedSentence(facts: Facts, outlasts: (ms: number) => boolean): string | undefined {
+  const { groups = [], moreGroups, topics, lackedOffsetsReplica, isOngoing } = facts
   const blocked = groups.filter(({ stalledMs }) => outlasts(stalledMs))
   const [longest] = blocked
   if (longest === undefined) return undefined
   const isOne = blocked.length === 1
   const number = `${blocked.length === groups.length && moreGroups > 0 ? 'At least ' : ''}${count(blocked.length, 'group')}`
-  const subject = isOne ? `Group ${truncate(longest.group, maxNameLength)} was` : `${number} were`
+  const [was, were] = isOngoing ? ['has been', 'have been'] : ['was', 'were']
+  const subject = isOne ? `Group ${truncate(longest.group, maxNameLength)} ${was}` : `${number} ${were}`
   const offsetsMs = longestOf(topics.filter(({ topic }) => topic === offsetsTopic))
   const hasCause = lackedOffsetsReplica === true && offsetsMs >= wholeShare * longest.stalledMs - failoverSlackMs
   const cause = hasCause ? `, because ${isOne ? 'its' : 'their'} offsets have one replica` : ''
-  return `${subject} blocked for ${durationOf(longest.stalledMs, !isOne)}${cause}.`
+  return `${subject} blocked for ${durationOf(longest.stalledMs, !isOne, facts)}${cause}.`
 }

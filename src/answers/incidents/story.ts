@@ -82,7 +82,11 @@ export function tellStory(facts: StoryFacts): Story {
     category: categoryOf(withImpact),
     title: titleOf(byHost),
     summary,
-    outcome: outcomeOf({ ...withImpact, failoverMs: failoverMsOf(facts), isOngoing: ending.kind === 'ongoing' }),
+    outcome: outcomeOf({
+      ...withImpact,
+      failover: failoverOf(facts),
+      isOngoing: ending.kind === 'ongoing' && facts.origin === 'exporter',
+    }),
     hasLostQuorum: facts.consequences?.some(({ kind }) => kind === 'quorum_lost'),
     causes,
     ending,
@@ -92,7 +96,7 @@ export function tellStory(facts: StoryFacts): Story {
 }
 
 /** Only one observed failure has a time of failover. An unclean election is none. */
-function failoverMsOf({
+function failoverOf({
   kind,
   isTest,
   causes,
@@ -100,12 +104,12 @@ function failoverMsOf({
   failedOverAt,
   dataLoss,
   isLowerBound,
-}: StoryFacts): number | undefined {
+}: StoryFacts): Period | undefined {
   const at = ending.kind === 'failover' ? ending.at : failedOverAt
   const mayHaveLoss = dataLoss.state === 'lost' || dataLoss.isSuspected === true
   const [first] = causes
   if (at === undefined || first === undefined || mayHaveLoss || isLowerBound) return undefined
-  return (kind === 'outage' || isTest === true) && isOneFailure(causes) ? at - first.at : undefined
+  return (kind === 'outage' || isTest === true) && isOneFailure(causes) ? { from: first.at, until: at } : undefined
 }
 
 function isOneFailure(causes: readonly Cause[]): boolean {

@@ -15,7 +15,7 @@ export const shiftPeriod = fieldsOf<Period>(period)
 const events = eachOf(fieldsOf<Event>({ at: time, evidence: fixed }))
 const runs = eachOf(fieldsOf<Run>({ ...period, min: fixed, max: fixed }))
 const durations = fieldsOf<SavedDurations>({
-  totals: eachOf(fieldsOf<Total>({ until: time, ms: fixed, partitions: fixed })),
+  totals: eachOf(fieldsOf<Total>({ from: time, until: time, ms: fixed, partitions: fixed })),
   count: fixed,
 })
 

@@ -129,6 +129,8 @@ export interface Incident extends Span, Story {
 export interface TopicImpact {
   readonly topic: string
   readonly isInternal: boolean
+  /** When the first partition stopped taking writes. Absent in logs, and in the records of earlier releases. */
+  readonly from?: number | undefined
   /** The time during which at least one partition took no writes with acks=all. */
   readonly unwritableMs: number
   /** The time during which at least one partition could not be read. */

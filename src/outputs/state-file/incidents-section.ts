@@ -134,6 +134,7 @@ const record = objectOf<IncidentRecord>({
       objectOf<WithoutEvidence<TopicImpact>>({
         topic: z.string(),
         isInternal: z.boolean(),
+        from: time.optional(),
         unwritableMs: amount,
         unreadableMs: amount,
         partitions: amount,
@@ -152,7 +153,14 @@ const record = objectOf<IncidentRecord>({
 
 const durations = objectOf<SavedDurations>({
   totals: arrayOf(
-    objectOf<Total>({ name: z.string(), ms: amount, partitions: amount, isInternal: z.boolean(), until: time }),
+    objectOf<Total>({
+      name: z.string(),
+      ms: amount,
+      partitions: amount,
+      isInternal: z.boolean(),
+      from: time.optional(),
+      until: time,
+    }),
   ),
   count: amount,
 })

@@ -10,6 +10,7 @@ import { crash, fault, noWrites, recordOf, span } from './records.ts'
 const topic = (name: string, seconds: number) => ({
   topic: name,
   isInternal: name.startsWith('__'),
+  from: 0,
   unwritableMs: seconds * 1_000,
   unreadableMs: seconds * 1_000,
   partitions: 2,
@@ -70,6 +71,24 @@ it.each<[string, Partial<IncidentRecord>]>([
   expect(incidentWith(oneReplica, changes).outcome).toMatch(
     /^Partitions of test-topic had no working leader for (at least )?13 s\. Group billing .* 78 s/,
   )
+})
+
+it('claims no failover for a topic that stalled only after the election', () => {
+  const { outcome } = incidentWith({ topics: [{ ...topic('late', 10), from: 30_000 }, topic('a', 13)] })
+  expect(outcome).toBe('a failed over in 13 s. Partitions of late had no working leader for 10 s.')
+})
+
+it('keeps the reads of a topic that was offline, beside one under min ISR', () => {
+  const topics = [topic('lone', 78), { ...topic('strict', 70), unreadableMs: 0 }, topic('a', 13)]
+  expect(incidentWith({ topics }).outcome).toContain(
+    'no writes with acks=all for up to 78 s, and some could not be read.',
+  )
+})
+
+it('says of nothing but a failover that it is over, while the impact lasts', () => {
+  const topics = [{ ...topic('late', 40), from: 260_000 }, topic('a', 13), topic('__consumer_offsets', 300)]
+  const { outcome } = incidentWith({ topics }, { until: undefined }, 300)
+  expect(outcome).toMatch(/^a failed over in 13 s\. Partitions of late have had no working leader for 40 s so far\./)
 })
 
 it('claims no failover for a topic that waited for its broker', () => {
