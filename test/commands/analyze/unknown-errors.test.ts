@@ -60,6 +60,7 @@ describe('an error that no rule knows', () => {
     'Invalid value hunter2 for configuration ssl.keystore.password',
     "Value not specified for key 'hunter2' in JAAS config",
     'Cannot reach https://alice:hunter2@registry.example/',
+    'No driver for jdbc:oracle:thin:alice/hunter2@db:1521/acl',
     'The request with Bearer hunter2 failed',
     'The response was {"access_token":"hunter2"}',
     'Error when handling request: api=ALTER_CONFIGS, body={name=ssl.key.password,value=hunter2}',
@@ -99,6 +100,19 @@ describe('without a lost node, the verdict opens with the worst line', () => {
     const { verdict } = await analyzeInput(log)
     expect(verdict).toMatch(opening)
     expect(verdict).toMatch(/\. No loss of a node found in these logs$/)
+  })
+
+  it('which has its exception if a rule knows it', async () => {
+    const fetch =
+      '[ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Error in response for fetch request (type=FetchRequest)'
+    const log = `${line(fetch, 'WARN')}java.io.IOException: odd\n`
+    expect((await analyzeInput(log)).verdict).toContain('java.io.IOException: odd')
+  })
+
+  it('but not with a warning of a start that then succeeded', async () => {
+    const started = (time: string) => line('[KafkaServer id=1] started', 'INFO', time)
+    expect((await analyzeInput(odd + started('09:00:05'))).verdict).toMatch(/^No loss of a node/)
+    expect((await analyzeInput(started('08:59:55') + odd)).verdict).toMatch(/^A warning/)
   })
 
   it('and denies no loss beside an error that no rule knows', async () => {

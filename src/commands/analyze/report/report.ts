@@ -1,8 +1,6 @@
 /** Prepares the parts of the report that all formats share: the verdict, the warnings and the notes. */
 import { dirname } from 'node:path'
-import { allRules } from '../../../collect/logs/rules/all.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { Severity } from '../../../model/facts/log-event.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { internalTopicsOf, type Cite } from '../incidents/context.ts'
 import { incidentsOf, type LogIncident, type TimeRange } from '../incidents/incidents.ts'
@@ -17,7 +15,7 @@ import { count, capitalize, truncate } from '../../../model/text/text.ts'
 import { logClockOf, duration, named, type LogClock } from '../wording.ts'
 import { fileList, omissionsOf, type Omissions } from './omissions.ts'
 import { errorCountText, errorGroupsOf, type ErrorGroups } from './unknown-errors.ts'
-import { worstLineOf, type WorstLine } from './worst-line.ts'
+import { meanings, severities, worstLineOf, type WorstLine } from './worst-line.ts'
 
 /** The timeline, and the input that it was built from. */
 interface Findings {
@@ -163,7 +161,8 @@ function verdictOf(
     }
   }
   if (omissions !== undefined) return incompleteVerdict(omissions, findings, clock)
-  const line = worstLineOf(severeLines.lines, reading.unknownErrors)
+  const { from = -Infinity, to = Infinity } = findings.options
+  const line = worstLineOf(between(reading.record.events, from, to), reading.unknownErrors)
   if (errors.lines === 0) return withWorstLine(verdictWithoutLoss(findings, clock), line, clock)
   const doubt = {
     head: errorCountText(errors),
@@ -233,8 +232,6 @@ function verdictWithoutLoss({ timeline, reading, options }: Findings, clock: Log
 }
 
 const maxSevereLines = 20
-const meanings: ReadonlyMap<string, string> = new Map(allRules.map(({ event, meaning }) => [event, meaning]))
-const severities: readonly Severity[] = ['critical', 'major', 'minor', 'info', 'noise']
 
 interface SevereLines {
   /** In time order. */

@@ -1,8 +1,10 @@
 /** Finds the worst line of logs that show no incident, for the report's verdict. */
+import { allRules } from '../../../collect/logs/rules/all.ts'
 import { quoteText } from '../../../model/facts/log-errors.ts'
 import { logLevels, type LogLevel, type Severity } from '../../../model/facts/log-event.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
+import { between } from '../timeline/by-time.ts'
 
 export interface WorstLine {
   /** What the line means, as a sentence without its full stop. */
@@ -13,23 +15,29 @@ export interface WorstLine {
   readonly isGrave: boolean
 }
 
-const worstFirst: readonly Severity[] = ['critical', 'major', 'minor', 'info', 'noise']
+export const meanings: ReadonlyMap<string, string> = new Map(allRules.map(({ event, meaning }) => [event, meaning]))
+export const severities: readonly Severity[] = ['critical', 'major', 'minor', 'info', 'noise']
+
 const rankOf = (level: LogLevel | undefined): number => logLevels.indexOf(level ?? 'info')
+/** Servers that start together warn about each other for this long. */
+const startMs = 60_000
 
 /**
  * A healthy server also logs events of some severity, such as its election as the controller. So a line counts only if
  * it is critical, or if the server logged it as a warning or worse. `events` and `errors` must be in time order.
  */
-export function worstLineOf(
-  events: readonly (TimedEvent & { readonly meaning: string })[],
-  errors: readonly CountedError[],
-): WorstLine | undefined {
+export function worstLineOf(events: readonly TimedEvent[], errors: readonly CountedError[]): WorstLine | undefined {
+  const quotes = new Map(errors.map((error) => [`${error.line} ${error.file}`, quoteText(error)]))
   const known = events
+    .filter(({ severity }) => severities.indexOf(severity) <= severities.indexOf('minor'))
     .filter(({ severity, level }) => severity === 'critical' || rankOf(level) >= rankOf('warn'))
-    .map(({ meaning, at, text, severity, level }) => ({
-      meaning: meaning.replace(/\.(?: .*)?$/, ''),
+    // A lone ZooKeeper server warns at each start that it is standalone.
+    .filter(({ event }) => event !== 'zk_standalone')
+    .map(({ event, at, lastAt, file, line, text, severity, level }) => ({
+      meaning: (meanings.get(event) ?? event).replace(/\.(?: .*)?$/, ''),
       at,
-      text,
+      lastAt,
+      text: quotes.get(`${line} ${file}`) ?? text,
       severity,
       isGrave: severity === 'critical' || rankOf(level) >= rankOf('error'),
     }))
@@ -38,11 +46,16 @@ export function worstLineOf(
     .map((warning) => ({
       meaning: 'A warning with an exception',
       at: warning.firstAt,
+      lastAt: warning.lastAt,
       text: quoteText(warning),
       severity: 'major' as const,
       isGrave: false,
     }))
-  return [...known, ...warnings].sort(
-    (a, b) => Number(b.isGrave) - Number(a.isGrave) || worstFirst.indexOf(a.severity) - worstFirst.indexOf(b.severity),
-  )[0]
+  const starts = events.filter(({ event }) => event === 'kafka_started')
+  return [...known, ...warnings]
+    .filter(({ isGrave, at, lastAt }) => isGrave || between(starts, lastAt, at + startMs).length === 0)
+    .sort(
+      (a, b) =>
+        Number(b.isGrave) - Number(a.isGrave) || severities.indexOf(a.severity) - severities.indexOf(b.severity),
+    )[0]
 }
