@@ -68,7 +68,7 @@ function withoutQuotedValues(text: string): string {
 export function withoutSecrets(text: string): string {
   const found = beforeSecret.exec(text)
   const start = (found === null ? text : `${text.slice(0, found.index + found[0].length)}${hidden}`)
-    .replace(/(?<=:\/\/)\S{1,500}(?=@)/g, hidden)
+    .replace(/(?<=:\/\/|\bjdbc:(?![\w:]{1,60}\/\/))\S{1,500}(?=@)/g, hidden)
     .replace(/\beyJ[\w.-]{16,}/g, hidden)
   const safe = withoutInvalidValue(start, text)
   return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
