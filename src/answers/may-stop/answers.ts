@@ -2,6 +2,7 @@
  * The public answers of may-stop and of the restart plan. Parses the query, lets may-stop/may-stop.ts judge the stop, and
  * converts the verdict to JSON. Turns are taken in turn-requests.ts.
  */
+import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
 import { judgeStop, type Premise, type StopVerdict } from './may-stop.ts'
 import { planRestarts } from './restart-plan.ts'
 import { isEmptyStop, noServers } from '../../engine/questions/what-if/processes.ts'
@@ -96,7 +97,11 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
   const accepted = query.getAll('accept').flatMap((names) => names.match(/[^,.]+/g) ?? [])
   const refused = accepted.filter((name) => !acceptableReasons.some((reason) => reason === name))
   const { stop: named, missing } = namedServers(state, query)
-  if (missing.length > 0) return notUnderstood(`the exporter knows no ${listOfNames(missing)}`, mayLearnNames(state))
+  if (missing.length > 0)
+    return notUnderstood(
+      `the exporter knows no ${listOfNames(missing)}${hiddenIdsHint(state, missing)}`,
+      mayLearnNames(state),
+    )
   if (refused.length > 0) {
     return notUnderstood(
       `${listOfNames(refused)} cannot be accepted. These can: ${acceptableReasons.join(', ')}`,
@@ -113,6 +118,12 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
 /** Only these values enable `force`, so a template that renders `False`, `no` or nothing does not force a stop. */
 export function hasForce(query: URLSearchParams): boolean {
   return query.getAll('force').some((value) => ['true', '1', 'yes'].includes(value.toLowerCase()))
+}
+
+function hiddenIdsHint(state: State, missing: readonly string[]): string {
+  const isHidden =
+    missing.some((name) => /^zookeeper \d+$/.test(name)) && missingWordsOf(state, 'zookeeper').includes('conf')
+  return isHidden ? ". ZooKeeper's whitelist hides the servers' ids, so name the server by its host" : ''
 }
 
 function listOfNames(names: readonly string[]): string {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { decideStop } from '../../../src/answers/may-stop/answers.ts'
 import { sourceReportOf } from '../../../src/answers/status/sources.ts'
 import { ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
 import { statusIn } from '../../support/outages.ts'
@@ -22,4 +23,9 @@ it('names what the whitelist hides, with the line for zoo.cfg, and keeps the lev
 
 it('says nothing if every word is allowed', () => {
   expect(sourceReportOf(withMissing().state).whitelistGap).toBeUndefined()
+})
+
+it("may-stop says that the whitelist hides a server's id", () => {
+  const { answer } = decideStop(withMissing(['conf']).state, new URLSearchParams('zookeeper=7')) ?? {}
+  expect(answer?.text).toMatch(/knows no zookeeper 7\. .* name the server by its host\.$/)
 })
