@@ -785,7 +785,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaoutageworsened
 
-  # The warnings about consumer groups that the exporter decides, and the waits that it leaves to Prometheus.
+  # The waits for consumer groups that the exporter leaves to Prometheus.
   - name: kafka-ha-consumers
     rules:
       # When an exporter last decided that the group is in use, or 0 if the last decision was that it is not.
@@ -813,6 +813,11 @@ groups:
             and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds > 0
           )
 
+  # The warnings about consumer groups and logs that the exporter decides. Many of them share one message, which would
+  # repeat if Prometheus resent them less often than Alertmanager's group_interval.
+  - name: kafka-ha-batched
+    interval: 5s
+    rules:
       # The exporter fires this when a group is over 2 hours behind, and has yet to read over 80 % of a partition.
       # Default wait: 5 min.
       - alert: KafkaRecordsAboutToBeLost
@@ -872,6 +877,21 @@ groups:
           steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionnevercommitted
+
+      # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
+      # Default wait: 4 min.
+      - alert: KafkaHaRemoteLogsNotRead
+        expr: max by (job, namespace, cluster, kafka_cluster, address) (kafka_ha:alert:firing{alertname="KafkaHaRemoteLogsNotRead"})
+        labels: { severity: warning, component: exporter }
+        annotations:
+          summary: The logs of a running server do not reach the exporter.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          problem: *problem
+          ended: *ended
+          steps_at: *steps_at
+          status_url: *status_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaharemotelogsnotread
 
   # This alert needs Prometheus' history. While its condition is unknown, the last part of its rule (or ... ALERTS)
   # keeps it firing.
@@ -1232,21 +1252,6 @@ groups:
           summary: An exporter could not reload its configuration.
           description: The exporter at {{ $labels.instance }} ({{ or $labels.kafka_cluster $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
-
-      # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
-      # Default wait: 4 min.
-      - alert: KafkaHaRemoteLogsNotRead
-        expr: max by (job, namespace, cluster, kafka_cluster, address) (kafka_ha:alert:firing{alertname="KafkaHaRemoteLogsNotRead"})
-        labels: { severity: warning, component: exporter }
-        annotations:
-          summary: The logs of a running server do not reach the exporter.
-          description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
-          problem: *problem
-          ended: *ended
-          steps_at: *steps_at
-          status_url: *status_url
-          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaharemotelogsnotread
 
   # No alert reads these series. They remain for your own rules and dashboards.
   - name: kafka-ha-deprecated

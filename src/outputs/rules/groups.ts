@@ -36,9 +36,16 @@ export const mainGroups: readonly Group[] = [
   },
   {
     name: 'kafka-ha-consumers',
-    comment:
-      'The warnings about consumer groups that the exporter decides, and the waits that it leaves to Prometheus.',
-    rules: [...deferralRules, ...decidedRules('consumers')],
+    comment: 'The waits for consumer groups that the exporter leaves to Prometheus.',
+    rules: deferralRules,
+  },
+  {
+    name: 'kafka-ha-batched',
+    comment: `
+      The warnings about consumer groups and logs that the exporter decides. Many of them share one message, which would
+      repeat if Prometheus resent them less often than Alertmanager's group_interval.`,
+    interval,
+    rules: [...decidedRules('consumers'), ...decidedRules('warning').filter(isOfLogs)],
   },
   {
     name: 'kafka-ha-disks',
@@ -58,7 +65,7 @@ export const mainGroups: readonly Group[] = [
   {
     name: 'kafka-ha-exporter',
     comment: 'Whether the monitoring itself works.',
-    rules: [...coverageRules, ...exporterRules, ...decidedRules('warning').filter(isOfLogs)],
+    rules: [...coverageRules, ...exporterRules],
   },
   {
     name: 'kafka-ha-deprecated',

@@ -54,6 +54,15 @@ it.each([
   },
 )
 
+it.each([[[]], [['--plain']]])('rules %j evaluates the warnings that share a message at its own interval', (flags) => {
+  const { groups } = parse(printedRules(...flags), { merge: true, maxAliasCount: -1 }) as {
+    groups: readonly { interval?: string; rules: readonly { alert?: string }[] }[]
+  }
+  const shared = /Consumer|Records|Commit|Address|Topic|Unclean|RemoteLogs/
+  const slow = groups.filter(({ interval }) => interval !== '5s').flatMap((group) => group.rules)
+  expect(slow.flatMap(({ alert = '' }) => (shared.test(alert) ? alert : []))).toEqual([])
+})
+
 it('a warning fires for long enough to be in the next shared message', () => {
   expect(Number.parseInt(ours?.group_interval ?? '') * 1_000).toBeLessThanOrEqual(resolveAfterMs)
 })

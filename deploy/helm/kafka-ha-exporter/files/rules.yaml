@@ -86,6 +86,7 @@ alerts:
   - KafkaRecordsAboutToBeLost
   - KafkaCommitsBeyondEnd
   - KafkaPartitionNeverCommitted
+  - KafkaHaRemoteLogsNotRead
   - KafkaDiskFullSoon
   - KafkaHaExporterDown
   - KafkaHaNoExporter
@@ -99,7 +100,6 @@ alerts:
   - KafkaHaLogsBehind
   - KafkaHaStateFileUnusable
   - KafkaHaConfigReloadFailed
-  - KafkaHaRemoteLogsNotRead
   - KafkaErrorBudgetBurning
 groups:
   kafka-ha:
@@ -805,6 +805,9 @@ groups:
               or kafka_ha_alert_deferred_wait_seconds{@selector,@reason="unused"}
               and on (@cluster@, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds@{clusterSelector}@ > 0
             )
+    - name: kafka-ha-batched
+      interval: '@interval@'
+      rules:
         - alert: KafkaRecordsAboutToBeLost
           expr: |-
             max without (alertname, routing_id) (@defaults@
@@ -859,6 +862,19 @@ groups:
             steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
+        - alert: KafkaHaRemoteLogsNotRead
+          expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: The logs of a running server do not reach the exporter.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
     - name: kafka-ha-disks
       rules:
         - alert: KafkaDiskFullSoon
@@ -1177,19 +1193,6 @@ groups:
             summary: An exporter could not reload its configuration.
             description: The exporter at {{ $labels.instance }} ({{ or $labels.kafka_cluster $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
             runbook_url: '@runbookUrl@#kafkahaconfigreloadfailed'
-        - alert: KafkaHaRemoteLogsNotRead
-          expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
-          labels:
-            severity: warning
-            component: exporter
-          annotations:
-            summary: The logs of a running server do not reach the exporter.
-            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
     - name: kafka-ha-deprecated
       rules:
         - record: kafka_ha:runbooks:info
