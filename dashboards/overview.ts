@@ -80,7 +80,7 @@ export const unavailablePartitions = maxOf('kafka_ha_unavailable_partitions')
 export const brokersDown = maxOf('kafka_ha_down_brokers')
 const stalledWrites = maxOf('kafka_ha_stalled_write_partitions')
 const hasQuorum = minOf('kafka_ha_quorum_available', 'kind')
-const whileCurrent = (family: string): string => `${select(family)} and ${ofJob('kafka_ha_metadata_current')} == 1`
+const whileCurrent = (family: string): string => `${select(family)} unless ${ofJob('kafka_ha_metadata_current')} == 0`
 /** A count from Kafka's metadata. Frozen metadata still gives 0. */
 const ofMetadata = (family: string): string =>
   over('max', [], `${whileCurrent(family)}\nor ${notCurrent} + (${select('kafka_ha_metadata_current')} == 0)`)
