@@ -5,6 +5,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
+  - kafka-ha-batched
   - kafka-ha-disks
   - kafka-ha-targets
   - kafka-ha-exporter
