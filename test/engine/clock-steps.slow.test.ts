@@ -12,7 +12,8 @@ function durationsOf({ incidents, store: { state } }: WatchedCluster) {
   const now = state.at.wall
   return {
     incidents: incidents.map(({ from, until = now, topics, gaps, worst, isLowerBound }) => {
-      return { ms: until - from, topics, gaps: gaps.length, worst: worst?.text, isLowerBound }
+      const impacts = topics.map((topic) => ({ ...topic, from: (topic.from ?? from) - from }))
+      return { ms: until - from, impacts, gaps: gaps.length, worst: worst?.text, isLowerBound }
     }),
     failovers: state.failovers.records.map(({ from, until = now, cost }) => ({ ms: until - from, cost })),
     tallies: state.failovers.tallies,

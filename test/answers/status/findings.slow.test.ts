@@ -424,7 +424,7 @@ const careful: readonly Case[] = [
       tenMinutesLater(
         starting(cluster([rf3(-1, [2]), rf3(1, [1])], { 2: down(), 3: down() }, { brokers: [1] }), { 1: up() }),
       ),
-    'critical KafkaPartitionsLeaderless; wait 2 (starting); wait 3 (starting)',
+    'critical KafkaPartitionsLeaderless; check_broker 2 (wait_overdue); wait 3 (starting)',
   ],
   [
     'a slow start while other brokers are serving',
