@@ -50,6 +50,8 @@ export interface CheckResult extends Verdict {
   readonly plan?: PlanOutcome | undefined
   /** The option that an exporter needs in order to watch ZooKeeper. Absent if it is set, or not needed. */
   readonly setup?: string | undefined
+  /** What ZooKeeper's whitelist hides, and the line for zoo.cfg. Absent if nothing is hidden, or ZooKeeper is not listed. */
+  readonly whitelist?: string | undefined
   /** What the check could not find out, as sentences. */
   readonly notKnown: readonly string[]
   /** The sources whose facts did not arrive in time. Unless this is empty, the level is not `ok`. */

@@ -48,7 +48,8 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
   const risks = review.risks?.map(({ risk, severity, scope, names, title, effect, fix }): CheckedRisk => {
     return { risk, severity, scope, names, title, effect, fix }
   })
-  const gap = whitelistGap(state)
+  // An exporter that does not list ZooKeeper would not use the further words.
+  const gap = config.zookeeper.servers.length > 0 ? whitelistGap(state) : undefined
   const headline =
     doubtHeadline(observation, findings, failOn) ??
     findingHeadline(findings) ??
@@ -79,7 +80,8 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     risks,
     steps: review.steps,
     plan,
-    setup: [setupOf(observation, config) ?? [], gap ? [gap.text, gap.advice] : []].flat().join(' ') || undefined,
+    setup: setupOf(observation, config),
+    whitelist: gap && `${gap.text} ${gap.advice}`,
     notKnown: [...review.unchecked, ...limitsOf(observation)],
     late: observation.late,
     refused: observation.refused,

@@ -121,11 +121,12 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
   ]
 }
 
-function setupSection({ setup }: CheckResult): Section {
+function setupSection({ setup, whitelist }: CheckResult): Section {
   const parts = splitCommands(setup ?? '')
   const text = joined(...parts.map((part) => ('text' in part ? part.text : '')))
   const commands = parts.flatMap((part) => ('command' in part ? part.command : []))
-  return { title: 'Set-up', items: setup === undefined ? [] : [{ text, commands }] }
+  const listing = setup === undefined ? [] : [{ text, commands }]
+  return { title: 'Set-up', items: whitelist === undefined ? listing : [...listing, plain(whitelist)] }
 }
 
 function planSection({ plan }: CheckResult): Section {

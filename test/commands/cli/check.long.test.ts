@@ -451,6 +451,15 @@ describe('the output', () => {
     expect(await json(server, flag)).not.toHaveProperty('setup')
   })
 
+  it('says what the whitelist of a listed ZooKeeper hides, and stays OK', async () => {
+    const { server, ensemble } = await fakeCluster()
+    const flag = `--zookeeper.server=${ensemble.map(({ address }) => addressText(address)).join()}`
+    const line = '4lw.commands.whitelist=srvr,mntr,conf,dump,cons,ruok'
+    expect(await run(server, flag)).toEqual({ code: 0, text: expect.stringContaining(line) as unknown })
+    expect((await json(server, flag)).whitelist).toContain(line)
+    expect(await json(server)).not.toHaveProperty('whitelist')
+  })
+
   it('does not advise addresses at which ZooKeeper has not answered', async () => {
     const { server } = await fakeCluster({ zookeeper: 'gone' })
     expect((await json(server)).setup).toMatch(/Set --zookeeper.server to watch the ZooKeeper servers.$/)
