@@ -8,8 +8,8 @@ const timeout = 600_000
 
 export const OLDEST_RELEASE = 'a03ee25'
 export const OLDEST_WITH_CHART = '7b0b74a'
-/** 1.5.0. After each release, set this to its commit. */
-export const PREVIOUS_RELEASE = '4dc685c'
+/** 1.6.0. After each release, set this to its commit. */
+export const PREVIOUS_RELEASE = '54a92e2'
 
 /** Returns the sources, in `directory/commit`. */
 export function unpackRelease(commit: string, directory: string): string {
