@@ -115,7 +115,7 @@ export interface Call<T> {
    */
   readonly hasPlainResponseHeader?: boolean
   /** For an API whose requests differ in what they can wait for: see gate/requests.ts. */
-  readonly variant?: 'search' | 'topics' | 'no_sizes'
+  readonly variant?: 'search' | 'topics' | 'no_sizes' | 'probe'
   readonly body: Buffer
   decode(response: Buffer): Result<T>
   /** Whether a quota makes the broker ignore the connection for a while after this response frame (KIP-219). */

@@ -44,9 +44,10 @@ export function describeShareGroupOffsetsCall(
     }
   }
   const supported = { oldest: 0, newest: 1, flexibleFrom: 0 }
-  return newestCall(versions, 'DescribeShareGroupOffsets', supported, write, (response, version) =>
+  const call = newestCall(versions, 'DescribeShareGroupOffsets', supported, write, (response, version) =>
     decodeDescribeShareGroupOffsets(response, version, groups.length),
   )
+  return call && topic !== undefined ? { ...call, variant: 'probe' } : call
 }
 
 /** `maxGroups` is the number of groups in the request. */

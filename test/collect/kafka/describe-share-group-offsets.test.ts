@@ -31,6 +31,8 @@ describe.each([0, 1])('DescribeShareGroupOffsets v%i', (version) => {
     const offered = new Map([[apiKeys.DescribeShareGroupOffsets, { min: 0, max: version }]])
     const call = describeShareGroupOffsetsCall(offered, ['a', 'b'])
     expect(call).toMatchObject({ api: 'DescribeShareGroupOffsets', version, flexible: true })
+    expect(call?.variant).toBeUndefined()
+    expect(describeShareGroupOffsetsCall(offered, ['a'], 'topic')?.variant).toBe('probe')
     expect(call?.body.toString('hex')).toBe('03' + '02610000' + '02620000' + '00')
   })
 

@@ -161,7 +161,9 @@ export class Lane {
     this.#queued = this.#queued.filter((other) => other !== entry)
     if (this.#sent.length === 0 && !this.#setup.hasHandler()) return withheld
     const timeout = failed('hung', `no answer to ${api} within ${Math.round(deadlineMs)} ms`)
-    return this.#sent.includes(entry) ? timeout : unsent(timeout)
+    if (!this.#sent.includes(entry)) return unsent(timeout)
+    if (this.traits.endsAtDeadline === true) this.release()
+    return timeout
   }
 
   /** Sends the unanswered request again. A response proves that nothing blocks the request. */

@@ -19,6 +19,7 @@ export type LaneName =
   | 'reassignments'
   | 'topics'
   | 'shares'
+  | 'share_probe'
 
 export interface LaneTraits {
   /** False if the broker forwards its requests to other servers and expires them, without holding a request handler. */
@@ -27,6 +28,8 @@ export interface LaneTraits {
   readonly blocksWith?: readonly LaneName[]
   /** Its source turns to another broker if one is silent, so a ping would only delay it. */
   readonly skipsPing?: true
+  /** A timeout is its source's answer, and frees the lane. Only for requests that hold no thread and soon expire. */
+  readonly endsAtDeadline?: true
 }
 
 export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
@@ -43,6 +46,8 @@ export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
   reassignments: { holdsHandler: false },
   topics: { holdsHandler: false },
   shares: { holdsHandler: false },
+  // The broker's own retries back off, so its late response can come 15 s after the coordinator has loaded.
+  share_probe: { holdsHandler: false, endsAtDeadline: true },
 }
 
 export interface Route {
@@ -107,7 +112,7 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   ListPartitionReassignments: { lane: 'reassignments' },
 
   // The broker asks the share coordinators.
-  DescribeShareGroupOffsets: { lane: 'shares' },
+  DescribeShareGroupOffsets: ({ variant }) => ({ lane: variant === 'probe' ? 'share_probe' : 'shares' }),
   ListGroups: coordinator,
   ConsumerGroupDescribe: coordinator,
   ShareGroupDescribe: coordinator,

@@ -31,6 +31,7 @@ const seeminglyFromMemory = [
 const blocking = [...onLocksOrDisks, ...seeminglyFromMemory, ...onZookeeper, callOf('Produce')]
 const forwarded = [callOf('DescribeQuorum'), callOf('ListPartitionReassignments')]
 const shareOffsets = callOf('DescribeShareGroupOffsets')
+const shareProbe = callOf('DescribeShareGroupOffsets', 'probe')
 
 const nameOf = ({ api, variant }: Call<unknown>): string => (variant === undefined ? api : `${api} (${variant})`)
 const named = (calls: readonly Call<unknown>[]) => calls.map((call) => [nameOf(call), call] as const)
@@ -70,6 +71,7 @@ it('has a case for every request that the table does not call harmless', () => {
     search: 'search',
     topics: 'topics',
     no_sizes: 'no_sizes',
+    probe: 'probe',
   }
   const routes = (call: Call<unknown>) => Object.values(releases).map((versions) => routeOf(call, versions))
   const distinct = (Object.keys(apiKeys) as ApiName[]).flatMap((api) => [
@@ -79,7 +81,7 @@ it('has a case for every request that the table does not call harmless', () => {
       .filter((call) => JSON.stringify(routes(call)) !== JSON.stringify(routes(callOf(api)))),
   ])
   const gated = distinct.filter((call) => routes(call).some((route) => route !== 'own'))
-  expect([...blocking, ...forwarded, shareOffsets].map(nameOf).sort()).toEqual(gated.map(nameOf).sort())
+  expect([...blocking, ...forwarded, shareOffsets, shareProbe].map(nameOf).sort()).toEqual(gated.map(nameOf).sort())
 })
 
 it('without a shared gate, eight abandoned requests stop the broker until the thaw', async () => {
@@ -252,6 +254,17 @@ describe('through an hour', () => {
     const gaps = [...begunAt.values()].map((at, i, all) => at - (all[i - 1] ?? -Infinity))
     expect(Math.min(...gaps)).toBeGreaterThan(60_000)
     expect(gaps.length).toBeGreaterThan(45)
+  })
+
+  it.each([
+    ["a share coordinator's probe frees its lane", shareProbe, true],
+    ['a request for the lag of share groups keeps its lane', shareOffsets, false],
+  ])('after its timeout, %s', async (_, call, isFree) => {
+    const { cluster, broker } = await blockedAt([], '4.2')
+    broker.fake.behaviours[call.api] = () => undefined
+    expect(await cluster.ask(broker, call)).toMatchObject({ failure: { reason: 'hung' } })
+    delete broker.fake.behaviours.DescribeShareGroupOffsets
+    expect(await cluster.ask(broker, call)).toMatchObject({ ok: isFree })
   })
 
   it('no broker is asked for the lag of share groups while another blocks ListOffsets', async () => {
