@@ -35,14 +35,15 @@ export function withDeparture(member: LostMember, situation: Situation): LostMem
   }
 }
 
-/** Sessions that ended after the broker had left belong to its later starts. */
+/** Sessions that ended before the broker's last return, or after it had left, belong to its other starts. */
 export function sessionEndOf(
   { id, lostAt, givenUpAt = Infinity }: LostMember,
-  { history }: Situation,
+  { history, at }: Situation,
 ): SessionEnd | undefined {
-  const ends = history.sessions.ends.newest.filter(
-    (end) => end.broker === Number(id) && end.at.wall >= lostAt - leavesWithinMs,
-  )
+  const { silence } = history.sessions.responseTimes.get(Number(id)) ?? {}
+  const returnedAt = silence === undefined ? -Infinity : wallOf(silence.to, at)
+  const from = Math.max(lostAt - leavesWithinMs, returnedAt <= lostAt ? returnedAt : -Infinity)
+  const ends = history.sessions.ends.newest.filter((end) => end.broker === Number(id) && end.at.wall >= from)
   return ends.findLast((end) => end.at.wall <= givenUpAt) ?? ends[0]
 }
 

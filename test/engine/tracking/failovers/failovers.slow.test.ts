@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { labelText } from '../../../../src/outputs/metrics/family.ts'
 import { withCauseOfProcess } from '../../../../src/engine/tracking/failovers/server-loss.ts'
 import type { LossCause, LostMember, Failover } from '../../../../src/engine/records/failovers.ts'
-import { dead, ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'
+import { dead, ensemble, follows, leads, znodes } from '../../../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
 import { startedAt, TestStore } from '../../../../testbed/scenes/state.ts'
@@ -233,6 +233,23 @@ describe('failovers', () => {
     expect(cluster.summaries).toEqual(['2 crash x4'])
     expect(Math.round((cluster.records[0]?.cost.unwritableMs ?? 0) / 1_000)).toBe(4 * 18)
     expect(cluster.counted).toEqual([['kind="broker",cause="crash"', 4]])
+  })
+
+  it.each([
+    ['killed', 18, ['2 crash x2 ...']],
+    ['stopped', 0, ['2 crash', '2 clean_stop ...']],
+  ])('judges a broker that is %s just after its return by its new session', (_, leavesAfterS, summaries) => {
+    const cluster = new Cluster()
+    const hasSession = (czxid?: bigint) => {
+      const brokers = new Map(czxid === undefined ? [] : [[2, { session: `0x${czxid}`, czxid }]])
+      cluster.store.receives('znodes', znodes({ brokers, connection: 1 }))
+      return cluster
+    }
+    hasSession(1n).for(1, {}).for(18, { 2: 'refused' })
+    hasSession().for(1, { 2: 'refused' }, [1, 3])
+    hasSession(2n).for(1, {}).for(leavesAfterS, { 2: 'refused' })
+    hasSession().for(5, { 2: 'refused' }, [1, 3])
+    expect(cluster.summaries).toEqual(summaries)
   })
 
   it('does not guess the cause for a broker that was already down when the exporter started', () => {
