@@ -5,7 +5,7 @@ import type { TargetState } from '../../../src/model/facts/liveness.ts'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import { wordCount } from '../../../src/model/text/text.ts'
 import { dead, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
-import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { configs, down, liveness, offsets, topology, up } from '../../../testbed/scenes/facts.ts'
 import { groupsOf } from '../../../testbed/scenes/consumer-groups.ts'
 import { pageScenes } from '../../../testbed/scenes/page-scenes.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
@@ -90,6 +90,8 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
 
   it('doubts only the writes that are not known to fail', () => {
     const store = twoLost('timeout')
+    // The offsets are read once, and then grow old.
+    store.receives('offsets', offsets(metadata([2, 3]), store.now.mono))
     for (let i = 0; i < 60; i++) {
       store.pass(1_000).receives('liveness', liveness({ 1: down('timeout'), 2: down('timeout'), 3: survivor }))
       store.receives('topology', metadata([2, 3])).receives('zookeeper', onBrokerHosts(dead(), dead(), notServing))

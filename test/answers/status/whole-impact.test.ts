@@ -18,7 +18,7 @@ describe('the headline', () => {
   it('has the same with KRaft', () => {
     const { store } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
     expect(statusIn(store).summary).toMatchInlineSnapshot(
-      `"48 partitions of 5 topics take no writes with acks=all, and some cannot be read. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
+      `"48 partitions of 5 topics take no writes with acks=all, and some cannot be read; consumer groups are stalled too. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
     )
   })
 
