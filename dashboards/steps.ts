@@ -59,7 +59,7 @@ const byReason: readonly (readonly [Action, readonly (Reason | 'old_session')[],
 /** Matches the label `step`, which is `ACTION REASON KIND TARGET`. */
 const pattern = (action: string, reason: string): string => `/^${action} (?:${reason}) (.*)$/`
 
-const instructions: Texts = Object.fromEntries([
+const instructions: Texts = Object.fromEntries<Texts[string]>([
   ['caution', ['Do not restart running brokers, unless a step says so.', 'orange']] as const,
   ...byReason.map(([action, reasons, text]) => [pattern(action, reasons.join('|')), [text, 'text']] as const),
   ...Object.entries(byAction).map(([action, text]) => [pattern(action, '\\w+'), [text, 'text']] as const),
