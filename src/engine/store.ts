@@ -141,7 +141,6 @@ export class Store {
   #alertedAt: number
   #options: StoreOptions
   readonly #counters = new Map<FactName, SourceCounters>()
-  readonly #maxAgesMs = new Map<FactName, number>()
   readonly #listeners: Listener[] = []
   readonly #clockSteps = new ClockSteps()
   #snapshot: Snapshot | undefined
@@ -281,7 +280,6 @@ export class Store {
   addSource(name: FactName, maxAgeMs: number): SourceCounters {
     const counters = new SourceCounters(name, maxAgeMs)
     this.#counters.set(name, counters)
-    this.#maxAgesMs.set(name, maxAgeMs)
     this.tick()
     return counters
   }
@@ -290,7 +288,6 @@ export class Store {
   removeSource(name: FactName): void {
     this.catchUp()
     this.#counters.delete(name)
-    this.#maxAgesMs.delete(name)
     const { wall } = this.#now()
     this.#restore({ failovers: withoutSource(this.#state.failovers, name, wall) })
     this.#change(({ view, history }) => ({
@@ -461,7 +458,7 @@ export class Store {
 
   /** A fact without a registered source has no age limit. */
   #isStale(name: FactName, fact: Observed<unknown> | undefined, now: Instant): boolean {
-    return fact !== undefined && now.mono - fact.at.mono > (this.#maxAgesMs.get(name) ?? Infinity)
+    return fact !== undefined && now.mono - fact.at.mono > (this.#counters.get(name)?.maxAgeMs ?? Infinity)
   }
 }
 

@@ -3,7 +3,10 @@ import type { Instant } from './time/instant.ts'
 /** The health of one source. */
 export interface SourceStatus {
   readonly name: string
+  /** How long its fact is valid now. This stretches while the source waits for a slow server. */
   readonly maxAgeMs: number
+  /** For a source of probes: `host:port` -> the longest of its last three probes, in ms. */
+  readonly responseTimes?: ReadonlyMap<string, number>
   /** Whether the last poll produced a fact. Undefined until the first poll has finished. */
   readonly up?: boolean | undefined
   /** A poll has ended with a fact or an error. The first polls have neither, because they lack the metadata. */

@@ -193,6 +193,7 @@ export class RunningSources {
       mode: () => this.#mode(name, source.pace),
       sliceToReport: () => (this.#config.name === undefined ? undefined : sliceToJudge(name, store.state.view)),
       isScraped,
+      responseMs: () => counters.responseMs,
       quotaWaitMs: () => (source instanceof BrokerSource ? source.quotaWaitMs : 0),
       beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#rhythms),
       takeBusyMs: () => counters.takeBusyMs(),

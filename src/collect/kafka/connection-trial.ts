@@ -11,8 +11,8 @@ import { Connection, type ConnectionOptions } from './connection.ts'
 export interface TrialSetup {
   readonly clock: Clock
   readonly connection: ConnectionOptions
-  /** The probe's deadline. */
-  readonly deadlineMs: number
+  /** The probe's current deadline. */
+  readonly deadlineMs: () => number
   readonly sent: (api: string) => void
   readonly failed: (failure: Failure) => void
 }
@@ -56,7 +56,7 @@ export class ConnectionTrial {
     const authenticates =
       doLoginsHang || connection.isLoginCostly !== true || startedAt - this.#authenticatedAt >= costlyLoginIntervalMs
     const options = authenticates ? connection : { ...connection, authenticator: undefined }
-    const opened = await Connection.open(this.#address, options, { sent }, deadlineMs * deadlineFactor)
+    const opened = await Connection.open(this.#address, options, { sent }, deadlineMs() * deadlineFactor)
     if (opened.ok) {
       opened.value.destroy()
       this.failure = undefined

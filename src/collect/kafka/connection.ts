@@ -61,6 +61,12 @@ export interface ConnectionEvents {
   readonly late?: () => void
 }
 
+/** Waits for the responses to some APIs in place of the connection, whose deadline then does not apply to them. */
+export interface Waiter {
+  readonly takes: (api: ApiName) => boolean
+  readonly wait: (call: Call<unknown>, response: Promise<Result<Buffer>>) => Promise<Result<Buffer>>
+}
+
 /**
  * The time limit for the whole handshake. It is separate from the request deadline, because the handshake takes up to
  * five round trips, which together may exceed that deadline on a slow network.
@@ -93,6 +99,7 @@ export const closedByExporter = failed('closed', 'closed by this exporter')
 export class Connection extends RequestConnection {
   /** The API versions that the broker supports. */
   versions: ApiVersions = new Map()
+  waiter: Waiter | undefined
   /** The server's IP address. */
   readonly peer: string | undefined
   /** Whether the server has the exporter's own IP address. Debian resolves a host's own name to a loopback address. */
@@ -283,9 +290,9 @@ export class Connection extends RequestConnection {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }
     const counter = counters ?? this.#events
     counter.sent?.(call.api)
-    const response = await this.exchange(call.api, deadlineMs, (correlationId) =>
-      frame(call, correlationId, this.#options.clientId),
-    )
+    const request = (correlationId: number) => frame(call, correlationId, this.#options.clientId)
+    if (this.waiter?.takes(call.api) === true) return this.waiter.wait(call, this.exchange(call.api, Infinity, request))
+    const response = await this.exchange(call.api, deadlineMs, request)
     this.#hasTimedOut ||= !response.ok && response.failure.reason === 'hung'
     return response
   }

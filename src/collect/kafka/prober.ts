@@ -1,7 +1,7 @@
 /**
  * The liveness probe of one broker or controller, over a dedicated connection. It decides whether the address is up:
  *
- * - The address is up whenever a probe gets a response.
+ * - The address is up whenever a probe gets a response, also after its deadline.
  * - It is down as soon as the connection closes and a new connection fails.
  * - It is `hung` if requests time out on both the existing connection and a new one.
  * - It is unknown if it responds, but the login for a new connection is unanswered or withheld.
@@ -10,12 +10,14 @@
  */
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
-import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { isRateLimited, isThrottled } from '../../model/facts/throttling.ts'
+import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import { Backoff } from '../net/backoff.ts'
 import { probeAnonymously } from './anonymous-probe.ts'
 import { ConnectionTrial } from './connection-trial.ts'
-import { Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
+import { closedByExporter, Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
+import { ProbeWaits } from './probe-waits.ts'
 import { unauthenticatedFrameLimit } from '../net/framer.ts'
 
 /** The latest response of an address, or the reason why it does not respond. */
@@ -35,7 +37,7 @@ export interface ProberSetup<V> {
   readonly probe: (connection: Connection, deadlineMs: number) => Promise<Result<V>>
   /** Whether two probe responses are equivalent. */
   readonly same: (a: V, b: V) => boolean
-  /** Applies separately to connecting, to each round trip of the handshake, and to the probe. */
+  /** Applies separately to connecting and to each round trip. It stretches with the address's response time. */
   readonly deadlineMs: number
   /** Whether to check, while the probe's connection works, that a new one would work too. */
   readonly triesNewConnections?: boolean
@@ -50,6 +52,8 @@ export interface ProberSetup<V> {
   readonly alert: () => void
   readonly sent: (api: string) => void
   readonly failed: (failure: Failure) => void
+  /** Called with the new response time in ms, as soon as a response has been measured. */
+  readonly measured?: (responseMs: number) => void
   /** Replaces `Math.random` in tests. */
   readonly random?: () => number
 }
@@ -77,10 +81,15 @@ export class Prober<V> {
   readonly #setup: ProberSetup<V>
   #connection: Connection | undefined
   /**
-   * The latest connection on which a probe timed out. It stays open, because a late response or a reset is the earliest
-   * sign that the hung process has resumed or exited.
+   * The connections with an overdue request -> since when, in `mono` ms. They stay open, because a late response or a
+   * reset is the earliest sign that the process is only slow, has resumed, or has exited.
    */
-  #hungConnection: Connection | undefined
+  readonly #overdue = new Map<Connection, number>()
+  /** The connections that have completed their handshake, and have been sent a probe. */
+  readonly #probed = new WeakSet<Connection>()
+  readonly #waits: ProbeWaits
+  /** Counts the successful probes. An attempt that one of them has overtaken must not mark the address as down. */
+  #responseCount = 0
   /** An authenticated connection that takes over at the next probe. */
   #replacement: Connection | undefined
   #isRenewing = false
@@ -103,7 +112,7 @@ export class Prober<V> {
   #lastConnectAt = -Infinity
   #returnedAt: number | undefined
   #hasChanged = false
-  /** Whether `#hungConnection` was reset, which means that the hung process has exited. */
+  /** Whether an overdue connection was reset, which means that the hung process has exited. */
   #wasReset = false
   #closed = false
 
@@ -111,6 +120,12 @@ export class Prober<V> {
     this.#address = address
     this.#setup = setup
     this.#backoff = new Backoff(setup.random)
+    this.#waits = new ProbeWaits(setup.deadlineMs, setup.measured)
+  }
+
+  /** The longest of the last three probes, in ms. */
+  get responseMs(): number {
+    return this.#waits.responseMs
   }
 
   /**
@@ -131,7 +146,7 @@ export class Prober<V> {
   close(): void {
     this.#closed = true
     this.#connection?.destroy()
-    this.#hungConnection?.destroy()
+    this.#closeOverdue()
     this.#replacement?.destroy()
     this.#unauthenticated?.destroy()
   }
@@ -153,31 +168,36 @@ export class Prober<V> {
    * tried next.
    */
   async #probeExistingConnection(connection: Connection): Promise<void> {
-    const result = await this.#sendProbe(connection)
+    const result = await this.#attempt(connection, () => this.#sendProbe(connection))
+    if (this.#closed) return
     if (result.ok) {
       this.#markUp(result.value)
       // Re-authentication runs in the background, so that it never delays a probe.
-      if (!connection.usable && !this.#closed) void this.#renew()
-      if (!this.#closed) void this.#trial?.runIfDue()
+      if (!connection.usable) void this.#renew()
+      void this.#trial?.runIfDue()
       return
     }
-    if (this.#closed) return
     // Brokers and load balancers close old connections, so a closed connection is not counted as a failure.
     if (result.failure.reason !== 'closed') this.#setup.failed(result.failure)
     await this.#probeNewConnection()
   }
 
   async #probeNewConnection(): Promise<void> {
-    const connection = await this.#reconnectUnlessWithheld()
-    const result = connection.ok ? await this.#sendProbe(connection.value) : connection
-    if (this.#closed) return
+    const responseCount = this.#responseCount
+    const result = await this.#reconnectUnlessWithheld()
+    if (this.#closed || responseCount !== this.#responseCount) return
     if (result.ok) {
-      if (this.#setup.triesNewConnections === true) this.#trial = new ConnectionTrial(this.#address, this.#setup)
+      this.#startTrials()
       this.#markUp(result.value)
     } else {
       const isOnlyAtConnect = result.failure.reason === 'hung' && !this.#hasProbeHung
       this.#markDown(isOnlyAtConnect ? { ...result.failure, isOnlyAtConnect } : result.failure)
     }
+  }
+
+  #startTrials(): void {
+    if (this.#setup.triesNewConnections !== true) return
+    this.#trial = new ConnectionTrial(this.#address, { ...this.#setup, deadlineMs: () => this.#waits.deadlineMs })
   }
 
   get #isHung(): boolean {
@@ -189,46 +209,50 @@ export class Prober<V> {
   }
 
   /** While a login may block one network thread, a single connection that hangs does not show a hung broker. */
-  async #reconnectUnlessWithheld(): Promise<Result<Connection>> {
+  async #reconnectUnlessWithheld(): Promise<Result<V>> {
     const isWithheld = (): boolean => this.#setup.connection.logins?.isWithholding(this.#address) === true
     if (!isWithheld()) {
-      const connected = await this.#reconnect()
-      if (connected.ok || this.#closed || !isWithheld()) return connected
+      const probed = await this.#reconnect()
+      if (probed.ok || this.#closed || !isWithheld()) return probed
     }
     this.#lastConnectAt = this.#setup.clock().mono
-    return { ok: false, failure: await probeAnonymously(this.#address, this.#setup) }
+    const { deadlineMs } = this.#waits
+    return { ok: false, failure: await probeAnonymously(this.#address, { ...this.#setup, deadlineMs }) }
   }
 
-  /** Opens a new connection without waiting for the rate limiter, so that a broker's exit is reported immediately. */
-  async #reconnect(): Promise<Result<Connection>> {
+  /**
+   * Probes over a new connection. It does not wait for the rate limiter, so that a broker's exit is reported
+   * immediately.
+   */
+  async #reconnect(): Promise<Result<V>> {
     this.#connection?.destroy()
     this.#connection = undefined
     const waiting = this.#unauthenticated
     this.#unauthenticated = undefined
+    const responseCount = this.#responseCount
     const permit = this.#setup.connection.limiter?.take(this.#address)
     const connected = waiting?.closed === false ? success(waiting) : await this.#connect()
-    if (!connected.ok) {
+    if (!connected.ok || responseCount !== this.#responseCount) {
       permit?.unused()
-      return connected
+      if (connected.ok) connected.value.destroy()
+      return connected.ok ? closedByExporter : connected
     }
-    this.#connection = connected.value
-    const ready = await connected.value.handshake(this.#setup.deadlineMs)
-    permit?.used(ready.ok ? undefined : ready.failure)
-    if (ready.ok) {
-      this.#backoff.reset()
-      return connected
-    }
-    if (isRateLimited(ready.failure)) this.#backoff.failed(this.#setup.clock().mono)
-    this.#drop(connected.value, ready.failure)
-    return ready
+    const connection = (this.#connection = connected.value)
+    return this.#attempt(connection, async () => {
+      const ready = await connection.handshake(this.#waits.deadlineMs)
+      permit?.used(ready.ok ? undefined : ready.failure)
+      if (ready.ok) this.#backoff.reset()
+      else if (isRateLimited(ready.failure)) this.#backoff.failed(this.#setup.clock().mono)
+      return ready.ok ? this.#sendProbe(connection) : ready
+    })
   }
 
   async #connect(): Promise<Result<Connection>> {
     this.#lastConnectAt = this.#setup.clock().mono
-    const connected = await Connection.connect(this.#address, this.#options(), this.#events(), this.#setup.deadlineMs)
+    const connected = await Connection.connect(this.#address, this.#options(), this.#events(), this.#waits.deadlineMs)
     if (!connected.ok || !this.#closed) return connected
     connected.value.destroy()
-    return failed('closed', 'closed by this exporter')
+    return closedByExporter
   }
 
   async #connectWithoutAuthentication(): Promise<void> {
@@ -243,11 +267,11 @@ export class Prober<V> {
 
   /** Opens the replacement for a connection that still works. A failure here does not change the broker's state. */
   async #renew(): Promise<void> {
-    const { clock, deadlineMs } = this.#setup
+    const { clock } = this.#setup
     const isUnderWay = this.#isRenewing || this.#replacement !== undefined
     if (isUnderWay || this.#backoff.isWaiting(clock().mono)) return
     this.#isRenewing = true
-    const opened = await Connection.open(this.#address, this.#options(), this.#events(), deadlineMs)
+    const opened = await Connection.open(this.#address, this.#options(), this.#events(), this.#waits.deadlineMs)
     this.#isRenewing = false
     if (!opened.ok) {
       this.#backoff.failed(clock().mono)
@@ -285,27 +309,80 @@ export class Prober<V> {
     }
   }
 
-  async #sendProbe(connection: Connection): Promise<Result<V>> {
-    const result = await this.#setup.probe(connection, this.#setup.deadlineMs)
-    this.#hasProbeHung = !result.ok && result.failure.reason === 'hung'
+  #sendProbe(connection: Connection): Promise<Result<V>> {
+    this.#probed.add(connection)
+    return this.#setup.probe(connection, this.#waits.deadlineMs)
+  }
+
+  /**
+   * Runs `work` on the current connection, and resolves with its result or with its first timeout. After a timeout the
+   * work goes on, and `#takeLate` gets its result.
+   */
+  async #attempt(connection: Connection, work: () => Promise<Result<V>>): Promise<Result<V>> {
+    const result = await new Promise<Result<V>>((resolve, reject) => {
+      this.#waits.watch(connection, (timeout, wasLate) => {
+        if (wasLate) this.#markRespondingLate()
+        resolve(timeout)
+      })
+      const finish = (outcome: Result<V>): void => {
+        if (this.#overdue.has(connection)) this.#takeLate(connection, outcome)
+        resolve(outcome)
+      }
+      work().then(finish).catch(reject)
+    })
+    if (connection !== this.#connection) return result.ok ? closedByExporter : result
+    if (this.#probed.has(connection)) this.#hasProbeHung = !result.ok && result.failure.reason === 'hung'
     if (!result.ok) this.#drop(connection, result.failure)
     return result
   }
 
-  /** Stops using a failed connection. After a timeout the connection stays open, so that a late response is noticed. */
+  /** A late response makes its connection the current one again, and ends any newer attempt. */
+  #takeLate(connection: Connection, result: Result<V>): void {
+    if (!result.ok) {
+      // The server has responded, for example by rejecting the credentials. The next probe reports that.
+      if (result.failure.reason !== 'hung' && !connection.closed) this.#hungAddressReacted()
+      return
+    }
+    this.#overdue.delete(connection)
+    this.#connection?.destroy()
+    this.#connection = connection
+    this.#hasProbeHung = false
+    const wasDown = this.state?.up === false
+    if (wasDown || this.#trial === undefined) this.#startTrials()
+    this.#markUp(result.value)
+    if (wasDown) this.#setup.alert()
+  }
+
+  /** A new connection has had a late response, and waits for the next. So the address is unknown, and not hung. */
+  #markRespondingLate(): void {
+    if (!this.#isHung) return
+    this.state = undefined
+    this.#setup.changed()
+  }
+
+  /** Stops using a failed connection. After a timeout it stays open for as long as a client would wait. */
   #drop(connection: Connection, failure: Failure): void {
     this.#connection = undefined
-    if (failure.reason === 'hung' && !this.#closed) {
-      this.#hungConnection?.destroy()
-      this.#hungConnection = connection
-    } else {
+    if (failure.reason !== 'hung' || this.#closed) {
+      connection.destroy()
+      return
+    }
+    const now = this.#setup.clock().mono
+    this.#closeOverdue((older, since) => Math.min(now - since, older.silentMs) >= maxResponseDeadlineMs)
+    this.#overdue.set(connection, now)
+  }
+
+  #closeOverdue(which: (connection: Connection, since: number) => boolean = () => true): void {
+    for (const [connection, since] of this.#overdue) {
+      if (!which(connection, since)) continue
+      this.#overdue.delete(connection)
       connection.destroy()
     }
   }
 
   #closedByPeer(openedAt: number): void {
-    if (this.#hungConnection?.closed === true) {
-      this.#hungConnection = undefined
+    if ([...this.#overdue.keys()].some(({ closed }) => closed)) {
+      this.#closeOverdue()
       this.#wasReset = true
       this.#hungAddressReacted()
     } else if (this.#probing === undefined && this.#setup.clock().mono - openedAt >= minConnectionAgeMs) {
@@ -323,8 +400,8 @@ export class Prober<V> {
 
   #markUp(view: V): void {
     this.unansweredSince = undefined
-    this.#hungConnection?.destroy()
-    this.#hungConnection = undefined
+    this.#responseCount++
+    this.#closeOverdue()
     this.#unauthenticated?.destroy()
     this.#unauthenticated = undefined
     if (this.#wasDown) this.#returnedAt = this.#setup.clock().mono
@@ -346,6 +423,7 @@ export class Prober<V> {
 
   #markDown(failure: Failure): void {
     this.#setup.failed(failure)
+    if (failure.reason === 'refused') this.#waits.forget()
     // If the address is already `hung`, a connect timeout does not change that state, because connections to a hung
     // process time out once its accept backlog is full. The exception is after a connection reset, which shows that the
     // hung process has exited.

@@ -9,6 +9,8 @@ export const maxQuotaWaitMs = 10_000
  * quotas too, which their sources handle.
  */
 const firstVersions: Partial<Record<ApiName, number>> = {
+  Metadata: 3,
+  DescribeCluster: 0,
   ListOffsets: 2,
   OffsetForLeaderEpoch: 2,
   OffsetFetch: 3,

@@ -10,6 +10,10 @@ export interface RequestCounters {
   sent(api: string): void
   /** Called when one target fails. The poll continues with the other targets. */
   failed(target: string, failure: Failure): void
+  /** Records the response time of a server that the poll waits for. The poll's deadline and its fact's age follow it. */
+  waitsFor?(responseMs: number): void
+  /** Records a probed address's response time. Undefined removes the address. */
+  probed?(target: string, responseMs: number | undefined): void
   /** Records that the responses are larger than the exporter accepts. This holds until a poll produces a fact. */
   overLimit?(excess: OverLimit): void
 }

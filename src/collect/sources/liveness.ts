@@ -21,6 +21,7 @@ import {
   type KnownBrokers,
   type TargetState,
 } from '../../model/facts/liveness.ts'
+import { slowResponses, type SlowResponses } from '../../model/facts/response-times.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { failed, success, type Result } from '../../model/helpers/result.ts'
 import type { ClusterMetadata } from '../../model/facts/topology.ts'
@@ -63,7 +64,7 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
-  #fromGates: Pick<Liveness, 'unanswered' | 'throttled'> = {}
+  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'slow'> = {}
   #lastResult: Liveness | undefined
   /** Called when a target's state changes during a poll. */
   #onChange: (() => void) | undefined
@@ -100,7 +101,12 @@ export class LivenessSource implements Source<Liveness> {
     if ([...this.#probers.values()].some(({ state }) => state?.up === false)) this.#cachedResult = undefined
     const unanswered = this.#options.gates?.review()
     const throttled = this.#options.gates?.throttled ?? []
-    const fromGates = { ...(unanswered && { unanswered }), ...(throttled.length > 0 && { throttled }) }
+    const slow = this.#slowTargets()
+    const fromGates = {
+      ...(unanswered && { unanswered }),
+      ...(throttled.length > 0 && { throttled }),
+      ...(slow.size > 0 && { slow }),
+    }
     if (!isDeepStrictEqual(fromGates, this.#fromGates)) this.#cachedResult = undefined
     this.#fromGates = fromGates
     return (this.#cachedResult ??= this.#result())
@@ -112,6 +118,16 @@ export class LivenessSource implements Source<Liveness> {
    */
   #hasSeenCluster(): boolean {
     return this.#cluster.id !== undefined || [...this.#probers.values()].some(({ state }) => state?.up === true)
+  }
+
+  #slowTargets(): ReadonlyMap<string, SlowResponses> {
+    const slow = new Map<string, SlowResponses>()
+    for (const [text, { state, responseMs }] of this.#probers) {
+      const offsetsMs = this.#options.gates?.offsetsResponseMs(text) ?? 0
+      const times = state?.up === false ? undefined : slowResponses(responseMs, offsetsMs)
+      if (times !== undefined) slow.set(text, times)
+    }
+    return slow
   }
 
   #targets(): Liveness['targets'] {
@@ -177,6 +193,7 @@ export class LivenessSource implements Source<Liveness> {
       prober.close()
       this.#probers.delete(text)
       this.#onOwnHost.delete(text)
+      this.#options.counters.probed?.(text, undefined)
     }
     this.#options.gates?.retainOnly(wanted)
     for (const text of wanted) if (!this.#probers.has(text)) this.#probers.set(text, this.#prober(text))
@@ -207,6 +224,10 @@ export class LivenessSource implements Source<Liveness> {
         this.#cachedResult = undefined
         const notify = this.#onChange ?? trigger
         notify()
+      },
+      measured: (responseMs) => {
+        if (gate !== undefined) gate.probeMs = responseMs
+        counters.probed?.(text, responseMs)
       },
       sent: (api) => counters.sent(api),
       failed: (failure) => {

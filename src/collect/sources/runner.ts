@@ -5,6 +5,7 @@
  */
 import type { Clock, Instant } from '../../model/time/instant.ts'
 import type { PollFailure } from '../../model/source-status.ts'
+import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
 import type { PollsBeforeScrapes } from './scrape-rhythm.ts'
@@ -29,6 +30,8 @@ export interface RunnerDeps<Fact> {
   readonly isScraped?: () => boolean
   /** How much longer than its deadline a poll may take now, because its requests wait for a quota. */
   readonly quotaWaitMs?: () => number
+  /** The response time of the slowest server that the poll waits for. The poll's deadline stretches with it. */
+  readonly responseMs?: () => number
   /** Set for a source that polls before each regular scrape. */
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice. */
@@ -225,14 +228,12 @@ export class Runner<Fact> {
     // Read only now, because a source adapts its deadline to the cluster's size as the poll begins.
     const { pace } = this.#source
     const result = poll.unlessAborted(polling)
-    let outcome = await deadline(result, pace.deadlineMs)
-    const quotaWaitMs = outcome === undefined ? (this.#deps.quotaWaitMs?.() ?? 0) : 0
-    if (quotaWaitMs > 0) outcome = await deadline(result, quotaWaitMs)
+    const { outcome, waitedMs } = await this.#withinDeadline(result, pace.deadlineMs)
     if (outcome === undefined) poll.abort()
     const slice = this.#deps.sliceToReport?.()
     if (slice !== undefined) await slice
     if (this.#stopped) return
-    const detail = `no result within ${pace.deadlineMs} ms`
+    const detail = `no result within ${waitedMs} ms`
     const late = { fact: undefined, failure: { reason: 'deadline' as const, detail } }
     const reportedAt = performance.now()
     let judgedMs = 0
@@ -251,6 +252,19 @@ export class Runner<Fact> {
     this.#current = undefined
     this.#isPolling = false
     this.#scheduleNext(this.#nextPollAt(judgedMs))
+  }
+
+  /** The deadline is read again whenever it has passed, because a server may turn out to be slow during the poll. */
+  async #withinDeadline<T>(result: Promise<T | undefined>, usualMs: number) {
+    const { responseMs, quotaWaitMs } = this.#deps
+    let [waitedMs, deadlineMs] = [0, usualMs]
+    while (waitedMs < deadlineMs && !this.#stopped) {
+      const outcome = await deadline(result, deadlineMs - waitedMs)
+      if (outcome !== undefined) return { outcome, waitedMs }
+      waitedMs = deadlineMs
+      deadlineMs = stretchedDeadlineMs(usualMs, responseMs?.() ?? 0) + (quotaWaitMs?.() ?? 0)
+    }
+    return { outcome: undefined, waitedMs }
   }
 
   /** When the next poll starts, on the clock of `performance.now`. */

@@ -4,6 +4,7 @@
 import type { Instant } from '../../model/time/instant.ts'
 import type { Failure } from '../../model/helpers/result.ts'
 import type { OverLimit, SourceStatus } from '../../model/source-status.ts'
+import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
 import { isRateLimited } from '../../model/facts/throttling.ts'
 import type { Report } from './runner.ts'
 import type { Counters } from './source.ts'
@@ -19,6 +20,9 @@ export class SourceCounters implements Counters {
   /** Reset to undefined whenever a counter changes. */
   #cachedStatus: SourceStatus | undefined
   #busyMs = 0
+  /** The longest response time that the running poll, and the poll before it, have waited for. */
+  #waitedFor = { running: 0, last: 0 }
+  readonly #responseTimes = new Map<string, number>()
   #refusal: string | undefined
   #overLimit: OverLimit | undefined
   readonly #sent = new Map<string, number>()
@@ -33,7 +37,34 @@ export class SourceCounters implements Counters {
       [...this.#errors].flatMap(([target, reasons]) =>
         [...reasons].map(([reason, count]) => ({ target, reason, count })),
       )
-    return (this.#cachedStatus ??= { ...this.#status, sent: new Map(this.#sent), errors: errors() })
+    return (this.#cachedStatus ??= {
+      ...this.#status,
+      maxAgeMs: this.maxAgeMs,
+      sent: new Map(this.#sent),
+      errors: errors(),
+      ...(this.#responseTimes.size > 0 && { responseTimes: new Map(this.#responseTimes) }),
+    })
+  }
+
+  /** The response time of the slowest server that the source waits for. */
+  get responseMs(): number {
+    return Math.max(this.#waitedFor.running, this.#waitedFor.last)
+  }
+
+  get maxAgeMs(): number {
+    return stretchedMaxAgeMs(this.#status.maxAgeMs, this.responseMs)
+  }
+
+  waitsFor(responseMs: number): void {
+    if (responseMs <= this.#waitedFor.running) return
+    this.#waitedFor.running = responseMs
+    this.#cachedStatus = undefined
+  }
+
+  probed(target: string, responseMs: number | undefined): void {
+    if (responseMs === undefined) this.#responseTimes.delete(target)
+    else this.#responseTimes.set(target, responseMs)
+    this.#cachedStatus = undefined
   }
 
   /** Makes the counters of these APIs start at 0. */
@@ -70,6 +101,7 @@ export class SourceCounters implements Counters {
 
   polled(report: Report, now: Instant): void {
     this.#cachedStatus = undefined
+    this.#waitedFor = { running: 0, last: this.#waitedFor.running }
     const usable = report.fact !== undefined
     if (usable) this.#refusal = undefined
     if (usable) this.#overLimit = undefined

@@ -7,6 +7,7 @@ import { groupBy } from '../helpers/group-by.ts'
 import { memoize } from '../helpers/memoize.ts'
 import { isRejection, type Failure } from '../helpers/result.ts'
 import type { BrokerMigration } from './migration.ts'
+import type { SlowResponses } from './response-times.ts'
 import type { UnansweredByAddress } from './unanswered.ts'
 
 /**
@@ -87,6 +88,8 @@ export interface Liveness {
   readonly lastAddresses?: BrokerAddresses | undefined
   /** The requests that take a lane of a broker's gate. Absent if there are none. */
   readonly unanswered?: UnansweredByAddress | undefined
+  /** `host:port` -> its response times, for each address that responds slowly. Absent if there are none. */
+  readonly slow?: ReadonlyMap<string, SlowResponses> | undefined
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
   readonly throttled?: readonly string[]
   /** The addresses whose last response came from the exporter's own host. Absent if there are none. */

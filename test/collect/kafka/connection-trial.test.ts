@@ -17,7 +17,13 @@ const ignore = (): void => undefined
 async function started(options: Partial<ConnectionOptions> = {}, deadlineMs = longTimeoutMs) {
   const broker = await startBroker()
   const now = { mono: 0, wall: 0 }
-  const setup = { clock: () => now, connection: { ...plain, ...options }, deadlineMs, sent: ignore, failed: ignore }
+  const setup = {
+    clock: () => now,
+    connection: { ...plain, ...options },
+    deadlineMs: () => deadlineMs,
+    sent: ignore,
+    failed: ignore,
+  }
   const trial = new ConnectionTrial(broker.address, setup)
   const reasonAfter = async (seconds: number) => {
     for (let i = 0; i < seconds; i++) {

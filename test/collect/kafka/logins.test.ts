@@ -72,7 +72,7 @@ describe('a hanging identity provider', () => {
   it('is reported by the trial from the second login on, until a login works', async () => {
     const { broker, options, held, hang } = await started()
     const clock = () => ({ mono: performance.now(), wall: 0 })
-    const setup = { clock, connection: options, deadlineMs, sent: ignore, failed: ignore }
+    const setup = { clock, connection: options, deadlineMs: () => deadlineMs, sent: ignore, failed: ignore }
     const trial = new ConnectionTrial(broker.address, setup)
     const reasonAfter = async (seconds: number) => {
       for (let i = 0; i < seconds; i += 5) await pass(5_000, 5_000).then(() => finished(trial.runIfDue()))

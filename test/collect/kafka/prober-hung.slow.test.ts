@@ -73,18 +73,18 @@ describe('a hung broker', () => {
     for (let i = 0; i < 50; i++) expect(await watched.probed()).toBe('hung')
     expect(broker.accepted).toBe(accepted + 1)
     expect(watched.alerts).toBe(0)
-    await waitUntil('one silent connection', () => broker.open.size === 1, longTimeoutMs, 2)
+    // Each of them may still get a late response.
+    expect(broker.open.size).toBe(3)
   })
 
-  it('that responds late triggers a probe, and is up', async () => {
+  it('that responds late is up without another probe', async () => {
     const { broker, watched, held } = await hungBroker()
     const { changes } = watched
     watched.now += 1_000
     broker.behaviours = {}
     held.release()
     await watched.triggered()
-    expect(watched.prober.urgent).toBe(true)
-    await waitUntil('up', async () => (await watched.probed()) === 'up', longTimeoutMs, 2)
+    expect(watched.verdict).toBe('up')
     expect(watched.changes).toBe(changes + 1)
     expect(watched.prober.state).toMatchObject({ returnedAt: 1_000 })
     await waitUntil('one connection', () => broker.open.size === 1, longTimeoutMs, 2)

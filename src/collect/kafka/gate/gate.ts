@@ -41,6 +41,8 @@ const togetherMs = 5_000
 export class Gate {
   /** From the latest probe. A request's lane depends on them, and must be known before a connection is chosen. */
   versions: ApiVersions | undefined
+  /** The broker's response time in ms, from its probes. The deadlines of all lanes stretch with it. */
+  probeMs = 0
   readonly #address: Address
   readonly #setup: GateSetup
   readonly #lanes = new Map<string, Lane>()
@@ -72,6 +74,7 @@ export class Gate {
     if (existing !== undefined) return existing
     const lane: Lane = new Lane(name, this.#address, {
       clock: this.#setup.clock,
+      probeMs: () => this.probeMs,
       hasHandler: () => this.#hasHandlerFor(lane, 'unanswered'),
       onHandlerFree: () => this.#handlerLanes.forEach((other) => other.advance()),
     })

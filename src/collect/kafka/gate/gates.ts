@@ -60,6 +60,11 @@ export class Gates {
     return gate
   }
 
+  /** How long the broker at this address has recently needed for ListOffsets, in ms. */
+  offsetsResponseMs(address: string): number {
+    return this.#gates.get(address)?.lane('offsets').ownResponseMs('ListOffsets') ?? 0
+  }
+
   get isAnyBlockingListOffsets(): boolean {
     return [...this.#gates.values()].some((gate) => gate.blocksListOffsets && !this.#unprobed.has(gate))
   }

@@ -5,12 +5,14 @@
  * A timeout ends the sender's waiting, and not the request. Nothing more is sent until the request or a repeat of it is
  * answered, or the gate knows that the request has ended.
  */
+import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Failure, type Result } from '../../../model/helpers/result.ts'
 import type { Clock } from '../../../model/time/instant.ts'
 import { deadline, unblockedNow } from '../../net/deadline.ts'
 import { frameLimit } from '../../net/framer.ts'
+import { ResponseTime } from '../../net/response-time.ts'
 import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts'
 import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
 import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
@@ -34,6 +36,8 @@ export interface LaneRequest<T> {
 
 interface LaneSetup {
   readonly clock: Clock
+  /** The broker's response time in ms, from its probes. */
+  readonly probeMs: () => number
   /** Whether the broker's other lanes leave this one a request handler. */
   readonly hasHandler: () => boolean
   readonly onHandlerFree: () => void
@@ -52,8 +56,10 @@ export interface Unanswered {
 }
 
 interface Entry extends LaneRequest<unknown> {
-  /** The deadline, on the clock of `unblockedNow`. */
+  /** The usual deadline, on the clock of `unblockedNow`. */
   readonly until: number
+  /** The lane's longest response time while the request has waited. Its deadline stretches with that. */
+  responseMs: number
   readonly settle: (result: Result<unknown>) => void
   overdueAt: number | undefined
   closedAt?: number
@@ -64,6 +70,8 @@ interface Entry extends LaneRequest<unknown> {
 const maxQueued = 128
 /** A request at the end of a poll can have a very short deadline. To miss that does not show a slow broker. */
 const minTakenMs = 1_000
+/** How often a request that has passed its usual deadline checks whether it may still wait. */
+const recheckMs = 250
 /** A response that has begun, and then pauses for this long, will not be completed. */
 const brokenOffMs = 10_000
 /** Longer than the interval of the frequent polls, so that a lasting quota is seen without a gap. */
@@ -95,7 +103,10 @@ export class Lane {
   /** Oldest first. The broker is handling the first one, since `#firstSince`. */
   #sent: Entry[] = []
   #firstSince = 0
-  readonly #answeredApis = new Set<ApiName>()
+  /** `#firstSince` on the clock of `unblockedNow`. */
+  #firstSinceUnblocked = 0
+  /** Has each API that the broker has answered in this lane. */
+  readonly #responseTimes = new Map<ApiName, ResponseTime>()
   #abandonedAt: number[] = []
   #throttledAt = -Infinity
   #isConfirming = false
@@ -140,7 +151,19 @@ export class Lane {
   }
 
   hasAnswered(api: ApiName): boolean {
-    return this.#answeredApis.has(api)
+    return this.#responseTimes.has(api)
+  }
+
+  /** The longest of the last three responses to this API in this lane, in ms. */
+  ownResponseMs(api: ApiName): number {
+    return this.#responseTimes.get(api)?.ms ?? 0
+  }
+
+  /** How long a response is expected to take now: as long as a probe, or as the requests in the lane have needed. */
+  get responseMs(): number {
+    let longestMs = this.#setup.probeMs()
+    for (const { api } of [...this.#sent, ...this.#queued]) longestMs = Math.max(longestMs, this.ownResponseMs(api))
+    return longestMs
   }
 
   async request<T>(request: LaneRequest<T>): Promise<Result<T>> {
@@ -149,18 +172,21 @@ export class Lane {
       return unsent(failed('hung', 'too many requests are waiting for this broker'))
     let settle: Entry['settle'] = () => undefined
     const response = new Promise<Result<unknown>>((resolve) => (settle = resolve))
-    const entry: Entry = { ...request, until: unblockedNow() + deadlineMs, settle, overdueAt: undefined }
+    const entry: Entry = { ...request, until: unblockedNow() + deadlineMs, settle, overdueAt: undefined, responseMs: 0 }
     this.#queued.push(entry)
+    this.#stretchWaits()
     this.advance()
     // The extra 10 ms let a connection attempt fail first, with its more specific reason.
     let inTime = await deadline(response, deadlineMs + 10)
-    while (inTime === undefined && this.#waitsForQuota(entry)) inTime = await deadline(response, minTakenMs)
+    while (inTime === undefined && (this.#waitsForSlowBroker(entry) || this.#waitsForQuota(entry)))
+      inTime = await deadline(response, recheckMs)
     // The time to decode a response is not the broker's.
     if (inTime !== undefined || entry.isAnswered === true) return (await response) as Result<T>
     entry.overdueAt = this.#now
     this.#queued = this.#queued.filter((other) => other !== entry)
     if (this.#sent.length === 0 && !this.#setup.hasHandler()) return withheld
-    const timeout = failed('hung', `no answer to ${api} within ${Math.round(deadlineMs)} ms`)
+    const waitedMs = entry.responseMs > slowResponseMs ? unblockedNow() - entry.until + deadlineMs : deadlineMs
+    const timeout = failed('hung', `no answer to ${api} within ${Math.round(waitedMs)} ms`)
     if (!this.#sent.includes(entry)) return unsent(timeout)
     if (this.traits.endsAtDeadline === true) this.release()
     return timeout
@@ -207,6 +233,7 @@ export class Lane {
   /** No earlier request holds a thread. */
   reset(): void {
     this.#abandonedAt = []
+    for (const responseTime of this.#responseTimes.values()) responseTime.forget()
     this.release()
   }
 
@@ -235,6 +262,24 @@ export class Lane {
     return this.#setup.clock().mono
   }
 
+  /** Passes the lane's response time on to the waiting requests, and to the polls that have sent them. */
+  #stretchWaits(): void {
+    const { responseMs } = this
+    for (const entry of [...this.#sent, ...this.#queued]) {
+      entry.responseMs = Math.max(entry.responseMs, responseMs)
+      if (entry.overdueAt === undefined) entry.sender.counters.waitsFor?.(entry.responseMs)
+    }
+  }
+
+  /** Whether the broker's response time explains the wait. It does not once the first request has waited much longer. */
+  #waitsForSlowBroker(entry: Entry): boolean {
+    this.#stretchWaits()
+    const { until, responseMs } = entry
+    const firstWaitedMs = this.#sent.length === 0 ? 0 : unblockedNow() - this.#firstSinceUnblocked
+    const isAdvancing = firstWaitedMs < responseDeadlineMs(minTakenMs, this.responseMs)
+    return isAdvancing && unblockedNow() + recheckMs < stretchedDeadlineMs(until, responseMs)
+  }
+
   /** Whether a quota explains the wait. It does not once the broker has stopped responding in this lane. */
   #waitsForQuota({ until }: Entry): boolean {
     const isAdvancing = this.#sent.length === 0 || this.#now < this.#firstSince + unannouncedThrottleMs
@@ -243,7 +288,8 @@ export class Lane {
 
   async #confirm({ sender, until }: Entry): Promise<void> {
     this.#isConfirming = true
-    const deadlineMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, until - unblockedNow())
+    const usualMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, until - unblockedNow())
+    const deadlineMs = responseDeadlineMs(usualMs, this.#setup.probeMs())
     const confirmed = await (this.traits.skipsPing === true
       ? this.connection.connect(sender, deadlineMs)
       : this.connection.confirm(sender, deadlineMs))
@@ -288,7 +334,7 @@ export class Lane {
       entry.settle(notOffered)
       return
     }
-    if (this.#sent.push(entry) === 1) this.#firstSince = Math.max(this.#firstSince, this.#now)
+    if (this.#sent.push(entry) === 1) this.#beginFirst(Math.max(0, this.#firstSince - this.#now))
     connection.limitFrames(Math.max(...this.#sent.map(({ sender }) => sender.options.maxFrameBytes ?? frameLimit)))
     const response = await connection.send(call, Infinity, entry.sender.counters)
     // It was released, or queued again behind a request that ended the connection.
@@ -311,17 +357,25 @@ export class Lane {
     entry.isAnswered = true
     this.#sent = this.#sent.filter((other) => other !== entry)
     this.#limits.answered(api, now - this.#firstSince)
-    this.#answeredApis.add(api)
+    const responseTime = this.#responseTimes.get(api) ?? new ResponseTime()
+    responseTime.note(Math.max(0, unblockedNow() - this.#firstSinceUnblocked))
+    this.#responseTimes.set(api, responseTime)
     this.repeats.forget()
     if (api === 'Fetch') this.#abandonedAt = []
     if (throttleMs > 0) this.#throttledAt = now
     if (isOverdue) this.recoveredAt = now
     this.answeredAt = now
-    this.#firstSince = now + throttleMs
+    this.#beginFirst(throttleMs)
     // Not twice in a row, or a broker that is always too slow would be asked without a pause.
     if (isOverdue && !this.#late.has(sender)) sender.pollAgain?.()
     if (isOverdue) this.#late.add(sender)
     else this.#late.delete(sender)
+  }
+
+  /** The broker begins the first sent request after `delayMs`, which is the rest of a quota's delay. */
+  #beginFirst(delayMs: number): void {
+    this.#firstSince = this.#now + delayMs
+    this.#firstSinceUnblocked = unblockedNow() + delayMs
   }
 
   /** The broker has not begun the requests behind `first`. Those of other senders are queued again. */

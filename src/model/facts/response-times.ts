@@ -1,0 +1,55 @@
+/**
+ * How deadlines and maximum ages follow a server's response time. An overloaded server answers every request, seconds
+ * late, and Kafka's clients wait for it. All stretching is worked out in this file. Times are in ms.
+ */
+
+/** A server that needs longer than this for a probe is slow. */
+export const slowResponseMs = 1_000
+/** The default of request.timeout.ms. Clients give up on a slower response, so nothing stretches any further. */
+export const maxResponseMs = 30_000
+/** The longest wait for one response. It leaves a margin above `maxResponseMs`. */
+export const maxResponseDeadlineMs = 35_000
+/** The usual deadlines of polls are ample up to this response time. */
+const ampleResponseMs = 250
+/** A response may take this many times as long as the recent ones, because the length of a queue varies. */
+const responseTolerance = 4
+/** The round trips that a poll is given: its own requests, and those of other sources that are ahead in a shared lane. */
+const roundTripsPerPoll = 16
+
+/** The deadline for one response. A prompt server keeps the usual deadline. */
+export function responseDeadlineMs(usualMs: number, responseMs: number): number {
+  if (responseMs <= slowResponseMs) return usualMs
+  return Math.max(usualMs, Math.min(responseTolerance * responseMs, maxResponseDeadlineMs))
+}
+
+/** The deadline for a poll, or for a part of one that takes several round trips. */
+export function stretchedDeadlineMs(usualMs: number, responseMs: number): number {
+  return usualMs + extraMs(responseMs)
+}
+
+/** The maximum age of a reading. Its age counts from the start of its poll, so it has to last through two polls. */
+export function stretchedMaxAgeMs(usualMs: number, responseMs: number): number {
+  return usualMs + 2 * extraMs(responseMs)
+}
+
+function extraMs(responseMs: number): number {
+  return Math.round(roundTripsPerPoll * Math.max(0, Math.min(responseMs, maxResponseMs) - ampleResponseMs))
+}
+
+/** The response times of a broker that exceed `slowResponseMs`, in whole tenths of a second. */
+export interface SlowResponses {
+  /** The longest of its last three probes. */
+  readonly probeMs?: number
+  /** The longest of its last three responses to a request for offsets. */
+  readonly offsetsMs?: number
+}
+
+/** Undefined if both times are prompt. The times are rounded, so that jitter does not make a new fact. */
+export function slowResponses(probeMs: number, offsetsMs: number): SlowResponses | undefined {
+  if (Math.max(probeMs, offsetsMs) <= slowResponseMs) return undefined
+  const rounded = (ms: number): number => Math.ceil(ms / 100) * 100
+  return {
+    ...(probeMs > slowResponseMs && { probeMs: rounded(probeMs) }),
+    ...(offsetsMs > slowResponseMs && { offsetsMs: rounded(offsetsMs) }),
+  }
+}
