@@ -76,7 +76,12 @@ it('rarely repeats a costly authentication', async () => {
 it('the prober stays up, and carries the failure', async () => {
   const { broker, now, setup } = await started()
   const callbacks = { probe: readBrokerView, same: sameView, changed: ignore, trigger: ignore, alert: ignore }
-  const prober = new Prober(broker.address, { ...setup, ...callbacks, triesNewConnections: true })
+  const prober = new Prober(broker.address, {
+    ...setup,
+    deadlineMs: setup.deadlineMs(),
+    ...callbacks,
+    triesNewConnections: true,
+  })
   onTestFinished(() => prober.close())
   await prober.probe()
   broker.connected = (socket) => socket.destroy()
