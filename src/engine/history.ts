@@ -19,6 +19,7 @@ import type { ServerExit } from './subjects/brokers/exit-causes.ts'
 import { noHandovers, type Handovers } from './subjects/brokers/handovers.ts'
 import { noRegistrations, type RegistrationHistory } from './subjects/brokers/registrations.ts'
 import { noSessions, type SessionHistory } from './subjects/brokers/sessions.ts'
+import { noSlowPeriods, type SlowPeriods } from './subjects/brokers/slowness.ts'
 import { noneUnseen, type UnseenHistory } from './subjects/brokers/unseen.ts'
 import type { UnsettledBrokers } from './subjects/brokers/unsettled.ts'
 import { noCanaryHistory, type CanaryHistory } from './subjects/canary/history.ts'
@@ -79,6 +80,7 @@ export interface History extends Coordination {
   readonly brokerStates: BrokerVerdicts
   readonly unseen: UnseenHistory
   readonly unsettled: UnsettledBrokers
+  readonly slowPeriods: SlowPeriods
   readonly addresses: AddressProblems
   /** The rack with which each expected broker last registered. */
   readonly racks: Racks
@@ -155,6 +157,7 @@ export function firstHistory(now: Instant): History {
     brokerStates: new Map(),
     unseen: noneUnseen,
     unsettled: new Map(),
+    slowPeriods: noSlowPeriods,
     addresses: new Map(),
     racks: new Map(),
     ...noCoordination,
@@ -204,6 +207,7 @@ export function forgetCluster(history: History): History {
     granted: [],
     uncleanTopics: noUncleanTopics,
     topologyAt: undefined,
+    slowPeriods: noSlowPeriods,
     unseen: noneUnseen,
     quorums: forgetKraftVoters(history.quorums),
     migration: noMigration,

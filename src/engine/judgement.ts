@@ -280,11 +280,12 @@ function exitCausesOf({ lives }: History): Judgement['exitCauses'] {
 
 export function degradationOf(
   view: View,
-  { degradation, brokers, partitions, lags }: History,
+  { degradation, brokers, partitions, lags, slowPeriods }: History,
   canary: CanaryVerdict | undefined,
   now: Instant,
 ): Degradation | undefined {
-  return judgeDegradation(degradation, { view, brokers, replication: partitions?.replication.value, lags, canary }, now)
+  const replication = partitions?.replication.value
+  return judgeDegradation(degradation, { view, brokers, replication, lags, canary, slowPeriods }, now)
 }
 
 export function standingsOf(
@@ -306,6 +307,7 @@ export function standingsOf(
     liveness: history.liveness,
     brokers: history.brokers,
     racks: history.racks,
+    slowPeriods: history.slowPeriods,
     unseen: history.unseen,
     departures: history.departures,
     handovers: history.handovers,

@@ -33,6 +33,8 @@ const noBrokerIsSuspected: Rule = ({ history: { degradation } }) =>
     ({ size }) => size === 0,
   )
 
+const noBrokerIsSlow: Rule = ({ history }) => history.slowPeriods.size === 0
+
 const allRequestsAreAnswered: Rule = ({ history }) => history.liveness?.unanswered === undefined
 
 const allSourcesAgree: Rule = ({ history: { disagreements, znodeDisagreements } }) =>
@@ -55,6 +57,7 @@ const rules: readonly Rule[] = [
   allVotersServe,
   allReplicasAreInSync,
   noBrokerIsSuspected,
+  noBrokerIsSlow,
   allRequestsAreAnswered,
   allSourcesAgree,
   noCheckIsPending,

@@ -1,6 +1,7 @@
 /** A small model of replication that feeds a store with facts every two seconds. A test blocks links and watches. */
 import type { Configs } from '../../src/model/facts/configs.ts'
 import type { TargetState } from '../../src/model/facts/liveness.ts'
+import type { SlowResponses } from '../../src/model/facts/response-times.ts'
 import type { Reassignments } from '../../src/model/facts/topology.ts'
 import type { State } from '../../src/engine/store.ts'
 import type { Degradation } from '../../src/engine/subjects/brokers/degraded.ts'
@@ -9,6 +10,7 @@ import {
   liveness,
   offsets,
   replicaEnds,
+  textOf,
   topology,
   up,
   type PartitionSpec,
@@ -41,6 +43,8 @@ export class ReplicatingCluster {
   /** Brokers that do not respond. They stay registered unless they are in `unregistered`. */
   readonly probes = new Map<number, TargetState>()
   readonly unregistered = new Set<number>()
+  /** Broker id -> its response times, if they are slow. */
+  readonly slow = new Map<number, SlowResponses>()
   isBlocked: ReplicaRule = () => false
   /** How many records an out-of-sync replica copies in one poll. */
   catchUpRate: ReplicaRule<number> = () => Infinity
@@ -144,7 +148,8 @@ export class ReplicatingCluster {
     const t = this.partitions.map(({ leader, replicas, isr }) => ({ leader, replicas, isr: [...isr] }))
     const probes = Object.fromEntries(this.#ids.map((id) => [id, this.probes.get(id) ?? up({ brokerIds })]))
     this.store.receives('topology', topology({ brokers: brokerIds, topics: { ...this.otherTopics, t } }))
-    this.store.receives('liveness', liveness(probes))
+    const slow = new Map([...this.slow].map(([id, times]) => [textOf(id), times]))
+    this.store.receives('liveness', { ...liveness(probes), ...(slow.size > 0 && { slow }) })
     const { view } = this.store.state
     if (view.configs?.value !== this.configs) this.store.receives('configs', this.configs)
     if (view.reassignments?.value !== this.reassignments) this.store.receives('reassignments', this.reassignments)

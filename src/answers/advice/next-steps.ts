@@ -189,7 +189,8 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
     cautions: none,
   },
   broker_degraded: {
-    plan: (situation, faults) => faults.map(({ brokers }) => ({ brokers, steps: stepsIfDegraded(situation, brokers) })),
+    plan: (situation, faults) =>
+      degradedGroups(situation, faults).map((brokers) => ({ brokers, steps: stepsIfDegraded(situation, brokers) })),
     cautions: none,
   },
   link_broken: { plan: together(linkSteps), cautions: none },
@@ -305,7 +306,14 @@ const isDegraded = (situation: Situation, id: number): boolean =>
  * blocked and their sessions stay alive, so neither a failover nor a network check would end the outage.
  */
 function stepsIfDegraded(situation: Situation, ids: Brokers): readonly Step[] {
-  return degradedAdvice(situation).flatMap(({ broker, steps }) => (ids.includes(broker) ? steps : []))
+  return [...new Set(degradedAdvice(situation).flatMap(({ broker, steps }) => (ids.includes(broker) ? steps : [])))]
+}
+
+/** Each degraded broker is a problem of its own, but those that respond slowly are one together. */
+function degradedGroups(situation: Situation, faults: Faults): readonly Brokers[] {
+  const groupOf = (id: number): Brokers =>
+    degradedAdvice(situation).find(({ broker }) => broker === id)?.slow?.ids ?? [id]
+  return [...new Set(faults.flatMap(({ brokers }) => brokers.map(groupOf)))]
 }
 
 const waitIfStarting: Rule<Brokers> = (situation, ids) =>

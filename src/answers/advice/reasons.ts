@@ -472,7 +472,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   not_replicating: { why: 'The broker stopped fetching from its leaders.', words: degradedWords('not_replicating') },
   not_fetched_from: { why: 'Followers stopped fetching from the broker.', words: degradedWords('not_fetched_from') },
   isolated: { why: 'Replication to and from the broker stopped.', words: degradedWords('isolated') },
-  slow: { why: 'The broker became much slower than the others.', words: degradedWords('slow') },
+  slow: { why: 'Requests take much longer than usual.', words: degradedWords('slow') },
   isr_flapping: { why: 'Replicas keep dropping out of ISRs.', words: degradedWords('isr_flapping') },
 }
 

@@ -2,7 +2,7 @@
  * The wording of stalled writes, canary failures, degraded brokers, broken links, stuck replicas and throttles.
  * advice/replication-faults.ts decides what to do about them.
  */
-import { degradedAdvice, maxNamedFaults, type DegradedAdvice } from './replication-faults.ts'
+import { degradedAdvice, maxNamedFaults, type DegradedAdvice, type SlowBrokers } from './replication-faults.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, bytesText, capitalize, count, durationText, list, records, truncate } from '../../model/text/text.ts'
 import {
@@ -24,14 +24,26 @@ export const symptoms: Readonly<Record<DegradedReason, string>> = {
   not_fetched_from: 'serves no follower',
   isolated: 'is cut off from the other brokers',
   not_writing: 'does not write to its log',
-  slow: 'is much slower than the other brokers',
+  slow: 'is slow',
   isr_flapping: 'keeps dropping out of ISRs',
 }
 
 /** `broker 3 is degraded: it fetches from no leader`. */
-export function degradedClause({ broker, reason, asLeader }: DegradedAdvice): string {
+export function degradedClause({ broker, reason, asLeader, slow }: DegradedAdvice): string {
+  if (slow !== undefined) return slowClause(slow)
+  if (reason === 'slow') return `broker ${broker} is much slower than the other brokers`
   if (asLeader) return `the followers of broker ${broker} keep dropping out of its ISRs`
   return `broker ${broker} ${stillWorks(reason) ? '' : 'is degraded: it '}${symptoms[reason]}`
+}
+
+/** `brokers 1 and 2 respond slowly (up to 2.6 s for a request)`. */
+export function slowClause({ ids, times }: Pick<SlowBrokers, 'ids' | 'times'>): string {
+  const longest = (key: keyof SlowBrokers['times'][number], what: string): readonly string[] => {
+    const ms = Math.max(...times.map((each) => each[key] ?? 0))
+    return ms > 0 ? [`${ms / 1_000} s for ${what}`] : []
+  }
+  const measured = [...longest('probeMs', 'a request'), ...longest('offsetsMs', 'offsets')]
+  return `${brokers(ids)} ${ids.length === 1 ? 'responds' : 'respond'} slowly (up to ${measured.join(', ')})`
 }
 
 /** Names every explanation that the offsets do not rule out. */
@@ -80,7 +92,7 @@ export function causeSentences(situation: Situation): readonly string[] {
   const clauses = [
     ...logDirs.map(offlineDirClause),
     ...(isThrottled && throttle !== undefined ? [throttleClause(throttle)] : []),
-    ...degradedAdvice(situation).map(degradedClause),
+    ...new Set(degradedAdvice(situation).map(degradedClause)),
     ...links.map(linkClause),
     ...(replicas.length > 0 ? [stuckClause(replicas, stuckReplicas)] : []),
   ]

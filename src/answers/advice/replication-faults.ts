@@ -6,6 +6,7 @@
  * prolongs the outage if the broker has the only complete copy, and a leader that its followers cannot reach soon has.
  */
 import { listHas, listLength } from '../../model/helpers/int-lists.ts'
+import type { SlowResponses } from '../../model/facts/response-times.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import {
   isOtherStallBeginning,
@@ -53,11 +54,26 @@ export type Obstacle =
   /** Brokers are stopped one at a time. */
   | { readonly kind: 'other_first'; readonly broker: number }
 
+/** The brokers that are degraded because they respond slowly. They are one item, as one overload may slow them all. */
+export interface SlowBrokers {
+  readonly ids: readonly number[]
+  readonly times: readonly SlowResponses[]
+  readonly step: Step
+}
+
+const slowBrokers = memoize(({ judgement }: Situation): SlowBrokers => {
+  const slow = [...(judgement.degradation?.brokers ?? [])].filter(([, { times }]) => times !== undefined)
+  const ids = slow.map(([id]) => id).sort((a, b) => a - b)
+  return { ids, times: slow.flatMap(([, { times }]) => times ?? []), step: brokerStep('check_broker', ids, 'slow') }
+})
+
 export interface DegradedAdvice {
   readonly broker: number
   readonly reason: DegradedReason
   /** For `isr_flapping`: the broker's followers drop out of its ISRs. */
   readonly asLeader: boolean
+  /** Set if the broker's responses are slow. All such brokers have the same value, and share one step. */
+  readonly slow?: SlowBrokers | undefined
   /** The number of partitions that the broker leads. */
   readonly leads: number
   /** Whether writes to the partitions that the broker leads succeed. */
@@ -110,6 +126,8 @@ function adviseOn(
     obstacle: undefined,
     steps: checks,
   } as const
+  if (degraded.times !== undefined)
+    return { ...advice, slow: slowBrokers(situation), steps: [slowBrokers(situation).step] }
   if (stillWorks(reason)) return advice
   // The broker has been killed. It keeps its sockets open for as long as its disk hangs.
   if (hangs && isSessionEnding(situation, broker)) {
@@ -243,7 +261,7 @@ export function stepsWithoutCause(
 /** The steps for every known cause of failing replication, the most certain cause first. Empty if none is known. */
 export function causeSteps(situation: Situation): readonly Step[] {
   return [
-    ...degradedAdvice(situation).flatMap(({ steps }) => steps),
+    ...new Set(degradedAdvice(situation).flatMap(({ steps }) => steps)),
     ...linkSteps(situation),
     ...stuckReplicaSteps(situation),
   ]

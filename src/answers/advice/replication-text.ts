@@ -20,7 +20,7 @@ const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
   not_replicating: (broker) => `the disk of ${broker} and its connections to the other brokers`,
   not_fetched_from: (broker) => `the network from the other brokers to the inter-broker listener of ${broker}`,
   isolated: (broker) => `the network between ${broker} and the other brokers, in both directions, and then its disk`,
-  slow: (broker) => `the disk, CPU, garbage collection and network of ${broker}`,
+  slow: (broker) => `the load (CPU, disk, garbage collection) and the network of ${broker}`,
   isr_flapping: (broker) => `the disk, garbage collection and network of ${broker}`,
 }
 

@@ -48,7 +48,7 @@ const degradedReasons: Readonly<Record<DegradedReason, string>> = {
   not_fetched_from: 'responds, but no follower fetches from it',
   isolated: 'responds, but replicates in neither direction',
   not_writing: 'does not complete writes',
-  slow: 'is much slower than the other brokers',
+  slow: 'is slow',
   isr_flapping: 'keeps causing ISRs to shrink and expand',
 }
 

@@ -312,6 +312,8 @@ const costsOfAnyRestart: readonly Cause[] = [
   'canary_failing',
   'progress_unknown',
   'open_fault',
+  'slow_broker',
+  'slow_response',
   'migration_repair',
   // The steps have checked the quorum. The faulty broker may be the one that fails to forward the exporter's request.
   'controller_silent',

@@ -323,6 +323,11 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
   open_fault: ({ objection: { clause = '', brokers: ids }, brokers: names }) => ({
     text: ids === undefined ? clause : `this stop relies on ${names} (${clause})`,
   }),
+  slow_broker: (phrases) => ({
+    text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,
+    todo: 'Follow the next steps on the status page first.',
+  }),
+  slow_response: (phrases) => ({ text: `the last responses of ${phrases.brokers} were slow` }),
   migration: ofMigration,
   migration_unchecked: ofMigration,
   migration_repair: () => ({

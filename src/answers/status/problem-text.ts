@@ -203,16 +203,19 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
     return { text: [...canarySentences(failures), ...causeSentences(situation)] }
   },
-  broker_degraded: (situation, { brokers: [id], serves }) => {
-    const found = degradedAdvice(situation).find(({ broker }) => broker === id)
-    if (found === undefined) return { text: `Broker ${id ?? -1} is degraded.` }
+  broker_degraded: (situation, { brokers: ids, serves }) => {
+    const all = degradedAdvice(situation).filter(({ broker }) => ids.includes(broker))
+    const failing = all.filter(({ leads, leaderWrites }) => leads > 0 && leaderWrites === 'fail')
+    const [found] = [...failing, ...all]
+    if (found === undefined) return { text: `Broker ${ids[0] ?? -1} is degraded.` }
     const text = `${degradedClause(found)}.`
     if (found.leads === 0 || found.leaderWrites === 'succeed') {
       return { text: serves ? `Serving, but ${text}` : capitalize(text) }
     }
     const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that broker ${found.broker} leads`
+    const leading = `${brokers(failing.map(({ broker }) => broker))} ${failing.length === 1 ? 'leads' : 'lead'}`
     return found.leaderWrites === 'fail'
-      ? { text: [capitalize(text), `Writes with acks=all fail on partitions that broker ${found.broker} leads.`] }
+      ? { text: [capitalize(text), `Writes with acks=all fail on partitions that ${leading}.`] }
       : { text: [capitalize(text), `Not known whether writes to ${led} succeed.`] }
   },
   link_broken: (situation, { brokers: followers, serves }) => {

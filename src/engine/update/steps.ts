@@ -22,6 +22,7 @@ import {
 } from '../subjects/brokers/brokers.ts'
 import { judgeUnseen, provenAlive } from '../subjects/brokers/unseen.ts'
 import { nextUnsettled } from '../subjects/brokers/unsettled.ts'
+import { nextSlowPeriods, type SlowPeriods } from '../subjects/brokers/slowness.ts'
 import { nextRacks } from '../subjects/brokers/racks.ts'
 import { nextAddressProblems, settledMisrouted } from '../subjects/brokers/addresses.ts'
 import { nextDegradationHistory, type DegradationHistory } from '../subjects/brokers/degraded.ts'
@@ -291,6 +292,15 @@ export function updateDisagreements(
     disagreements: nextDisagreements(before.disagreements, counted, now.mono),
     znodeDisagreements: nextZnodeDisagreements(before.znodeDisagreements, view, knownBrokers, controller, now.mono),
   }
+}
+
+export function updateSlowPeriods(
+  { now, before }: Update,
+  { liveness, knownBrokers, brokers }: BrokerUpdate,
+  partitions: PartitionVerdicts | undefined,
+): SlowPeriods {
+  const isLeader = (id: number): boolean => (partitions?.replication.value.perBroker.get(id)?.leaders ?? 0) > 0
+  return nextSlowPeriods(before.slowPeriods, { liveness, knownBrokers, brokers, isLeader }, now.mono)
 }
 
 export function updateDegradation(

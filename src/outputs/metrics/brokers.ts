@@ -2,6 +2,7 @@
 import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
 import type { State } from '../../engine/store.ts'
 import type { BrokerShare } from '../../engine/subjects/partitions/replication.ts'
+import { responseTimes } from '../../engine/questions/brokers/response-times.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import { aggregation, bounded, firstOf, gauge, series, maxSeries, perKey, type Family } from './family.ts'
 
@@ -58,6 +59,12 @@ export const brokerFamilies: readonly Family[] = [
           ? [series({ broker, reason: probed.reason }, 1)]
           : []
       }),
+  ),
+  gauge(
+    'kafka_ha_broker_response_seconds',
+    `How long the broker needed for the slowest of its last three probes, without a quota's delay. Absent while it is down. ${aggregation.min}`,
+    ['broker'],
+    (state) => perKey('broker', responseTimes(state), (ms) => Math.round(ms) / 1_000),
   ),
   addressProblem.family,
   share('kafka_ha_broker_leaders', 'Partitions that the broker leads.', ({ leaders }) => leaders),

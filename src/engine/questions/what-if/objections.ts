@@ -158,6 +158,8 @@ const rules = {
   moving: { reason: 'moving', answer: 'no' },
   starting: { reason: 'starting', answer: 'no' },
   open_fault: { reason: 'open-fault', answer: 'unknown' },
+  slow_broker: { reason: 'open-fault', answer: 'no' },
+  slow_response: { reason: 'open-fault', answer: 'unknown' },
   migration: { reason: 'migration', answer: 'no' },
   migration_unchecked: { reason: 'unchecked-migration', answer: 'unknown' },
   migration_repair: { reason: 'migration', answer: 'no' },

@@ -1,12 +1,14 @@
 /**
- * Finds the broker that responds to probes but does not work. It combines three kinds of symptoms: replicas that are
- * stuck (replica-progress.ts), replicas that keep leaving the ISR (isr-flaps.ts), and the canary's writes.
+ * Finds the broker that responds to probes but does not work. It combines four kinds of symptoms: replicas that are
+ * stuck (replica-progress.ts), replicas that keep leaving the ISR (isr-flaps.ts), slow responses (slowness.ts), and the
+ * canary's writes.
  */
 import type { Configs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import type { KnownBrokers } from '../../../model/facts/liveness.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
+import type { SlowResponses } from '../../../model/facts/response-times.ts'
 import { mapRows, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
@@ -22,6 +24,7 @@ import type { Replication } from '../partitions/replication.ts'
 import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import { commonCauses, type BadLink, type Cause, type GoodLink } from './common-cause.ts'
 import { nextHungFollowers, type HungFollowers } from './hung-followers.ts'
+import { judgeSlowness, type SlowPeriods } from './slowness.ts'
 import { firstMetadataMs, nextWithoutMetadata, type WithoutMetadata } from './without-metadata.ts'
 
 export type DegradedReason =
@@ -40,6 +43,10 @@ export interface DegradedBroker {
   readonly partitions: number
   /** For `isr_flapping`: the broker's followers drop out of the ISRs that it leads, and not the broker itself. */
   readonly asLeader?: boolean
+  /** For `slow`: the measured response time. Absent if only the canary's latency shows that the broker is slow. */
+  readonly times?: SlowResponses
+  /** For `slow`: replicas also keep dropping out of ISRs because of this broker. */
+  readonly isFlapping?: boolean
   /** A partition that it leads has recently committed records, so its disk does not hang. */
   readonly isCommitting?: boolean
   /** The controller has not reached the broker since its start, so the broker does not know of its replicas. */
@@ -399,6 +406,7 @@ export interface DegradationEvidence {
   readonly replication: Replication | undefined
   readonly lags: readonly LagSample[]
   readonly canary: CanaryVerdict | undefined
+  readonly slowPeriods: SlowPeriods
 }
 
 /** undefined: unknown. */
@@ -408,7 +416,13 @@ export function judgeDegradation(
   now: Instant,
 ): Degradation | undefined {
   const { view } = evidence
-  if (view.topology === undefined || !hasRealIsr(view.service)) return undefined
+  if (view.topology === undefined) return undefined
+  if (!hasRealIsr(view.service)) {
+    const slow = slowResponders(evidence, now)
+    return slow.size === 0
+      ? undefined
+      : { brokers: slow, links: [], replicas: [], catchUp: new Map(), throttle: undefined }
+  }
   const toWall = (mono: number): number => roundedWallOf(mono, now)
   const hasEnds = view.replicas !== undefined
   const progress = hasEnds ? history.progress : undefined
@@ -442,13 +456,29 @@ function roundedWallOf(mono: number, now: Instant): number {
   return Math.round(now.wall - (now.mono - mono))
 }
 
+/** A slow broker that stops responding is left out, so that its failure shows like any other. */
+function slowResponders(
+  { slowPeriods, brokers, replication }: DegradationEvidence,
+  now: Instant,
+): ReadonlyMap<number, DegradedBroker> {
+  const slow = new Map<number, DegradedBroker>()
+  for (const [id, period] of slowPeriods) {
+    const slowness = judgeSlowness(period)
+    if (slowness?.hasLasted !== true || brokers.get(id)?.state !== 'up') continue
+    const partitions = replication?.perBroker.get(id)?.leaders ?? 0
+    slow.set(id, { reason: 'slow', since: roundedWallOf(slowness.since, now), partitions, times: slowness.times })
+  }
+  return slow
+}
+
 /** Gives each broker that has a symptom its worst reason. */
 function degradedBrokers(
   history: DegradationHistory,
   flapping: readonly BadLink[],
-  { view, brokers: verdicts, replication, canary }: DegradationEvidence,
+  evidence: DegradationEvidence,
   now: Instant,
 ): ReadonlyMap<number, DegradedBroker> {
+  const { view, brokers: verdicts, replication, canary } = evidence
   const toWall = (mono: number): number => roundedWallOf(mono, now)
   const ledBy = (id: number): number => replication?.perBroker.get(id)?.leaders ?? 0
   const causes = view.replicas === undefined ? new Map<number, Cause>() : history.causes
@@ -465,6 +495,9 @@ function degradedBrokers(
   }
   for (const [id, since] of canary?.slow ?? []) {
     if (verdicts.get(id)?.state === 'up') brokers.set(id, { reason: 'slow', since, partitions: ledBy(id) })
+  }
+  for (const [id, slow] of slowResponders(evidence, now)) {
+    brokers.set(id, brokers.get(id)?.reason === 'isr_flapping' ? { ...slow, isFlapping: true } : slow)
   }
   for (const [id, { since, removed }] of hung) {
     if (removed > 0 && view.liveness !== undefined)

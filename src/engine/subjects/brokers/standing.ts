@@ -13,6 +13,7 @@ import { judgePresence, type Presence, type PresenceEvidence } from './presence.
 import { judgeSessionState, type SessionState, type SessionEvidence } from './session-state.ts'
 import type { Racks } from './racks.ts'
 import type { RegistrationHistory } from './registrations.ts'
+import { judgeSlowness, type Slowness, type SlowPeriods } from './slowness.ts'
 import { judgeUnanswered, type Unanswered } from './unanswered.ts'
 
 /** Why a broker cannot be relied on to take over, even if it is in the ISR. */
@@ -41,6 +42,8 @@ export interface Standing {
   /** The KRaft controller has fenced the broker. */
   readonly isFenced: boolean
   readonly degraded: DegradedBroker | undefined
+  /** Set from the first slow response on. The broker is `degraded` only once that has lasted. */
+  readonly slowness?: Slowness | undefined
   /** Why new connections fail, although the broker responds on an older one. */
   readonly newConnectionFailure?: Failure | undefined
   readonly unanswered?: Unanswered | undefined
@@ -65,6 +68,7 @@ export interface BrokerEvidence extends SessionEvidence, PresenceEvidence {
   readonly racks: Racks
   readonly registrations: RegistrationHistory
   readonly degradation: Degradation | undefined
+  readonly slowPeriods: SlowPeriods
 }
 
 export function judgeStandings(evidence: BrokerEvidence): Brokers {
@@ -87,6 +91,7 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
       isHidden: known?.isHidden === true,
       isFenced: view.quorum?.value.fenced?.has(id) === true,
       degraded: degradation?.brokers.get(id),
+      slowness: judgeSlowness(evidence.slowPeriods.get(id)),
       newConnectionFailure: target?.up === true ? target.newConnectionFailure : undefined,
       unanswered: unansweredOf(evidence, id, verdict),
       doubt,
@@ -133,7 +138,7 @@ function judgeDoubt(evidence: BrokerEvidence, id: number, restarted: ReadonlySet
 
 /** Whether a degraded broker cannot be relied on to follow or to lead. A slow broker still works. */
 export function isImpaired(degraded: DegradedBroker | undefined): boolean {
-  return degraded !== undefined && degraded.reason !== 'slow'
+  return degraded !== undefined && (degraded.reason !== 'slow' || degraded.isFlapping === true)
 }
 
 /** Whether a broker responds, is registered, and has not restarted since the ISRs were read. It may be degraded. */

@@ -46,7 +46,22 @@ export function hasNoOpenFault(question: Question): Evidence | undefined {
   const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
   if (running.size === 0 && !stopsVoter) return undefined
   const blockers = [...blockersOf(situation), loggedShutdowns(situation)]
-  return { objections: blockers.flatMap((blocker) => objectionOf(question, blocker) ?? []) }
+  const objections = blockers.flatMap((blocker) => objectionOf(question, blocker) ?? [])
+  return { objections: [...slowRemaining(question), ...objections] }
+}
+
+/**
+ * The remaining brokers get the load of a broker that stops, so none of them may be slow. The answer is unknown until
+ * the slow responses have lasted.
+ */
+function slowRemaining({ situation, stop, running }: Question): readonly Objection[] {
+  if (running.size === 0) return []
+  const slow = [...situation.judgement.brokers].filter(
+    ([id, { state, slowness }]) => state === 'up' && slowness !== undefined && !stop.brokers.has(id),
+  )
+  if (slow.length === 0) return []
+  const hasLasted = slow.some(([, { slowness }]) => slowness?.hasLasted === true)
+  return [{ cause: hasLasted ? 'slow_broker' : 'slow_response', brokers: slow.map(([id]) => id) }]
 }
 
 /** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */

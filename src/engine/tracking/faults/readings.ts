@@ -68,14 +68,17 @@ export function brokerUnregistered({ view, judgement: { brokers, controller, reg
   })
 }
 
-export function brokerDegraded({ judgement: { brokers, degradation, canary } }: Measured): Readings {
-  return [...brokers].map(([id, { unanswered }]): Reading => {
+export function brokerDegraded({ judgement: { brokers, degradation, canary, hasIsr } }: Measured): Readings {
+  return [...brokers].map(([id, { unanswered, slowness }]): Reading => {
     const broker = String(id)
-    const isDegraded = degradation?.brokers.has(id)
+    // Without real ISRs, slow responses are the only symptom, and the probes always show them.
+    const isDegraded = degradation?.brokers.has(id) ?? (hasIsr ? undefined : false)
+    const slow = slowness?.hasLasted === true ? { heldSince: slowness.since } : undefined
     if (isDegraded === true || unanswered?.isStuck === true)
-      return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id)]) }
+      return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id), slow]) }
     // A request that is not confirmed, or whose broker now misses its probes too, shows no recovery either.
-    const isInDoubt = unanswered?.isLoneFetch === false || canary?.unconfirmed?.includes(id) === true
+    const isInDoubt =
+      unanswered?.isLoneFetch === false || slow !== undefined || canary?.unconfirmed?.includes(id) === true
     return { broker, holds: isInDoubt ? undefined : isDegraded }
   })
 }

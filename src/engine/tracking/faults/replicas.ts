@@ -115,7 +115,12 @@ export function isDiskHealthy(situation: Situation, subject: Subject): boolean {
 }
 
 /** A degraded broker is an outage if writes fail on the partitions that it leads. */
-export function severityOfDegraded(situation: Situation, [id = -1]: readonly number[]): Severity {
+export function severityOfDegraded(situation: Situation, ids: readonly number[]): Severity {
+  const severities = ids.map((id) => severityOnBroker(situation, id))
+  return (['critical', 'unknown'] as const).find((severity) => severities.includes(severity)) ?? 'warning'
+}
+
+function severityOnBroker(situation: Situation, id: number): Severity {
   const degraded = situation.judgement.brokers.get(id)?.degraded
   const roles = degraded && rolesOf(situation, id, degraded)
   if (roles === undefined || roles.leads === 0 || roles.leaderWrites === 'succeed') return 'warning'

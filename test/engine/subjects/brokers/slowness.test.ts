@@ -1,0 +1,127 @@
+import { describe, expect, it } from 'vitest'
+import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
+import { judgeStop } from '../../../../src/answers/may-stop/may-stop.ts'
+import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
+import { responseTimes } from '../../../../src/engine/questions/brokers/response-times.ts'
+import { steadyUntil } from '../../../../src/engine/steady.ts'
+import type { State } from '../../../../src/engine/store.ts'
+import type { SlowResponses } from '../../../../src/model/facts/response-times.ts'
+import { stopOf } from '../../../../src/model/records/turns.ts'
+import { down, textOf } from '../../../../testbed/scenes/facts.ts'
+import { ReplicatingCluster } from '../../../support/replicating-cluster.ts'
+
+const overloaded = { probeMs: 2_600, offsetsMs: 2_700 }
+
+function slowOn(ids: readonly number[], times: SlowResponses = overloaded): ReplicatingCluster {
+  const cluster = new ReplicatingCluster().run(20)
+  for (const id of ids) cluster.slow.set(id, times)
+  return cluster
+}
+
+const conditionOf = ({ conditions }: State, name: string, id = 2) =>
+  conditions.find(({ condition, broker }) => condition === name && broker === String(id))
+const alerts = ({ store }: ReplicatingCluster) => conditionOf(store.state, 'broker_degraded')?.isOverdue
+
+/** The objections of may-stop that are about slow brokers. */
+function slowObjections({ store }: ReplicatingCluster, id: number): readonly string[] {
+  const { against } = judgeStop(store.state, stopOf([{ kind: 'broker', id: String(id) }]))
+  return against
+    .filter(({ cause }) => cause.startsWith('slow'))
+    .map(({ cause, brokers }) => `${cause} ${brokers?.join()}`)
+}
+
+describe('a slow broker', () => {
+  it.each<[why: string, times: SlowResponses, measured: string]>([
+    ['its probes need over a second', overloaded, '2.6 s for a request'],
+    ['its offsets need over 10 s', { offsetsMs: 11_000 }, '11 s for offsets'],
+  ])('is a warning after 30 s if %s', (_, times, measured) => {
+    const cluster = slowOn([2], times).run(30)
+    expect([cluster.named, alerts(cluster), slowObjections(cluster, 1)]).toEqual([{}, false, ['slow_response 2']])
+    expect(steadyUntil(cluster.store.state)).toBe(-Infinity)
+    cluster.run(2)
+    expect([cluster.named, alerts(cluster)]).toEqual([{ 2: 'slow' }, true])
+    expect([slowObjections(cluster, 1), slowObjections(cluster, 2)]).toEqual([['slow_broker 2'], []])
+    expect(headlineOf(cluster.store.state)).toEqual({
+      level: 'warning',
+      summary: `Serving, but broker 2 responds slowly (up to ${measured}).`,
+      advice: 'Check the load (CPU, disk, garbage collection) and the network of broker 2.',
+    })
+    cluster.slow.clear()
+    expect([cluster.run(12).named, alerts(cluster), slowObjections(cluster, 1)]).toEqual([{}, false, []])
+  })
+
+  it('is one finding and one step together with the other slow brokers', () => {
+    const cluster = slowOn([1, 2, 3])
+    cluster.slow.set(3, { probeMs: 4_000 })
+    const { state } = cluster.run(32).store
+    expect(findingsOf(state).flatMap(({ severity, text }) => (severity === 'note' ? [] : [text]))).toEqual([
+      'Serving, but brokers 1, 2 and 3 respond slowly (up to 4 s for a request).',
+    ])
+    expect(nextSteps(state).map(({ action, targets }) => [action, targets.length])).toEqual([['check_broker', 3]])
+  })
+
+  it('is found although it is prompt in between', () => {
+    const cluster = slowOn([])
+    for (let i = 0; i < 5; i++) {
+      cluster.slow.clear()
+      cluster.run(6).slow.set(2, overloaded)
+      cluster.run(8)
+    }
+    expect([cluster.named, alerts(cluster)]).toEqual([{ 2: 'slow' }, true])
+  })
+
+  it('is down while it hangs, and its alert lasts through a short hang', () => {
+    const cluster = slowOn([2]).run(32)
+    cluster.probes.set(2, down('hung'))
+    expect([cluster.run(2).named, alerts(cluster)]).toEqual([{}, undefined])
+    expect(conditionOf(cluster.store.state, 'broker_down')?.holds).toBe(true)
+    cluster.probes.clear()
+    expect([cluster.run(2).named, alerts(cluster)]).toEqual([{ 2: 'slow' }, true])
+  })
+
+  it('starts anew after its process has exited', () => {
+    const cluster = slowOn([2]).run(32)
+    cluster.probes.set(2, down('refused'))
+    cluster.run(2).probes.clear()
+    expect(cluster.run(2).named).toEqual({})
+  })
+
+  it('does not hide a broker that replicates nothing', () => {
+    expect(slowOn([1, 2, 3]).run(32).block('3<1 3<2').run(24).named).toEqual({
+      1: 'slow',
+      2: 'slow',
+      3: 'not_replicating',
+    })
+  })
+})
+
+describe('no broker is slow', () => {
+  it('if its offsets need some seconds', () => {
+    const cluster = slowOn([2], { offsetsMs: 9_000 }).run(60)
+    expect([cluster.everNamed, slowObjections(cluster, 1)]).toEqual([[], []])
+  })
+
+  it('by the last offsets of a broker that leads nothing any more', () => {
+    const cluster = new ReplicatingCluster('123 321')
+    cluster.slow.set(2, { offsetsMs: 11_000 })
+    expect(cluster.run(60).everNamed).toEqual([])
+  })
+
+  it('after a long GC pause every minute', () => {
+    const cluster = slowOn([])
+    for (let i = 0; i < 10; i++) {
+      cluster.slow.set(2, { probeMs: 15_000 })
+      cluster.run(4).slow.clear()
+      cluster.run(56)
+    }
+    expect(cluster.everNamed).toEqual([])
+  })
+})
+
+it('has the response time of each broker that is up and has been measured', () => {
+  const cluster = slowOn([])
+  cluster.store.counters.liveness.probed(textOf(1), 3)
+  cluster.store.counters.liveness.probed(textOf(2), 2_500)
+  cluster.probes.set(2, down('hung'))
+  expect([...responseTimes(cluster.run(2).store.state)]).toEqual([[1, 3]])
+})
