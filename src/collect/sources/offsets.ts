@@ -4,6 +4,8 @@
  * high watermark was below the log end offset. If a leader does not respond, its last known offsets are kept with their
  * age.
  *
+ * While other leaders are prompt, a poll does not wait for a slow one. Its responses go into the next poll.
+ *
  * The sources `groups` and `transactions` reuse the helpers in this file.
  */
 import { errorCodes, type ApiVersions, type Call } from '../kafka/api.ts'
@@ -20,20 +22,14 @@ import type { Pool } from '../kafka/pool.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { sameInts } from '../../model/helpers/int-lists.ts'
-import {
-  noLeader,
-  withNamedLeaders,
-  type Commits,
-  type Layout,
-  type Offsets,
-  type Partitions,
-} from '../../model/facts/topology.ts'
+import { noLeader, withNamedLeaders, type Layout, type Offsets, type Partitions } from '../../model/facts/topology.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
 import { paceForSize } from '../../model/sources.ts'
 import { hasRealIsr, namesFalseLeaders } from '../../model/facts/service.ts'
 import { nextSlice } from '../net/event-loop.ts'
 import { requestMarginMs, timed, type Poll, type Counters, type Source } from './source.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
+import { BackgroundReads } from './background-reads.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { LogEndSupport } from './log-end-support.ts'
 import {
@@ -69,10 +65,27 @@ interface OffsetsSetup extends TimedBrokerSetup {
   readonly wait?: (ms: number) => Promise<void>
 }
 
+interface Target {
+  readonly request: OffsetsRequest
+  readonly address: Address
+}
+
+/** One leader's responses to the three requests of a poll. Times are in `mono` ms. */
+interface LeaderRead extends Target {
+  readonly requestedAt: number
+  readonly answeredAt: number
+  readonly logEnds: Result<ListedOffsets> | undefined
+  readonly ends: Result<ListedOffsets>
+  readonly starts: Result<ListedOffsets>
+}
+
+type Columns = Omit<Offsets, 'refusedSince'> & { readonly refusedSince?: Map<number, number> }
+
 export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<Offsets> {
   readonly apis = ['ApiVersions', 'ListOffsets']
   #requests: OffsetsRequests | undefined
   readonly #logEndSupport = new LogEndSupport()
+  readonly #slowReads = new BackgroundReads<readonly LeaderRead[]>()
 
   async observe({ view }: Poll): Promise<Offsets | undefined> {
     const topology = view.topology?.value
@@ -99,36 +112,67 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
     }
     const readsLogEnds = hasRealIsr(service) && this.#logEndSupport.shouldAsk(clock().mono)
     const columns = readsLogEnds ? { ...known, commits: noCommits(partitions.layout) } : known
+    const isSlow = ({ address }: Target): boolean => view.liveness?.value.slow?.has(addressText(address)) === true
+    const slow = toSend.every(isSlow) ? [] : toSend.filter(isSlow)
+    for (const read of await this.#readInBackground(slow, readsLogEnds)) this.#storeEarlier(columns, partitions, read)
     const answered = await Promise.all(
-      toSend.map(({ request, address }) => this.#readFromLeader(columns, partitions, request, address)),
+      toSend
+        .filter((target) => !slow.includes(target))
+        .map(async (target) => {
+          const read = await this.#read(target, readsLogEnds)
+          if (!this.#store(columns, partitions, read)) return false
+          await this.#lookAgain(columns, partitions, read)
+          return true
+        }),
     )
     const areLogEndsRefused = readsLogEnds && this.#logEndSupport.endPoll(clock().mono)
-    if (requests.length > 0 && !answered.includes(true)) return undefined
+    if (requests.length > 0 && !answered.includes(true) && slow.length === 0) return undefined
     return areLogEndsRefused ? known : columns
   }
 
-  /** Reads the offsets of one leader's partitions into `columns`. Resolves with whether the leader responded. */
-  async #readFromLeader(
-    columns: Omit<Offsets, 'refusedSince'> & { readonly refusedSince?: Map<number, number> },
-    partitions: Partitions,
-    request: OffsetsRequest,
-    address: Address,
-  ): Promise<boolean> {
+  /** Resolves at once, with the reads that have finished since the last poll. */
+  async #readInBackground(targets: readonly Target[], readsLogEnds: boolean): Promise<readonly LeaderRead[]> {
+    const reads = [...groupBy(targets, ({ request }) => request.leader)].map(
+      ([leader, own]) => [leader, () => Promise.all(own.map((target) => this.#read(target, readsLogEnds)))] as const,
+    )
+    return (await this.#slowReads.next(new Map(reads))).flat()
+  }
+
+  async #read({ request, address }: Target, readsLogEnds: boolean): Promise<LeaderRead> {
     const { clock, counters } = this.setup
-    const deadlineMs = this.pace.deadlineMs - requestMarginMs
-    const { commits } = columns
+    const ask = (position: Position) => listOffsets(this.pool, counters, address, request, position, this.#deadlineMs)
     const requestedAt = clock().mono
     // A broker handles the requests of one connection in order. The log end offset comes first, so that records written
     // in between do not look uncommitted.
     const [logEnds, ends, starts] = await Promise.all([
-      commits && listOffsets(this.pool, counters, address, request, replicaLogEnd, deadlineMs),
-      listOffsets(this.pool, counters, address, request, latest, deadlineMs),
-      listOffsets(this.pool, counters, address, request, earliest, deadlineMs),
+      readsLogEnds ? ask(replicaLogEnd) : undefined,
+      ask(latest),
+      ask(earliest),
     ])
+    return { request, address, requestedAt, answeredAt: clock().mono, logEnds, ends, starts }
+  }
+
+  get #deadlineMs(): number {
+    return this.pace.deadlineMs - requestMarginMs
+  }
+
+  /**
+   * Stores a read from before this poll. Its leader epochs are left out, because the check for lost records takes a value
+   * with an epoch as one that was requested in this poll.
+   */
+  #storeEarlier(columns: Columns, partitions: Partitions, read: LeaderRead): void {
+    const { leaderEpoch: _, ...withoutEpochs } = columns
+    this.#store(withoutEpochs, partitions, read)
+  }
+
+  /** Stores one leader's responses in `columns`. Returns whether the leader responded. */
+  #store(columns: Columns, partitions: Partitions, read: LeaderRead): boolean {
+    const { counters } = this.setup
+    const { commits } = columns
+    const { request, address, requestedAt, answeredAt: now, logEnds, ends, starts } = read
     if (logEnds !== undefined) this.#logEndSupport.record(logEnds, ends)
     if (!ends.ok || !starts.ok) return false
 
-    const now = clock().mono
     const { leader } = request
     const ledEnds = timed(counters, () => ledOffsets(ends.value, partitions, leader))
     const errors = timed(counters, () => {
@@ -142,32 +186,25 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
     }
     if (commits === undefined || logEnds?.ok !== true) return true
 
-    const behind = timed(counters, () => {
+    timed(counters, () => {
       storeHighWatermarks(commits, ledEnds, requestedAt)
       storeLogEnds(commits, ledOffsets(logEnds.value, partitions, leader))
-      return rowsBehind(commits, request.rows)
     })
-    if (behind.length > 0) {
-      const secondLook = offsetsRequest(leader, partitions.layout, behind)
-      await this.#lookAgain(commits, partitions, secondLook, address, requestedAt + deadlineMs)
-    }
     return true
   }
 
-  /** Reads the high watermarks again after a delay. `until` is the deadline in `mono` ms. */
-  async #lookAgain(
-    commits: Commits,
-    partitions: Partitions,
-    request: OffsetsRequest,
-    address: Address,
-    until: number,
-  ): Promise<void> {
+  /** Reads the high watermarks that were below the log end offset again, after a delay. */
+  async #lookAgain({ commits }: Columns, partitions: Partitions, read: LeaderRead): Promise<void> {
     const { clock, counters, wait = sleep } = this.setup
-    if (until - clock().mono < secondLookDelayMs + minSecondLookMs) return
+    if (commits === undefined) return
+    const behind = timed(counters, () => rowsBehind(commits, read.request.rows))
+    const until = read.requestedAt + this.#deadlineMs
+    if (behind.length === 0 || until - clock().mono < secondLookDelayMs + minSecondLookMs) return
+    const request = offsetsRequest(read.request.leader, partitions.layout, behind)
     await wait(secondLookDelayMs)
     const requestedAt = clock().mono
     if (requestedAt >= until) return
-    const ends = await listOffsets(this.pool, counters, address, request, latest, until - requestedAt)
+    const ends = await listOffsets(this.pool, counters, read.address, request, latest, until - requestedAt)
     if (ends.ok)
       timed(counters, () =>
         storeHighWatermarks(commits, ledOffsets(ends.value, partitions, request.leader), requestedAt),

@@ -16,6 +16,8 @@ export type { Pace }
 export interface Counters extends RequestCounters {
   /** Records that the source blocked the event loop for `ms`. */
   busy(ms: number): void
+  /** The longest response time that was passed to `waitsFor` in this poll or the last. */
+  readonly responseMs?: number
 }
 
 /** Callbacks with which a source requests a poll ahead of schedule. */

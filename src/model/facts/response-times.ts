@@ -14,7 +14,7 @@ const ampleResponseMs = 250
 /** A response may take this many times as long as the recent ones, because the length of a queue varies. */
 const responseTolerance = 4
 /** The round trips that a poll is given: its own requests, and those of other sources that are ahead in a shared lane. */
-const roundTripsPerPoll = 16
+const roundTripsPerPoll = 24
 
 /** The deadline for one response. A prompt server keeps the usual deadline. */
 export function responseDeadlineMs(usualMs: number, responseMs: number): number {
@@ -30,6 +30,14 @@ export function stretchedDeadlineMs(usualMs: number, responseMs: number): number
 /** The maximum age of a reading. Its age counts from the start of its poll, so it has to last through two polls. */
 export function stretchedMaxAgeMs(usualMs: number, responseMs: number): number {
   return usualMs + 2 * extraMs(responseMs)
+}
+
+/**
+ * For a poll that needs many more requests than usual: the response time that gives it room for all of them. Each request
+ * counts four times, because it shares its lane with other sources, and its step has only half of the poll's time.
+ */
+export function responseMsForMany(responseMs: number, requests: number): number {
+  return responseMs <= slowResponseMs ? responseMs : responseMs * Math.max(1, (4 * requests) / roundTripsPerPoll)
 }
 
 function extraMs(responseMs: number): number {

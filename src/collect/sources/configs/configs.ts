@@ -15,6 +15,7 @@ import type { Partitions } from '../../../model/facts/topology.ts'
 import type { Service } from '../../../model/facts/service.ts'
 import type { Poll, Source } from '../source.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
+import { TimeBudget } from '../time-budget.ts'
 import { BrokerSource } from '../broker-source.ts'
 import { ConfigDraft, withoutConfigs, type BrokerTraits } from './draft.ts'
 import { requestedBrokerKeys } from './keys.ts'
@@ -108,7 +109,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     const draft = new ConfigDraft(before, partitions, now, this.setup.exportedKeys)
     const plan = this.#plan(view, partitions, draft, now, isRefresh)
     const limits = {
-      until: now + this.pace.deadlineMs - deadlineMarginMs,
+      budget: new TimeBudget(this.setup, 1, deadlineMarginMs),
       hasQuorum: isRefresh && hasLeader(view),
       isKafka: view.service.hasQuorum,
     }
@@ -215,8 +216,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   }
 
   /** Resolves the quorum's host names. If the poll has too little time left, returns the previous IP addresses. */
-  async #resolveHosts(view: View, draft: ConfigDraft, { until }: RequestLimits): Promise<Configs['resolvedHosts']> {
-    const hasTime = until - this.setup.clock().mono > firstRetryMs
+  async #resolveHosts(view: View, draft: ConfigDraft, { budget }: RequestLimits): Promise<Configs['resolvedHosts']> {
+    const hasTime = budget.leftMs > firstRetryMs
     return hasTime ? this.#names.resolve(view, draft.brokers) : view.configs?.value.resolvedHosts
   }
 

@@ -14,6 +14,7 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { withoutConfigs, type ConfigDraft } from './draft.ts'
 import { topicKeys } from './keys.ts'
+import type { TimeBudget } from '../time-budget.ts'
 import { askableBrokers } from './askable-brokers.ts'
 
 /**
@@ -41,8 +42,7 @@ export interface TopicConfigReaderSetup extends TimedBrokerSetup {
 
 /** The limits for one poll's requests for topic configs. */
 export interface RequestLimits {
-  /** The deadline, in `mono` ms. */
-  readonly until: number
+  readonly budget: TimeBudget
   /**
    * True if a may-stop request is waiting for this poll and ZooKeeper has a leader. See `askableBrokers`.
    */
@@ -115,7 +115,7 @@ export class TopicConfigReader {
     let tookMs = 0
     // Send a request only if enough time is left. Otherwise it would time out, and the exporter would wrongly conclude
     // that the broker is waiting for ZooKeeper.
-    while (read < topics.length && clock().mono + Math.max(2 * lastMs, pace.deadlineMs * quickShare) < limits.until) {
+    while (read < topics.length && Math.max(2 * lastMs, pace.deadlineMs * quickShare) < limits.budget.leftMs) {
       const names = topics.slice(read, read + this.#batchSize)
       const sentAt = clock().mono
       const response = await this.#request(broker, names, limits)
@@ -153,7 +153,7 @@ export class TopicConfigReader {
     let isAnswered = false
     for (const broker of withUnknownDefault) {
       const sentAt = clock().mono
-      if (limits.until - sentAt < pace.deadlineMs * quickShare) break
+      if (limits.budget.leftMs < pace.deadlineMs * quickShare) break
       if (!askableBrokers(this.#pool.gates, brokers, sentAt, limits.hasQuorum).includes(broker)) continue
       const response = await this.#request(broker, [topic], limits)
       if (response === undefined) break
@@ -167,9 +167,9 @@ export class TopicConfigReader {
   async #request(
     broker: AnsweringBroker,
     names: readonly string[],
-    { until, isKafka }: RequestLimits,
+    { budget, isKafka }: RequestLimits,
   ): Promise<TopicsResponse | undefined> {
-    const { clock, exportedKeys = [] } = this.#setup
+    const { exportedKeys = [] } = this.#setup
     const keys = [...new Set([...topicKeys, ...exportedKeys])]
     const request: { blocksThread?: boolean } = {}
     const answer = await this.#pool.request(
@@ -180,7 +180,7 @@ export class TopicConfigReader {
         request.blocksThread = call !== undefined && isKafka && !isKraftBroker(versions)
         return call
       },
-      until - clock().mono,
+      budget.requestMs,
       isKafka ? 'needed' : 'optional',
     )
     if (answer === notOffered && !isKafka) return { resources: names.map(withoutConfigs), isFromKraftBroker: true }

@@ -23,6 +23,7 @@ import { topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from '../broker-source.ts'
 import type { Poll, Source } from '../source.ts'
+import { TimeBudget } from '../time-budget.ts'
 import { probeGroups, probeShareCoordinator } from './coordinator-share-probe.ts'
 
 /**
@@ -62,7 +63,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     if (partitions === undefined || view.liveness === undefined) return undefined
     const brokers = new Map(answeringBrokers(view).map((broker) => [broker.id, broker]))
     this.pool.retainOnly([...brokers.values()].map(({ address }) => address))
-    const until = clock().mono + pace.deadlineMs - deadlineMarginMs
+    const budget = new TimeBudget(this.setup, 1, deadlineMarginMs)
     // If ACLs hide the internal topics, the exporter cannot see their leader changes. In that case, ask every broker
     // before may-stop grants a turn. Keep asking each broker that reports that it is loading.
     const hasGroups = (view.groups?.value.knownIds.length ?? 0) > 0
@@ -77,7 +78,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
         const last = loadOf(this.#last, role)
         return refreshAt === undefined && isStillValid(last, role, broker)
           ? last
-          : this.#readLoad(role, broker, partitions.layout, until)
+          : this.#readLoad(role, broker, partitions.layout, budget)
       }),
     )
     const known = loads.filter((load) => load !== undefined)
@@ -98,17 +99,17 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     role: CoordinatorRole,
     broker: AnsweringBroker,
     layout: Layout,
-    until: number,
+    budget: TimeBudget,
   ): Promise<CoordinatorLoad | undefined> {
     const { clock, loadStartMs = defaultLoadStartMs } = this.setup
     const last = loadOf(this.#last, role)
     const hasNewPartitions = [...role.epochs.keys()].some((partition) => last?.epochs.has(partition) !== true)
     const requestedAt = clock().mono
-    let state = await this.#probe(role, broker, layout, until)
+    let state = await this.#probe(role, broker, layout, budget)
     if (state === 'ready' && hasNewPartitions && this.#last !== undefined) {
       // The global timer, so that this wait and the poll's deadline follow the same clock in tests.
       await new Promise((resolve) => setTimeout(resolve, loadStartMs).unref())
-      state = await this.#probe(role, broker, layout, until)
+      state = await this.#probe(role, broker, layout, budget)
     }
     if (state === undefined) return undefined
     return { ...role, state, requestedAt, since: last?.state === state ? last.since : clock().wall }
@@ -119,10 +120,10 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     { kind, epochs }: CoordinatorRole,
     { address, text }: AnsweringBroker,
     layout: Layout,
-    until: number,
+    budget: TimeBudget,
   ): Promise<CoordinatorLoad['state'] | undefined> {
-    const { clock, counters } = this.setup
-    const remainingMs = (): number => Math.max(1, until - clock().mono)
+    const { counters } = this.setup
+    const remainingMs = (): number => budget.requestMs
     if (kind === 'share') {
       const topic = topicsByName(layout).get(shareStateTopic)
       return topic && probeShareCoordinator(this.pool, address, probeGroups(topic, epochs.keys()), remainingMs)

@@ -3,6 +3,8 @@
  * members. Requests are batched and spread over polls, so that thousands of groups stay cheap.
  */
 import { createHash } from 'node:crypto'
+import { responseMsForMany, slowResponseMs } from '../../../model/facts/response-times.ts'
+import { TimeBudget } from '../time-budget.ts'
 import { errorCodes, notOffered, type ApiVersions, type Call } from '../../kafka/api.ts'
 import { describeGroupsCall, type DescribedGroup } from '../../kafka/describe-groups.ts'
 import { describeShareGroupOffsetsCall } from '../../kafka/describe-share-group-offsets.ts'
@@ -24,6 +26,10 @@ import { timed } from '../source.ts'
 const groupsPerRequest = 500
 /** The limit for concurrent requests. Before Kafka 3.0, each group needs an OffsetFetch request of its own. */
 const maxConcurrentRequests = 16
+/** A slow broker answers one request at a time, so further requests would only use up their deadline in the queue. */
+const maxConcurrentSlowRequests = 2
+/** The coordinators' share of a poll's time. The rest is for the high watermarks and the times of records. */
+const pollShare = 1 / 2
 /** Describing a group is expensive, because the response includes the full metadata of every member. */
 const maxDescribedPerPoll = 200
 
@@ -87,8 +93,8 @@ export class Coordinator {
   #datedAt: Instant | undefined
   readonly #pool: Pool
   readonly #setup: GroupsSetup
-  /** The deadline of the current poll, in `mono` ms. */
-  #until = 0
+  /** The time for the current poll's requests. */
+  #budget: TimeBudget
   #listed: readonly Listed[] = []
   /** Denied group -> when it may be requested again, in `mono` ms. */
   readonly #deniedUntil = new Map<string, number>()
@@ -104,6 +110,7 @@ export class Coordinator {
     this.broker = broker
     this.#pool = pool
     this.#setup = setup
+    this.#budget = new TimeBudget(setup, pollShare)
   }
 
   /** The number of groups whose offsets the ACLs do not let the exporter read. */
@@ -118,13 +125,13 @@ export class Coordinator {
   async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
     this.groups = []
     this.deleted = []
-    this.#until = this.#setup.clock().mono + this.#setup.pace.deadlineMs / 2
+    this.#budget = new TimeBudget(this.#setup, pollShare)
     let canBatch = false
     const call = (versions: ApiVersions) => {
       canBatch = canFetchMany(versions)
       return listGroupsCall(versions)
     }
-    const answer = await this.#pool.request(this.broker.address, call, this.#remainingMs(), 'optional')
+    const answer = await this.#pool.request(this.broker.address, call, this.#budget.requestMs, 'optional')
     // A server without ListGroups shows no groups, and nothing is wrong with it.
     this.hasListedAll ||= answer === notOffered
     if (!answer.ok) return answer === notOffered
@@ -229,7 +236,7 @@ export class Coordinator {
     let isResponding = true
     const worker = async (): Promise<void> => {
       for (const { ids, key } of next) {
-        if (!isResponding || this.#remainingMs() < minRequestMs) return
+        if (!isResponding || this.#budget.leftMs < minRequestMs) return
         sent++
         const response = await this.#request<CommitsResponse>((versions) =>
           this.#withCache(this.#commits, key, offsetFetchCall(versions, ids)),
@@ -238,14 +245,17 @@ export class Coordinator {
         else take(response)
       }
     }
-    await Promise.all(Array.from({ length: maxConcurrentRequests }, worker))
+    const { counters } = this.#setup
+    counters.waitsFor?.(responseMsForMany(this.#pool.gates.of(this.broker.address).probeMs, requests.length))
+    const workers = (counters.responseMs ?? 0) > slowResponseMs ? maxConcurrentSlowRequests : maxConcurrentRequests
+    await Promise.all(Array.from({ length: workers }, worker))
     this.#nextRequestIndex = sent < requests.length ? first + sent : 0
     this.deleted = await this.#stillUnlisted(deleted)
     // While a share coordinator is down or loading, the broker holds back this response, and with it all later ones on
     // the connection. So share groups come last, and the other groups' commits do not grow old over the wait.
     await described
     for (const { ids, key } of shareRequests) {
-      if (this.#remainingMs() < minRequestMs) break
+      if (this.#budget.leftMs < minRequestMs) break
       const response = await this.#request<CommitsResponse>(
         (versions) => this.#withCache(this.#commits, key, describeShareGroupOffsetsCall(versions, ids)),
         2 * shareResponseMs,
@@ -322,12 +332,8 @@ export class Coordinator {
 
   /** Resolves with undefined if there is no usable response. */
   async #request<T>(call: (versions: ApiVersions) => Call<T> | undefined, maxMs = Infinity): Promise<T | undefined> {
-    const answer = await this.#pool.request(this.broker.address, call, Math.min(maxMs, this.#remainingMs()))
+    const answer = await this.#pool.request(this.broker.address, call, Math.min(maxMs, this.#budget.requestMs))
     return answer.ok ? answer.value : undefined
-  }
-
-  #remainingMs(): number {
-    return Math.max(1, this.#until - this.#setup.clock().mono)
   }
 }
 

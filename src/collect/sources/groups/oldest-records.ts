@@ -25,6 +25,7 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { mayBeTiered } from '../search-rations.ts'
 import { RecordTimes, type Span } from './record-times.ts'
+import { TimeBudget } from '../time-budget.ts'
 import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
 import { TimeLookups, type Undated } from './time-lookups.ts'
@@ -186,7 +187,7 @@ export class OldestRecords {
       // A new group or topic renumbers the rows, so only the next poll shows which offsets are stalled.
       else if (last === undefined && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
     })
-    const until = clock().mono + pace.deadlineMs / 4
+    const budget = new TimeBudget(this.#setup, 1 / 4)
     for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)
     const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
     const wantedRows = new Set(wanted.map((i) => commits.layout.partitionOf[i] ?? -1))
@@ -214,7 +215,7 @@ export class OldestRecords {
       if (queries.size < maxPositionsPerLeader)
         queriesByLeader.set(leader, queries.set(`${query.row} ${query.from}`, query))
     })
-    await this.#fetchHeaders(queriesByLeader, partitions, brokers, until)
+    await this.#fetchHeaders(queriesByLeader, partitions, brokers, budget)
     await forEachRowInSlices(counters, pendingRows.length, (n) => {
       const i = pendingRows[n] ?? 0
       const query = this.#fillRow(columns, commits, i, mono)
@@ -244,7 +245,7 @@ export class OldestRecords {
     brokers: readonly AnsweringBroker[],
     view: View,
   ): Promise<void> {
-    const { counters, clock, pace } = this.#setup
+    const { counters, clock } = this.#setup
     const { layout, lag, writtenAt } = commits
     const now = clock().mono
     const limitsOf = limitsOfAll(layout.ids, view.groupLimits ?? defaultGroupLimits)
@@ -272,7 +273,7 @@ export class OldestRecords {
     const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
     await this.#lookups.search([...open.values()], partitions, unthrottled, {
       now,
-      until: clock().mono + pace.deadlineMs / 6,
+      budget: new TimeBudget(this.#setup, 1 / 6),
     })
     const asked = [...open]
     await forEachRowInSlices(counters, asked.length, (n) => asked[n] && date(...asked[n]))
@@ -366,7 +367,7 @@ export class OldestRecords {
     queriesByLeader: ReadonlyMap<number, ReadonlyMap<string, HeaderQuery>>,
     partitions: Partitions,
     brokers: readonly AnsweringBroker[],
-    until: number,
+    budget: TimeBudget,
   ): Promise<void> {
     const { clock } = this.#setup
     // Slow remote reads must not use up the poll's time before the local ones.
@@ -377,16 +378,16 @@ export class OldestRecords {
     await Promise.all(
       brokers.map(async (broker) => {
         const queries = [...(queriesByLeader.get(broker.id)?.values() ?? [])].sort(localFirst)
-        if (queries.length === 0 || this.#throttled.has(broker.id) || clock().mono >= until) return
-        let waiting = await this.#safeQueries(broker, queries, partitions.layout, until - clock().mono)
+        if (queries.length === 0 || this.#throttled.has(broker.id) || budget.leftMs <= 0) return
+        let waiting = await this.#safeQueries(broker, queries, partitions.layout, budget.requestMs)
         for (let bytes = 0; bytes < maxBytesPerLeader;) {
           const [first] = waiting
           const now = clock().mono
-          if (first === undefined || now >= until || now < (this.#throttled.get(broker.id) ?? 0)) return
+          if (first === undefined || budget.leftMs <= 0 || now < (this.#throttled.get(broker.id) ?? 0)) return
           const isAlone = this.#needsOwnRequest(first)
           const request = new Set(isAlone ? [first] : this.#nextBatch(waiting))
           bytes += isAlone ? maxBytesPerRequest : Math.min(maxBytesPerRequest, request.size * bytesPerPartition)
-          const more = await this.#fetchFrom(broker, [...request], partitions.layout.partition, until - now)
+          const more = await this.#fetchFrom(broker, [...request], partitions.layout.partition, budget.requestMs)
           if (more === undefined) return
           waiting = [...waiting.filter((query) => !request.has(query)), ...more]
         }

@@ -5,6 +5,7 @@ import { wallOf, type Clock } from '../../../model/time/instant.ts'
 import { listOffsetsCall, newestTimestamp, type Position, type Times } from '../../kafka/list-offsets.ts'
 import { notOffered } from '../../kafka/api.ts'
 import type { Pool } from '../../kafka/pool.ts'
+import type { TimeBudget } from '../time-budget.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import { SearchRations, storageOf, type Search } from '../search-rations.ts'
 import { offsetsByRow } from '../tier-offsets.ts'
@@ -66,7 +67,7 @@ export class TimeLookups {
     positions: readonly Undated[],
     { layout }: Partitions,
     brokers: readonly AnsweringBroker[],
-    { now, until }: { readonly now: number; readonly until: number },
+    { now, budget }: { readonly now: number; readonly budget: TimeBudget },
   ): Promise<void> {
     if (now - this.#windowFrom >= windowMs) {
       this.#windowFrom = now
@@ -85,12 +86,12 @@ export class TimeLookups {
           const questions = this.#questionsFor(id, byLeader.get(id) ?? [], now)
           const askedAt = this.#clock()
           const neededMs = questions.some(({ mayBeRemote }) => mayBeRemote) ? minRemoteMs : 0
-          if (questions.length === 0 || askedAt.mono + neededMs >= until) return
+          if (questions.length === 0 || budget.leftMs <= neededMs) return
           this.#sent.set(id, sent + 1)
-          await this.#readNewest(broker, layout, questions, until)
+          await this.#readNewest(broker, layout, questions, budget)
           const ready = questions.filter(({ index }) => index.newestAt !== undefined)
           const times = ready.map(({ at }) => wallOf(at, askedAt))
-          const offsets = await this.#request(broker, layout, ready, times, until)
+          const offsets = await this.#request(broker, layout, ready, times, budget)
           for (const { row, index, at } of questions) this.#take(index, at, offsets.get(row), questions.length, now)
           if (offsets.size === 0) return
         }
@@ -103,10 +104,10 @@ export class TimeLookups {
     broker: AnsweringBroker,
     layout: Layout,
     positions: readonly Undated[],
-    until: number,
+    budget: TimeBudget,
   ): Promise<void> {
     const due = positions.filter(({ index }) => index.newestAt === undefined)
-    const times = await this.#request(broker, layout, due, newestTimestamp, until)
+    const times = await this.#request(broker, layout, due, newestTimestamp, budget)
     const { mono, wall } = this.#clock()
     for (const { row, index } of due) {
       const time = times.get(row)
@@ -122,14 +123,14 @@ export class TimeLookups {
     layout: Layout,
     positions: readonly Undated[],
     at: Position | Times,
-    until: number,
+    budget: TimeBudget,
   ): Promise<ReadonlyMap<number, number>> {
     if (positions.length === 0) return new Map()
     const rows = Int32Array.from(positions, ({ row }) => row)
     const answer = await this.#pool.request(
       address,
       (versions) => listOffsetsCall(versions, layout, rows, at),
-      Math.max(1, until - this.#clock().mono),
+      budget.requestMs,
       'optional',
     )
     if (answer === notOffered) return new Map(positions.map(({ row }) => [row, -1]))

@@ -25,12 +25,13 @@ function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offs
   const { latest, earliest, answeredBy, observedAt } = value
   if (value.layout === layout && isComplete(value, at.mono)) return { layout, latest, earliest, readAt: observedAt }
 
-  const wasRead = (row: number): boolean => (answeredBy[row] ?? -1) >= 0 && (observedAt[row] ?? -Infinity) >= at.mono
   const held = copyFor(layout, before)
   const polledRows = mapRows(value.layout, layout)
   for (let row = 0; row < polledRows.length; row++) {
     const from = polledRows[row] ?? -1
-    if (!wasRead(from)) continue
+    // A slow leader's response may be from before this poll, and still be newer than the held value.
+    const isNew = (observedAt[from] ?? -Infinity) >= Math.min(at.mono, held.readAt[row] ?? -Infinity)
+    if (!isNew || (answeredBy[from] ?? -1) < 0) continue
     // A new leader responds before it knows its high watermark.
     for (const column of offsetColumns) {
       const offset = value[column][from] ?? Number.NaN

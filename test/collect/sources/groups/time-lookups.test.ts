@@ -4,6 +4,8 @@ import type { Pool } from '../../../../src/collect/kafka/pool.ts'
 import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
 import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
 import { TimeLookups } from '../../../../src/collect/sources/groups/time-lookups.ts'
+import { TimeBudget } from '../../../../src/collect/sources/time-budget.ts'
+import { paceOf, TestCounters } from '../../../support/counters.ts'
 import { failed } from '../../../../src/model/helpers/result.ts'
 import { searchLog, type FakeLog } from '../../../../testbed/fake-kafka/protocol/log-search.ts'
 import { listOffsetsBody } from '../../../../testbed/fake-kafka/protocol/replies.ts'
@@ -53,12 +55,14 @@ function leaderOf(
     return Promise.resolve(call.decode(listOffsetsBody(call.version, [{ topic: 't', partitions: found }])))
   }
   let now = 0
-  const lookups = new TimeLookups({ request }, () => ({ mono: now, wall: startedAt + now }))
+  const clock = () => ({ mono: now, wall: startedAt + now })
+  const lookups = new TimeLookups({ request }, clock)
   /** Resolves with each group's lag in minutes, as of the exporter's start. */
   const poll = async (times: number, everyMs = 15_000): Promise<readonly number[]> => {
     for (let i = 0; i < times; i++) {
       now += everyMs
-      await lookups.search(positions, partitions, [broker], { now, until: now + 2_000 })
+      const budget = new TimeBudget({ clock, counters: new TestCounters(), pace: paceOf({ deadlineMs: 2_000 }) }, 1)
+      await lookups.search(positions, partitions, [broker], { now, budget })
     }
     return positions.map(({ index }) => -index.date(offset, maxLagMs, now).writtenAt / minute)
   }
