@@ -38,6 +38,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     drill: onBuild('testbed/drills/main.ts', 'a scripted failure on a real cluster'),
     harm: onBuild('testbed/harm/main.ts', "whether the exporter's requests hold a broker's threads"),
     'lost-request': onBuild('testbed/drills/lost-request.ts', 'the network loses requests to a healthy broker'),
+    overload: onBuild('testbed/drills/overload/main.ts', 'brokers that respond to every request seconds late'),
     repair: onBuild('testbed/repair/main.ts', 'an operator follows each step at once'),
     'own-connections': onBuild('testbed/own-connections/main.ts', "only the exporter's connections fail"),
     alerts: onBuild('testbed/monitoring/matrix.ts', 'outages with a real Prometheus and Alertmanager'),

@@ -22,11 +22,18 @@ interface ClientOptions {
   readonly furtherJars?: readonly string[]
 }
 
-/**
- * Compiles the source file once, and returns the JVM's arguments. This works without `javac`, because a JRE includes
- * the compiler as a module.
- */
+/** Compiles the source file once, and returns the JVM's arguments. */
 export async function compileClient(source: string, options: ClientOptions = {}): Promise<string[]> {
+  const { distribution, jars, classes } = await compileClasses(source, options)
+  const jvm = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...loggingOf(distribution, 'tools')]
+  return [...jvm, '-cp', `${jars}:${classes}`, basename(source, '.java')]
+}
+
+/**
+ * Compiles the source file once into the directory `classes`. This works without `javac`, because a JRE includes the
+ * compiler as a module.
+ */
+export async function compileClasses(source: string, options: ClientOptions = {}) {
   const { version = CLIENT_VERSION, furtherSources = [], furtherJars = [] } = options
   const distribution = await getDistribution(version)
   // The compiler's module does not expand `*` in a class path.
@@ -47,6 +54,5 @@ export async function compileClient(source: string, options: ClientOptions = {})
       rmSync(temporary, { recursive: true, force: true })
     }
   }
-  const jvm = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...loggingOf(distribution, 'tools')]
-  return [...jvm, '-cp', `${jars}:${classes}`, basename(source, '.java')]
+  return { distribution, jars, classes }
 }

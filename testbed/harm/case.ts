@@ -20,6 +20,8 @@ export type Step =
   | readonly ['commit', offset: number]
   /** Sets a dynamic config of `BROKER`. */
   | readonly ['configure', key: string, value: string]
+  /** Sets how long every broker needs for each topic of a Metadata request. */
+  | readonly ['delay authorizer', ms: number]
   /** Proves that the fault has taken effect: a thread of `BROKER` stays in a method whose name matches. */
   | readonly ['await thread in', RegExp]
   | readonly ['sleep', seconds: number]
@@ -65,5 +67,8 @@ export interface Case {
   /** `brokers`: the exporter gets no addresses of ZooKeeper servers or controllers. */
   readonly knows?: 'brokers'
   readonly hasCanary?: boolean
+  readonly hasSlowAuthorizer?: boolean
+  /** A topic that the fault's steps create. The exporters must show it, and fresh offsets, before the repair. */
+  readonly newTopic?: string
   readonly flags?: readonly string[]
 }

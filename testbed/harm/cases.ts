@@ -145,6 +145,30 @@ const faults: readonly Case[] = [
     repair: [['thaw disk']],
     hungWrites: 0,
   },
+  {
+    id: 'H7',
+    name: 'slow-authorizer',
+    about: 'the authorizer needs a second for each of the 20 topics of a Metadata request',
+    versions: ['4.4.0'],
+    cluster: { mode: 'kraft', coordinators: 1, copiesStorage: true },
+    arms: ['none', 'two', 'late'],
+    holdSeconds: 60,
+    setUp: [
+      ['create topic', 'canary', '1:2,2:1,3:2'],
+      ['create topic', HEALTHY, '3:1'],
+      ['create topic', AFFECTED, '3:2'],
+      ...Array.from({ length: 16 }, (_, index): Step => ['create topic', `topic-${index}`, '1:2']),
+    ],
+    fault: [
+      ['delay authorizer', 1_000],
+      ['create topic', 'new', '3:2'],
+    ],
+    repair: [['delay authorizer', 0]],
+    hungWrites: 0,
+    hasCanary: true,
+    hasSlowAuthorizer: true,
+    newTopic: 'new',
+  },
 ]
 
 // prettier-ignore

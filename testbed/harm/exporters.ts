@@ -78,6 +78,12 @@ export class Exporters {
     })
   }
 
+  async showTopic(topic: string): Promise<boolean> {
+    const partitions = seriesKey('kafka_topic_partitions', { topic })
+    const scrapes = await Promise.all(this.#running.map((exporter) => exporter.text('/metrics')))
+    return scrapes.every((scrape) => parseExposition(scrape).series.has(partitions))
+  }
+
   /** Saves a subcommand's output, and returns its exit code and first line. */
   async #run(words: readonly string[], flags: readonly string[]): Promise<string> {
     const name = words.join(' ')

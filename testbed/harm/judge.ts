@@ -12,6 +12,8 @@ export interface Outcome {
   readonly held: readonly (HeldThreads & { readonly broker: number })[]
   /** The first lines of `status`, `may-stop` and `check`. They are printed, and not judged. */
   readonly answers: readonly string[]
+  /** Whether the exporters showed the case's `newTopic` and fresh offsets in the fault. Absent if it has none. */
+  readonly isReadInFault?: boolean | undefined
   /** From the end of the repair. Infinity past the deadline, and undefined without an exporter. */
   readonly freshAfterSeconds: number | undefined
 }
@@ -20,7 +22,7 @@ export interface Outcome {
 export function brokenBounds(
   { hungWrites }: Pick<Case, 'hungWrites'>,
   { maxHandlers }: Arm,
-  { writes, held, freshAfterSeconds }: Outcome,
+  { writes, held, isReadInFault, freshAfterSeconds }: Outcome,
 ): string[] {
   const findings = held.flatMap(({ broker, handlers, network }) => {
     const ownWrites = Math.min(hungWrites, handlers.filter((api) => api === 'Produce').length)
@@ -34,6 +36,7 @@ export function brokenBounds(
       .map(([what, count, max]) => `broker ${broker}, held ${what}: ${count}, at most ${max} allowed`)
   })
   if (writes.acknowledged < writes.due) findings.push(`unacknowledged writes: ${writes.due - writes.acknowledged}`)
+  if (isReadInFault === false) findings.push('the new topic, the offsets or the canary did not show in the fault')
   if (freshAfterSeconds === Infinity) findings.push('the offsets or the canary did not recover after the repair')
   return findings
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Witness } from '../clients/witness/witness.ts'
 import { startCluster } from '../cluster.ts'
+import { withSlowAuthorizer } from '../faults/slow-authorizer.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { threadDump } from '../servers/thread-dump.ts'
 import type { Cluster } from '../types.ts'
@@ -35,7 +36,8 @@ export interface Run {
 export async function play(run: Run, command: readonly string[], directory: string): Promise<Outcome> {
   const arm: Arm = arms[run.arm]
   mkdirSync(directory, { recursive: true })
-  const cluster = await startCluster({ ...run.case.cluster, kafka: run.kafka, quickStart: true })
+  const options = { ...run.case.cluster, kafka: run.kafka, quickStart: true }
+  const cluster = await startCluster(run.case.hasSlowAuthorizer === true ? await withSlowAuthorizer(options) : options)
   const exporters = new Exporters(cluster, run.case, command, directory)
   let traffic: readonly Witness[] = []
   try {
@@ -47,8 +49,9 @@ export async function play(run: Run, command: readonly string[], directory: stri
     const held = await dumpBrokers(cluster, directory)
     const answers = [...checked, ...(await exporters.answers())]
     if (exporters.count === 0) return { writes, held, answers, freshAfterSeconds: undefined }
+    const isReadInFault = await readsNewTopic(cluster, exporters, run.case)
     await perform(cluster, run.case.repair)
-    return { writes, held, answers, freshAfterSeconds: await secondsUntilFresh(cluster, exporters, run) }
+    return { writes, held, answers, isReadInFault, freshAfterSeconds: await secondsUntilFresh(cluster, exporters, run) }
   } finally {
     await Promise.allSettled([exporters.stop(), ...traffic.map((witness) => witness.stop())])
     await cluster.destroy()
@@ -85,6 +88,20 @@ function dumpBrokers(cluster: Cluster, directory: string): Promise<Outcome['held
       writeFileSync(join(directory, `threads-${id}.txt`), dumps.join('\n'))
       return { broker: id, ...heldThreads(dumps) }
     }),
+  )
+}
+
+async function readsNewTopic(cluster: Cluster, exporters: Exporters, { newTopic }: Case): Promise<boolean | undefined> {
+  if (newTopic === undefined) return undefined
+  const isRead = async (): Promise<void> => {
+    const offset = await writeMarker(cluster, DEADLINE_MS)
+    const isShown = async (): Promise<boolean> => (await exporters.showTopic(newTopic)) && exporters.areFresh(offset)
+    await waitUntil(`topic ${newTopic} and fresh offsets`, isShown, DEADLINE_MS, 250)
+  }
+  // The write fails too if the exporters hold all handlers. That is a result of the arm, and no failed set-up.
+  return isRead().then(
+    () => true,
+    () => false,
   )
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setBrokerConfig } from '../drills/cluster.ts'
 import { commitOffset, fetchMetadata } from '../drills/kafka.ts'
+import { delayAuthorizer } from '../faults/slow-authorizer.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { unitDirectoryOf } from '../servers/layout.ts'
 import { threadDump } from '../servers/thread-dump.ts'
@@ -42,6 +43,9 @@ async function performStep(cluster: Cluster, step: Step): Promise<void> {
       return commit(cluster, step[1])
     case 'configure':
       return setBrokerConfig(cluster, BROKER, { [step[1]]: step[2] })
+    case 'delay authorizer':
+      delayAuthorizer(cluster, step[1])
+      return
     case 'await thread in':
       return awaitThread(cluster, step[1])
     case 'sleep':

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { atExit } from '../helpers/at-exit.ts'
 import { propertiesOf, writeZookeeperConfig, type Settings } from '../servers/config-files.ts'
 import { getDistribution } from '../servers/distribution.ts'
-import { compileClient } from '../clients/java-client.ts'
+import { compileClasses } from '../clients/java-client.ts'
 import { fetchMetadata, type Partition } from '../drills/kafka.ts'
 import { controllerId, loopbackNodes, unitDirectoryOf, type Node } from '../servers/layout.ts'
 import { clearLeftovers, createDirectory, recordedProcesses, releaseDirectory } from '../servers/ledger.ts'
@@ -82,8 +82,7 @@ export class MigratingCluster {
     clearLeftovers()
     const distribution = await getDistribution(options.kafka)
     const jvmOptions = await archiveOptions(options.kafka, 'zookeeper')
-    // The class path precedes the main class, and ends with the compiled classes.
-    const furtherJars = (await compileClient(GAUGED_CONTROLLER)).at(-2)?.split(':').slice(-1) ?? []
+    const furtherJars = [(await compileClasses(GAUGED_CONTROLLER)).classes]
     const directory = createDirectory()
     atExit(() => {
       killNow(recordedProcesses(directory))

@@ -55,6 +55,7 @@ describe('the bounds', () => {
     ['repeated starts share one bound', 'starts', holding(...three, 'DescribeConfigs'), 1],
     ['no network thread may be held', 'two', { ...calm, held: [{ broker: 3, handlers: [], network: ['x'] }] }, 1],
     ['no write may fail', 'one', { ...calm, writes: { due: 90, acknowledged: 89 } }, 1],
+    ['a new topic must show in the fault', 'one', { ...calm, isReadInFault: false }, 1],
     ['the offsets must return', 'one', { ...calm, freshAfterSeconds: Infinity }, 1],
   ])('%s', (_reason, arm, outcome, findings) => {
     expect(brokenBounds({ hungWrites: 1 }, arms[arm], outcome)).toHaveLength(findings)
