@@ -15,6 +15,8 @@ const mismatchedEndpoint = 114
 /** The result of probing an address that is expected to be a controller. */
 export interface ControllerView {
   readonly answer: QuorumAnswer
+  /** When `answer` arrived, in `mono` ms. */
+  readonly receivedAt?: number
   /** Reported from Kafka 3.7 on. */
   readonly clusterId: string | undefined
   readonly features?: Features | undefined
@@ -31,14 +33,13 @@ export type Identities = WeakMap<Connection, { readonly errorCode: number; reado
 
 /**
  * Sends DescribeQuorum. Once per connection it first sends DescribeCluster, to learn the cluster id and whether the
- * listener is a controller's.
+ * listener is a controller's. `deadlineMs` applies to each round trip.
  */
 export async function probeController(
   connection: Connection,
   deadlineMs: number,
   identities: Identities,
 ): Promise<Result<ControllerView>> {
-  const until = performance.now() + deadlineMs
   const call = describeQuorumCall(connection.versions)
   if (call === undefined) return refused('it does not support DescribeQuorum, so it is not a KRaft controller')
   const identify = identities.has(connection) ? undefined : describeClusterCall(connection.versions, 'controllers', 1)
@@ -47,8 +48,8 @@ export async function probeController(
   const identity = identities.get(connection)
   // Do not send DescribeQuorum to a broker. It would forward the request, and hang while the quorum has no leader.
   if (identity?.errorCode === mismatchedEndpoint) return refused("a broker's listener, not a controller's")
-  const features = await featuresOn(connection, Math.max(1, until - performance.now()))
-  const described = await connection.request(call, Math.max(1, until - performance.now()))
+  const features = await featuresOn(connection, deadlineMs)
+  const described = await connection.request(call, deadlineMs)
   if (!described.ok) return described
   const answer = readControllerAnswer(described.value, call.version)
   const clusterId = identity?.errorCode === 0 ? identity.clusterId : undefined

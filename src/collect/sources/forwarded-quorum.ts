@@ -2,12 +2,14 @@
  * Queries the KRaft quorum through brokers. A broker forwards DescribeQuorum to the active controller. While there is
  * no active controller, the broker holds the request.
  *
- * Such a request takes its lane in the broker's gate, and later polls try other brokers. When the
- * late response arrives, it triggers another poll.
+ * A request outlives its poll and takes its lane in the broker's gate, so later polls try other brokers. A late
+ * response triggers another poll, which reports it. The response of a slow broker is reported until its next response
+ * is overdue.
  */
 import { answerOfFailure, describeQuorumCall, readAnswer } from '../kafka/describe-quorum.ts'
 import { Pool } from '../kafka/pool.ts'
 import type { QuorumAnswer } from '../../model/facts/kraft.ts'
+import { responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
 import type { Result, Failure } from '../../model/helpers/result.ts'
 import { deadline } from '../net/deadline.ts'
 import { firstAnswer } from '../net/first-answer.ts'
@@ -22,53 +24,138 @@ import { forwardedRequestMs } from '../kafka/gate/gate.ts'
  */
 const nextBrokerAfterMs = 400
 
-export interface ForwardedQuorum {
-  /** The response within `timeoutMs`, or why there is none. Resolves with undefined if `brokers` is empty. */
-  ask(brokers: readonly AnsweringBroker[], timeoutMs: number, signal: AbortSignal): Promise<QuorumAnswer | undefined>
-  close(): void
+export interface ForwardedAnswer {
+  readonly answer: QuorumAnswer
+  /** When the response arrived, in `mono` ms. Undefined if there is no response. */
+  readonly receivedAt?: number
+  /** How long a forwarded request takes while the quorum has a leader. */
+  readonly responseMs: number
 }
 
-export function forwardedQuorum(setup: TimedBrokerSetup & Triggers): ForwardedQuorum {
-  const { counters, clock, alert } = setup
-  const pool = new Pool(setup)
-  const isPending = ({ address }: AnsweringBroker): boolean => pool.gates.of(address).lane('quorum').isInUse
-  let lastAnswered: string | undefined
+interface Response {
+  readonly answer: QuorumAnswer
+  readonly receivedAt: number
+  /** The position of its request among all requests that were sent. */
+  readonly sequence: number
+  isReported: boolean
+}
+
+export class ForwardedQuorum {
+  readonly #setup: TimedBrokerSetup & Triggers
+  readonly #pool: Pool
+  #sentCount = 0
+  #latest: Response | undefined
+  /** The address of the broker that is asked first, because it has responded recently. */
+  #preferred: string | undefined
+  /** The leader epoch in the last description. */
+  #epoch: number | undefined
   /** The send time of the first request that followed the last response, in `mono` ms. */
-  let unansweredSince: number | undefined
-  let lastFailure: Failure | undefined
+  #unansweredSince: number | undefined
+  #lastFailure: Failure | undefined
 
-  async function send({ address, text }: AnsweringBroker, pollEnd: AbortSignal): Promise<Result<QuorumAnswer>> {
-    const described = await pool.request(address, describeQuorumCall, forwardedRequestMs)
-    const answer = described.ok ? readAnswer(described.value) : described
-    if (answer.ok) {
-      lastAnswered = text
-      unansweredSince = undefined
-      if (pollEnd.aborted) alert()
-    } else {
-      lastFailure = answer.failure
-      if (described.ok) counters.failed(text, answer.failure)
-    }
-    return answer
+  constructor(setup: TimedBrokerSetup & Triggers) {
+    this.#setup = setup
+    this.#pool = new Pool(setup)
   }
 
-  async function ask(
+  /** Waits up to `waitMs` for a new response. Resolves with undefined if `brokers` is empty. */
+  async ask(
     brokers: readonly AnsweringBroker[],
-    timeoutMs: number,
+    waitMs: number,
     signal: AbortSignal,
-  ): Promise<QuorumAnswer | undefined> {
-    pool.retainOnly(brokers.map(({ address }) => address))
-    if (brokers.length === 0) return undefined
-    const since = (unansweredSince ??= clock().mono)
-    const isLast = ({ text }: AnsweringBroker): number => Number(text === lastAnswered)
-    const idle = brokers.filter((broker) => !isPending(broker)).sort((a, b) => isLast(b) - isLast(a))
-    const abandoned = new AbortController()
-    const race = firstAnswer(idle, nextBrokerAfterMs, (broker) => send(broker, abandoned.signal), abandoned.signal)
-    const first = await deadline(race, timeoutMs, signal)
-    if (first !== undefined) return first.answer
-    abandoned.abort()
+  ): Promise<ForwardedAnswer | undefined> {
+    this.#pool.retainOnly(brokers.map(({ address }) => address))
+    if (brokers.length === 0) {
+      this.forget()
+      return undefined
+    }
+    const since = (this.#unansweredSince ??= this.#setup.clock().mono)
+    const ended = new AbortController()
+    const send = (broker: AnsweringBroker) => this.#send(broker, ended.signal)
+    await deadline(firstAnswer(this.#candidates(brokers), nextBrokerAfterMs, send, ended.signal), waitMs, signal)
+    ended.abort()
+    const responseMs = this.#responseMs(brokers)
+    const latest = this.#latest
+    if (latest !== undefined && (!latest.isReported || this.#waitsForSlowResponse(brokers))) {
+      latest.isReported = true
+      return { answer: latest.answer, receivedAt: latest.receivedAt, responseMs }
+    }
+    this.forget()
     const waiting: Failure = { reason: 'hung', detail: 'no response to DescribeQuorum yet' }
-    return answerOfFailure(brokers.some(isPending) ? waiting : (lastFailure ?? waiting), since)
+    const isPending = brokers.some((broker) => this.#lane(broker).isInUse)
+    return { answer: answerOfFailure(isPending ? waiting : (this.#lastFailure ?? waiting), since), responseMs }
   }
 
-  return { ask, close: () => pool.close() }
+  /** Call this when a controller's state has changed, because a response from before that is outdated. */
+  forgetReported(): void {
+    if (this.#latest?.isReported === true) this.forget()
+  }
+
+  /** Call this in a poll that asks no broker, so that no later poll reports an old response. */
+  forget(): void {
+    this.#latest = undefined
+  }
+
+  close(): void {
+    this.#pool.close()
+  }
+
+  /** While the preferred broker is slow but on time, asking equally slow brokers would only add to their load. */
+  #candidates(brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
+    const hasSlowProbes = ({ address }: AnsweringBroker): boolean =>
+      this.#pool.gates.of(address).probeMs > slowResponseMs
+    const preferred = brokers.filter(({ text }) => text === this.#preferred)
+    let others = brokers.filter(({ text }) => text !== this.#preferred)
+    if (preferred.length > 0 && this.#waitsForSlowResponse(brokers))
+      others = preferred.some(hasSlowProbes) ? others.filter((broker) => !hasSlowProbes(broker)) : []
+    return [...preferred, ...others]
+      .filter((broker) => !this.#lane(broker).isInUse)
+      .sort((a, b) => Number(hasSlowProbes(a)) - Number(hasSlowProbes(b)))
+  }
+
+  #waitsForSlowResponse(brokers: readonly AnsweringBroker[]): boolean {
+    const now = this.#setup.clock().mono
+    return now - (this.#unansweredSince ?? now) < responseDeadlineMs(0, this.#responseMs(brokers))
+  }
+
+  /** The response time through the preferred broker. Without one, that of the quickest broker. */
+  #responseMs(brokers: readonly AnsweringBroker[]): number {
+    const preferred = brokers.find(({ text }) => text === this.#preferred)
+    return Math.min(...(preferred ? [preferred] : brokers).map((broker) => this.#responseMsOf(broker)))
+  }
+
+  #responseMsOf(broker: AnsweringBroker): number {
+    return Math.max(this.#pool.gates.of(broker.address).probeMs, this.#lane(broker).ownResponseMs('DescribeQuorum'))
+  }
+
+  #lane({ address }: AnsweringBroker) {
+    return this.#pool.gates.of(address).lane('quorum')
+  }
+
+  async #send(broker: AnsweringBroker, pollEnd: AbortSignal): Promise<Result<QuorumAnswer>> {
+    const { counters, clock, alert, trigger } = this.#setup
+    const [sequence, epochBefore, lane] = [++this.#sentCount, this.#epoch, this.#lane(broker)]
+    const described = await this.#pool.request(broker.address, describeQuorumCall, forwardedRequestMs)
+    const result = described.ok ? readAnswer(described.value) : described
+    const epoch = result.ok && result.value.kind === 'described' ? result.value.quorum.leaderEpoch : undefined
+    // Unless one leader was in office throughout, the request may have waited for an election, which is no response time.
+    if (epoch === undefined || epoch !== epochBefore) lane.forgetResponseTime('DescribeQuorum')
+    if (!result.ok) {
+      this.#lastFailure = result.failure
+      if (described.ok) counters.failed(broker.text, result.failure)
+      return result
+    }
+    // A quicker broker has overtaken this request, and stays the preferred one.
+    if (sequence < (this.#latest?.sequence ?? 0)) return result
+    const isChange = this.#latest?.answer.kind !== result.value.kind || epoch !== this.#epoch
+    // Slow brokers that took turns as the preferred one would all be asked without a pause.
+    if (this.#latest === undefined || this.#responseMsOf(broker) <= slowResponseMs) this.#preferred = broker.text
+    this.#latest = { answer: result.value, receivedAt: clock().mono, sequence, isReported: false }
+    this.#epoch = epoch ?? this.#epoch
+    this.#unansweredSince = undefined
+    if (pollEnd.aborted && isChange) alert()
+    // After an overload, the extra polls bring the response time down at once.
+    else if (pollEnd.aborted || lane.ownResponseMs('DescribeQuorum') > slowResponseMs) trigger()
+    return result
+  }
 }

@@ -5,26 +5,21 @@
  * - The brokers, if no controller is configured or none of the controllers is the leader.
  *
  * In ZooKeeper mode only the controllers are queried. During a migration, the brokers' configs name them.
+ *
+ * A poll waits only briefly, so that a slow server does not delay the news of another server's failure. The requests go
+ * on, and a later poll reports their responses.
  */
-import type { ApiVersions } from '../kafka/api.ts'
-import { describeClusterCall } from '../kafka/describe-cluster.ts'
 import { answerOfFailure } from '../kafka/describe-quorum.ts'
-import { featuresCall } from '../kafka/api-versions.ts'
 import { Prober } from '../kafka/prober.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
-import {
-  metadataVersionFeature,
-  metadataVersionName,
-  type KraftQuorum,
-  type QuorumAnswer,
-  type QuorumDescription,
-} from '../../model/facts/kraft.ts'
+import type { KraftQuorum, QuorumAnswer, QuorumDescription } from '../../model/facts/kraft.ts'
+import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
 import { isConnectableHost, isLoopback } from '../../model/helpers/host.ts'
 import type { Poll, Triggers, Source } from './source.ts'
-import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
+import { answeringBrokers } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import {
   loadedMetadataVersion,
@@ -33,14 +28,19 @@ import {
   type ControllerView,
   type Identities,
 } from './controller-probe.ts'
-import { forwardedQuorum, type ForwardedQuorum } from './forwarded-quorum.ts'
+import { ForwardedQuorum, type ForwardedAnswer } from './forwarded-quorum.ts'
+import { KraftDetails } from './kraft-details.ts'
 import { listedControllers, MigrationControllers } from './migration/controllers.ts'
 import { SettingsOfControllers } from './migration/settings.ts'
-import { success } from '../../model/helpers/result.ts'
+import { success, type Result } from '../../model/helpers/result.ts'
 import type { ControllerMigration } from '../../model/facts/migration.ts'
 
-/** How often the metadata version is read. It changes only when an operator finalizes an upgrade. */
-const featuresIntervalMs = 60_000
+/**
+ * The share of the poll's deadline for which a poll waits for responses. It is also the deadline of a prompt
+ * controller's probe. A lost quorum must be detected within 8 s, so two failed probes and one poll interval at calm pace
+ * have to fit into that time.
+ */
+const waitShare = 2 / 3
 
 interface QuorumSetup extends TimedBrokerSetup, Triggers {
   /** The addresses of `--kafka.controller`. If there are none, the quorum is queried through brokers only. */
@@ -90,15 +90,14 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   #votersSince = -Infinity
   readonly #probers: Map<string, Prober<ControllerView>>
   readonly #throughBrokers: ForwardedQuorum
+  /** Its pool is separate from the connections for DescribeQuorum, which hang without a quorum. */
+  readonly #details = new KraftDetails(this.pool, this.setup.clock)
   readonly #found = new MigrationControllers(this.setup)
   readonly #settings = new SettingsOfControllers(this.setup.clock)
   #migration: readonly ControllerMigration[] = []
   #hasDroppedControllers = false
   /** When the found controllers that reject the exporter were last tried, in `mono` ms. */
   #retriedAt = -Infinity
-  #metadataVersion: string | undefined
-  /** When the metadata version was last read, in `mono` ms. */
-  #versionReadAt = -Infinity
   #mode: ReturnType<typeof modeOf>
   /** Whether a controller reported itself as the leader in the last poll. */
   #hasLeader = true
@@ -118,7 +117,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     super(setup)
     this.#configured = new Set(setup.controllers.map(addressText))
     this.#probers = new Map(setup.controllers.map((address) => [addressText(address), this.#prober(address)]))
-    this.#throughBrokers = forwardedQuorum(setup)
+    this.#throughBrokers = new ForwardedQuorum(setup)
   }
 
   async observe(poll: Poll): Promise<KraftQuorum | undefined> {
@@ -128,12 +127,14 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     if ((this.#mode === 'zookeeper' || !view.service.hasQuorum) && this.#probers.size === 0) return noQuorum
     this.#pollEnd = new AbortController()
     const until = AbortSignal.any([poll.signal, this.#pollEnd.signal])
-    const [, { broker, fenced }] = await Promise.all([
+    const startedAt = this.setup.clock().mono
+    const [, forwarded] = await Promise.all([
       this.#probe(until),
       this.#queryBrokers(view, until),
-      this.#lookForMigration(view),
+      deadline(this.#lookForMigration(view), this.#waitMs, until),
     ])
-    const answers = this.#withoutForeign(this.#answers(view), broker)
+    const broker = forwarded?.answer
+    const answers = this.#withoutForeign(this.#answers(view), forwarded)
     const confirmed = [...answers].flatMap(([text, answer]) => (this.#unconfirmed.has(text) ? [] : [answer]))
     this.#trackVoters([...confirmed, ...(broker ? [broker] : [])])
     const counted = this.#counted
@@ -148,10 +149,44 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       controllers,
       formerControllers,
       broker,
-      fenced,
-      metadataVersion: this.#metadataVersion,
+      fenced: this.#details.fenced,
+      metadataVersion: this.#details.metadataVersion,
+      ...this.#timing(controllers, forwarded, startedAt),
       ...(this.#migration.length > 0 && { migration: this.#migration }),
       ...(this.#hasDroppedControllers && { hasDroppedControllers: true }),
+    }
+  }
+
+  get #waitMs(): number {
+    return Math.round(this.pace.deadlineMs * waitShare)
+  }
+
+  /** The response time of the slowest controller that is not down. */
+  get #controllerResponseMs(): number {
+    const probers = [...this.#counted].flatMap((text) => this.#probers.get(text) ?? [])
+    return Math.max(0, ...probers.map(({ state, responseMs }) => (state?.up === false ? 0 : responseMs)))
+  }
+
+  #timing(
+    controllers: KraftQuorum['controllers'],
+    forwarded: ForwardedAnswer | undefined,
+    startedAt: number,
+  ): Pick<KraftQuorum, 'describedAt' | 'controllerResponseMs' | 'brokerResponseMs'> {
+    const direct = [...controllers].map(([text, answer]) => {
+      const state = this.#probers.get(text)?.state
+      return { answer, receivedAt: state?.up === true ? state.view.receivedAt : undefined }
+    })
+    // The engine uses the first description of the highest epoch.
+    const [newest] = [...direct, ...(forwarded ? [forwarded] : [])]
+      .flatMap(({ answer, receivedAt = startedAt }) =>
+        answer.kind === 'described' ? [{ epoch: answer.quorum.leaderEpoch, receivedAt }] : [],
+      )
+      .sort((a, b) => b.epoch - a.epoch)
+    const [controllerResponseMs, brokerResponseMs] = [this.#controllerResponseMs, forwarded?.responseMs ?? 0]
+    return {
+      ...(newest !== undefined && newest.receivedAt < startedAt && { describedAt: newest.receivedAt }),
+      ...(controllerResponseMs > slowResponseMs && { controllerResponseMs }),
+      ...(brokerResponseMs > slowResponseMs && { brokerResponseMs }),
     }
   }
 
@@ -249,6 +284,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   override close(): void {
     for (const prober of this.#probers.values()) prober.close()
     this.#throughBrokers.close()
+    this.#found.close()
     super.close()
   }
 
@@ -266,46 +302,37 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       state?.up === false &&
       ['tls', 'auth', 'protocol', 'closed'].includes(state.failure.reason)
     const due = [...this.#probers].filter(([text, prober]) => isRetryDue || !isRejected(text, prober))
-    const probes = due.map(([text, prober]) => [text, prober.probe()] as const)
+    const probes = due.map(([text, prober]) => [text, this.#probeOne(prober)] as const)
     const awaited = probes.flatMap(([text, probe]) =>
       counted.has(text) || (this.#probers.get(text)?.state === undefined && this.#configured.size === 0) ? [probe] : [],
     )
-    await deadline(Promise.all(awaited), this.pace.alertMs, signal)
+    await deadline(Promise.all(awaited), this.#waitMs, signal)
   }
 
-  async #queryBrokers(view: View, signal: AbortSignal): Promise<Pick<KraftQuorum, 'broker' | 'fenced'>> {
-    if (this.#mode !== 'kraft') return {}
-    const brokers = answeringBrokers(view)
+  /**
+   * A slow controller's response triggers the poll that reports it. After an overload, these polls also bring the
+   * controller's response time down at once, and with it the deadline of its probes.
+   */
+  async #probeOne(prober: Prober<ControllerView>): Promise<void> {
+    await prober.probe()
+    const { state, responseMs } = prober
+    if (state?.up === true && state.view.answer.kind !== 'refused' && responseMs > slowResponseMs) this.setup.trigger()
+  }
+
+  async #queryBrokers(view: View, signal: AbortSignal): Promise<ForwardedAnswer | undefined> {
+    const brokers = this.#mode === 'kraft' ? answeringBrokers(view) : []
     // Prefer the broker that supplied the topology, because it has the newest metadata.
     const topologyBroker = view.topology?.value.respondedFrom[0]
-    const target = brokers.find(({ text }) => text === topologyBroker) ?? brokers[0]
-    // This pool is separate from the connections for DescribeQuorum, which hang without a quorum. A broker can respond
-    // to the requests for fenced brokers and the metadata version even then.
-    if (target !== undefined) this.pool.retainOnly([target.address])
+    const topologyFirst = brokers.toSorted(
+      (a, b) => Number(b.text === topologyBroker) - Number(a.text === topologyBroker),
+    )
     const mustAsk = this.#probers.size === 0 || !this.#hasLeader || this.#unconfirmed.size > 0
-    const [broker, fenced] = await Promise.all([
-      mustAsk ? this.#throughBrokers.ask(brokers, this.pace.alertMs, signal) : undefined,
-      target && this.#readFenced(target),
-      target && this.#readVersion(target),
+    if (!mustAsk) this.#throughBrokers.forget()
+    const [forwarded] = await Promise.all([
+      mustAsk ? this.#throughBrokers.ask(brokers, this.#waitMs, signal) : undefined,
+      this.#details.update(topologyFirst, this.#waitMs),
     ])
-    return { broker, fenced }
-  }
-
-  /** Resolves with undefined if the broker does not respond, or is older than Kafka 4.0. */
-  async #readFenced({ address }: AnsweringBroker): Promise<ReadonlySet<number> | undefined> {
-    const call = (versions: ApiVersions) => describeClusterCall(versions, 'brokers', 2)
-    const described = await this.pool.request(address, call, this.pace.alertMs, 'optional')
-    return described.ok ? described.value.fenced : undefined
-  }
-
-  async #readVersion({ address }: AnsweringBroker): Promise<void> {
-    const { clock } = this.setup
-    if (clock().mono - this.#versionReadAt < featuresIntervalMs) return
-    const features = await this.pool.request(address, featuresCall, this.pace.alertMs)
-    const level = features.ok ? features.value.finalized.get(metadataVersionFeature) : undefined
-    if (level === undefined) return
-    this.#metadataVersion = metadataVersionName(level)
-    this.#versionReadAt = clock().mono
+    return forwarded
   }
 
   /**
@@ -317,16 +344,17 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
    */
   #withoutForeign(
     answers: ReadonlyMap<string, QuorumAnswer>,
-    broker: QuorumAnswer | undefined,
+    forwarded: ForwardedAnswer | undefined,
   ): ReadonlyMap<string, QuorumAnswer> {
-    const byBrokers = broker?.kind === 'described' ? broker.quorum : undefined
+    const byBrokers = forwarded?.answer.kind === 'described' ? forwarded.answer.quorum : undefined
+    const responseMs = Math.max(this.#controllerResponseMs, forwarded?.responseMs ?? 0)
     const kept = new Map(answers)
     for (const [text, answer] of answers) {
       const state = this.#probers.get(text)?.state
       const reportsClusterId = state?.up === true && state.view.clusterId !== undefined
       if (reportsClusterId) this.#unconfirmed.delete(text)
       if (answer.kind !== 'described' || reportsClusterId || this.#confirmed.has(text)) continue
-      const trust = this.#compareWithBrokers(text, answer.quorum, byBrokers)
+      const trust = this.#compareWithBrokers(text, answer.quorum, byBrokers, responseMs)
       if (trust === 'foreign') kept.set(text, { kind: 'refused', detail: foreignQuorum })
       else if (trust === 'undecided') kept.set(text, { kind: 'unknown_role' })
     }
@@ -341,6 +369,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     text: string,
     quorum: QuorumDescription,
     byBrokers: QuorumDescription | undefined,
+    responseMs: number,
   ): 'trusted' | 'foreign' | 'undecided' {
     if (byBrokers !== undefined && isSameQuorum(quorum, byBrokers)) {
       this.#confirmed.add(text)
@@ -350,7 +379,9 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const now = this.setup.clock().mono
     const { since, isForeign: wasForeign } = this.#unconfirmed.get(text) ?? { since: now, isForeign: false }
     const hasWaited = now - since >= confirmMs
-    const isForeign = wasForeign || (byBrokers !== undefined && hasWaited)
+    // The descriptions of slow servers differ in age, and so for longer after an election.
+    const isForeign =
+      wasForeign || (byBrokers !== undefined && now - since >= stretchedDeadlineMs(confirmMs, responseMs))
     this.#unconfirmed.set(text, { since, isForeign })
     if (isForeign) return 'foreign'
     return hasWaited ? 'trusted' : 'undecided'
@@ -388,22 +419,23 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   }
 
   #prober(address: Address): Prober<ControllerView> {
-    const { pace, alert, counters } = this.setup
+    const { alert, clock, counters } = this.setup
     const text = addressText(address)
     const identities: Identities = new WeakMap()
-    return new Prober(address, {
+    const prober = new Prober<ControllerView>(address, {
       ...this.setup,
-      probe: async (connection, deadlineMs) => {
-        const until = performance.now() + deadlineMs
+      probe: async (connection, deadlineMs): Promise<Result<ControllerView>> => {
         const probed = await probeController(connection, deadlineMs, identities)
-        const remainingMs = Math.max(1, until - performance.now())
-        return probed.ok ? success(await this.#settings.addTo(probed.value, text, connection, remainingMs)) : probed
+        if (!probed.ok) return probed
+        const view = { ...probed.value, receivedAt: clock().mono }
+        return success(
+          await this.#settings.addTo(view, text, connection, responseDeadlineMs(deadlineMs, prober.responseMs)),
+        )
       },
       same: sameControllerView,
-      // A lost quorum must be detected within 8 s. This timeout is short enough that two failed probes and one poll
-      // interval at calm pace fit into that time.
-      deadlineMs: pace.alertMs,
+      deadlineMs: this.#waitMs,
       changed: () => {
+        this.#throughBrokers.forgetReported()
         alert()
         const pollEnd = this.#pollEnd
         setTimeout(() => pollEnd.abort(), otherControllersGraceMs).unref()
@@ -414,6 +446,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
         if (this.#counted.has(text)) counters.failed(text, failure)
       },
     })
+    return prober
   }
 }
 

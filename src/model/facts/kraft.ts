@@ -67,6 +67,12 @@ export interface KraftQuorum {
    */
   readonly formerControllers?: readonly string[]
   readonly broker?: QuorumAnswer | undefined
+  /** When the description with the highest epoch arrived, in `mono` ms. Absent if it arrived during this poll. */
+  readonly describedAt?: number
+  /** The response time of the slowest controller that is not down. Absent unless it is slow. */
+  readonly controllerResponseMs?: number
+  /** How long DescribeQuorum takes through a broker while the quorum has a leader. Absent unless that is slow. */
+  readonly brokerResponseMs?: number
   /** Brokers that are registered but fenced (DescribeCluster v2). Undefined if unknown. */
   readonly fenced?: ReadonlySet<number> | undefined
   /** The finalized `metadata.version`, from ApiVersions. Undefined if unknown. */

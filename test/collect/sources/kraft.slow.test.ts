@@ -26,7 +26,7 @@ class Setup {
   constructor(
     controllers: readonly Pick<FakeBroker, 'address'>[],
     brokers: readonly FakeBroker[] = [],
-    alertMs = 250,
+    waitMs = 250,
     kraft = true,
   ) {
     this.#brokers = brokers
@@ -36,7 +36,7 @@ class Setup {
       connection: plain,
       clock: () => ({ mono: this.now, wall: this.now }),
       counters: this.counters,
-      pace: paceOf({ alertMs }),
+      pace: paceOf({ deadlineMs: 1.5 * waitMs }),
       trigger: () => this.triggers++,
       alert: () => this.triggers++,
     })

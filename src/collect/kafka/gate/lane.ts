@@ -159,6 +159,11 @@ export class Lane {
     return this.#responseTimes.get(api)?.ms ?? 0
   }
 
+  /** Call this if the last response to this API waited for something else than a slow server. */
+  forgetResponseTime(api: ApiName): void {
+    this.#responseTimes.get(api)?.forget()
+  }
+
   /** How long a response is expected to take now: as long as a probe, or as the requests in the lane have needed. */
   get responseMs(): number {
     let longestMs = this.#setup.probeMs()

@@ -5,6 +5,7 @@ import { addressText, parseAddressText } from '../../../model/helpers/address.ts
 import { parseServerList } from '../../../model/facts/configs.ts'
 import { modeOf, probeResponsesOf } from '../../../model/facts/liveness.ts'
 import type { ControllerMigration } from '../../../model/facts/migration.ts'
+import { maxResponseMs, stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { View } from '../../../model/view.ts'
 import { isConnectableHost, isLoopback } from '../../../model/helpers/host.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
@@ -40,6 +41,7 @@ export function listedControllers({ configs, knownBrokers }: View): ListedContro
 
 export class MigrationControllers {
   readonly #setup: TimedBrokerSetup
+  readonly #pool: Pool
   #listed = none
   /** The controllers that were in migration mode when they last responded. */
   readonly #ready = new Set<string>()
@@ -47,7 +49,13 @@ export class MigrationControllers {
   #nextLookAt = -Infinity
 
   constructor(setup: TimedBrokerSetup) {
-    this.#setup = setup
+    const { connection, counters } = (this.#setup = setup)
+    // Many networks hide the controllers from clients, so a failure is no error of the source.
+    this.#pool = new Pool({ connection, counters: { sent: (api) => counters.sent(api), failed: () => undefined } })
+  }
+
+  close(): void {
+    this.#pool.close()
   }
 
   /** The addresses to probe now. `probed` is what they showed in the last poll. */
@@ -74,7 +82,7 @@ export class MigrationControllers {
    * single response of each settles the question. Resolves with whether it has found a migration.
    */
   async look(view: View): Promise<boolean> {
-    const { clock, connection, counters, pace } = this.#setup
+    const { clock, pace } = this.#setup
     const now = clock().mono
     if (now < Math.max(this.#nextLookAt, this.#until) || modeOf(view.liveness?.value) !== 'kraft') return false
     // Kafka 4 has neither this config nor the migration.
@@ -83,17 +91,17 @@ export class MigrationControllers {
     )
     if (!mayMigrate || view.service.isManaged) return false
     this.#nextLookAt = now + lookIntervalMs
-    // Many networks hide the controllers from clients, so a failure is no error of the source.
-    const pool = new Pool({ connection, counters: { sent: (api) => counters.sent(api), failed: () => undefined } })
+    // Nothing has measured these controllers, so they get the time of the slowest server that a client would wait for.
+    const deadlineMs = stretchedDeadlineMs(pace.deadlineMs, maxResponseMs)
     const answered = await Promise.all(
       [...listedControllers(view).keys()].map(async (address) => {
-        const features = await pool.request(parseAddressText(address), featuresCall, pace.alertMs)
+        const features = await this.#pool.request(parseAddressText(address), featuresCall, deadlineMs)
         if (features.ok && features.value.zkMigrationReady) this.#ready.add(address)
         // Repeated logins that fail can lock the account.
         return features.ok || features.failure.reason === 'auth'
       }),
     )
-    pool.close()
+    this.#pool.retainOnly([])
     if (answered.every(Boolean)) this.#nextLookAt = Infinity
     return this.#ready.size > 0
   }

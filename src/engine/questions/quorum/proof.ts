@@ -113,7 +113,8 @@ function kraftProof({ at, view, judgement, history }: Situation, since: number):
   const unknown = (cause: UnprovenCause, isSuspect: boolean): QuorumProof => {
     return { kind, state: 'unknown', cause, flag: isWatched ? undefined : '--kafka.controller', isSuspect }
   }
-  if (view.quorum === undefined || view.quorum.at.mono < since) return unknown('not_read', false)
+  if (view.quorum === undefined || (view.quorum.value.describedAt ?? view.quorum.at.mono) < since)
+    return unknown('not_read', false)
   if (verdict?.available === true) return { kind, state: 'proven' }
   if (verdict?.isPresumedAvailable === true) return unknown('no_fetch_times', false)
   if (isUnasked(view.quorum.value)) return unknown(history.mode === 'zookeeper' ? 'migrating' : 'not_read', false)

@@ -4,6 +4,7 @@
  */
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
 import type { KraftQuorum, QuorumDescription } from '../../../model/facts/kraft.ts'
+import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import {
   countMoving,
   hasFetchTimes,
@@ -85,6 +86,11 @@ const catchUpMs = 30_000
  */
 const brokerSilenceMs = 30_000
 
+/** How long an ordinary election may seem to take. A slow controller reports late that it has won. */
+function electionMs({ controllerResponseMs = 0 }: KraftQuorum): number {
+  return stretchedDeadlineMs(maxElectionMs, controllerResponseMs)
+}
+
 /** `isNeeded` is true if Kafka cannot work without this quorum. */
 export function nextKraft(
   previous: KraftMemory | undefined,
@@ -96,7 +102,8 @@ export function nextKraft(
   const described = descriptions(quorum)
   // Nothing can depose the only voter, so its lower epoch is that of a new log.
   const best = bestOf(described, before.voters?.length === 1 ? undefined : before.newest, now)
-  const leadership = best && { leader: String(best.leaderId), epoch: best.leaderEpoch, at: now }
+  const { describedAt = now } = quorum
+  const leadership = best && { leader: String(best.leaderId), epoch: best.leaderEpoch, at: describedAt }
   const answered = nextAnswered(before.answered, quorum)
   const logEnds: LogEnds = before.logEnds ?? new Map()
   const memory: KraftMemory = {
@@ -111,7 +118,7 @@ export function nextKraft(
     undescribedSince: since(best === undefined, before.undescribedSince, now),
     tooFewSince: undefined,
     tooFewCaughtUpSince: undefined,
-    logEnds: best === undefined ? logEnds : nextLogEnds(logEnds, best, now),
+    logEnds: best === undefined ? logEnds : nextLogEnds(logEnds, best, describedAt),
     joinedAt: best === undefined ? before.joinedAt : nextJoinTimes(before.joinedAt, best, now),
     newDisks: best === undefined ? before.newDisks : nextNewDisks(before.newDisks ?? [], best),
     falseClaims: described.filter(
@@ -125,7 +132,8 @@ export function nextKraft(
 
 /**
  * Records when the number of voters fell below a majority. There are two timers: one counts the voters that fetch, and
- * the other counts the voters that are also caught up.
+ * the other counts the voters that are also caught up. Both run on the time of the description, so that a slow server's
+ * single response does not count as a lasting shortfall.
  */
 function withShortfallTimes(
   memory: KraftMemory,
@@ -135,13 +143,14 @@ function withShortfallTimes(
   now: number,
 ): KraftMemory {
   const majority = majorityOf(best.voters.length)
-  const fetching = servingVoters(best, memory.logEnds, now)
+  const { describedAt = now } = quorum
+  const fetching = servingVoters(best, memory.logEnds, describedAt)
   const serving = countServing(fetching, best, memory, quorum, now)
   return {
     ...memory,
     unreached: serving < majority ? memory.unreached : Math.max(0, serving - countAnswering(quorum)),
-    tooFewSince: since(serving < majority, before.tooFewSince, now),
-    tooFewCaughtUpSince: since(withoutLagging(fetching, best).size < majority, before.tooFewCaughtUpSince, now),
+    tooFewSince: since(serving < majority, before.tooFewSince, describedAt),
+    tooFewCaughtUpSince: since(withoutLagging(fetching, best).size < majority, before.tooFewCaughtUpSince, describedAt),
   }
 }
 
@@ -210,7 +219,7 @@ function judgeUndescribed(
   const hasNoLeader = isLost || memory.leaderlessSince !== undefined
   // If there has been no leader for longer than an election takes, as after an outage, report the margin as unknown.
   // The exception is a quorum that is known to be lost: its margin is still reported.
-  const hasMargin = isLost || !hasLasted(memory.undescribedSince, maxElectionMs, now)
+  const hasMargin = isLost || !hasLasted(memory.undescribedSince, electionMs(quorum), now)
   const running = hasMargin ? runningVoters(memory, quorum, brokers) : undefined
   const margin = running === undefined || majority === undefined ? undefined : running - majority
   return {
@@ -229,15 +238,16 @@ function judgeDescribed(
 ): Omit<QuorumVerdict, 'recentElections'> {
   const { memory, quorum, brokers, now } = evidence
   const { newDisks = [] } = memory
+  const { describedAt = now } = quorum
   const exited = exitedVoters(best, memory, brokers.exited)
-  const fetching = new Set([...servingVoters(best, memory.logEnds, now)].filter((id) => !exited.has(id)))
+  const fetching = new Set([...servingVoters(best, memory.logEnds, describedAt)].filter((id) => !exited.has(id)))
   const caughtUp = withoutLagging(fetching, best)
   const lagging = [...fetching].filter((id) => !caughtUp.has(id)).map(String)
   const serving = countServing(caughtUp, best, memory, quorum, now)
   const isLost = serving < majority && isShortfallCertain(evidence, best.voters.length - exited.size, majority)
   const available = serving >= majority ? true : isLost ? false : undefined
   const running = runningVoters(memory, quorum, brokers)
-  const proven = hasFetchTimes(best) ? serving : Math.max(running ?? 0, countMoving(best, memory.logEnds, now))
+  const proven = hasFetchTimes(best) ? serving : Math.max(running ?? 0, countMoving(best, memory.logEnds, describedAt))
   const isPresumed = available === true && proven < majority
   // Report the number of serving voters only if all of them are proven alive, or if some voter is known to be missing.
   const isCounted = proven >= serving || serving < best.voters.length
@@ -259,9 +269,10 @@ function judgeDescribed(
  * the missing voters are known to be dead.
  */
 function isShortfallCertain({ memory, quorum, now }: Evidence, possiblyRunning: number, majority: number): boolean {
+  const { describedAt = now } = quorum
   return (
-    hasLasted(memory.tooFewSince, tooFewMs, now) ||
-    hasLasted(memory.tooFewCaughtUpSince, catchUpMs, now) ||
+    hasLasted(memory.tooFewSince, tooFewMs, describedAt) ||
+    hasLasted(memory.tooFewCaughtUpSince, catchUpMs, describedAt) ||
     possiblyRunning < majority ||
     tooFewLive(memory, quorum, majority, now)
   )
@@ -346,7 +357,7 @@ function isLostWithoutLeader(
   }
   if (controllers > 0 && majority !== undefined) {
     if (tooFewLive(memory, quorum, majority, now)) return true
-    if (hasLasted(leaderlessSince, maxElectionMs, now)) return true
+    if (hasLasted(leaderlessSince, electionMs(quorum), now)) return true
   }
   // Brokers take a moment to find a new leader.
   const mayBeLed = [...quorum.controllers.values()].some(({ kind }) => kind === 'unknown_role')
@@ -354,12 +365,13 @@ function isLostWithoutLeader(
 }
 
 /** Whether DescribeQuorum has been failing for too long through a running broker. A broker that is down is ignored. */
-function isBrokerWaitingTooLong({ undescribedSince }: KraftMemory, { broker }: KraftQuorum, now: number): boolean {
+function isBrokerWaitingTooLong({ undescribedSince }: KraftMemory, quorum: KraftQuorum, now: number): boolean {
+  const { broker, brokerResponseMs = 0 } = quorum
   const waits =
     broker?.kind === 'not_leader' || (broker?.kind === 'silent' && ['timeout', 'hung'].includes(broker.reason))
   if (!waits) return false
   const first = broker.kind === 'silent' ? Math.min(broker.since, undescribedSince ?? now) : undescribedSince
-  return first !== undefined && now - first >= brokerSilenceMs
+  return first !== undefined && now - first >= stretchedDeadlineMs(brokerSilenceMs, brokerResponseMs)
 }
 
 function tooFewLive(memory: KraftMemory, quorum: KraftQuorum, majority: number, now: number): boolean {
@@ -395,13 +407,15 @@ const notDead: readonly string[] = ['tls', 'auth', 'protocol']
  *   them. That many controllers are assumed to be alive.
  * - Otherwise all of them are assumed to be alive. That ends once a reachable controller has had no leader for a while.
  */
-function countDead(memory: KraftMemory, { controllers, broker }: KraftQuorum, now: number): number {
+function countDead(memory: KraftMemory, quorum: KraftQuorum, now: number): number {
+  const { controllers, broker } = quorum
   const { answered, unreached, voters, undescribedSince } = memory
   const gone = [...controllers].filter(([, answer]) => answer.kind === 'silent' && !notDead.includes(answer.reason))
   const neverAnswered = gone.filter(([address]) => !answered.has(address)).length
   if (voters !== undefined)
     return gone.length - Math.min(neverAnswered, Math.max(0, unreached - unconfiguredVoters(memory)))
-  const isMissed = answered.size > 0 && broker?.kind !== 'refused' && hasLasted(undescribedSince, maxElectionMs, now)
+  const isMissed =
+    answered.size > 0 && broker?.kind !== 'refused' && hasLasted(undescribedSince, electionMs(quorum), now)
   return isMissed ? gone.length : gone.length - neverAnswered
 }
 

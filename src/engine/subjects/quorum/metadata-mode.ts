@@ -2,6 +2,7 @@
  * Decides whether the cluster runs on ZooKeeper, on KRaft or is migrating, and therefore which quorum Kafka needs in
  * order to fail over. Also holds the state of both quorums, and passes new facts to zookeeper.ts and kraft.ts.
  */
+import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
 import { probeResponsesOf, modeOf, respondingAddresses, type Liveness } from '../../../model/facts/liveness.ts'
@@ -205,7 +206,8 @@ export function kraftControllerUp(
   if (quorum === undefined) return undefined
   // If DescribeQuorum goes only through brokers, tolerate a brief failure: the forwarding broker may be at fault.
   const isThroughBrokers = kraft.answered.size === 0 && kraft.voters !== undefined
-  return isThroughBrokers && kraft.undescribedSince !== undefined && now - kraft.undescribedSince < brokerGraceMs
+  const graceMs = stretchedDeadlineMs(brokerGraceMs, quorum.brokerResponseMs ?? 0)
+  return isThroughBrokers && kraft.undescribedSince !== undefined && now - kraft.undescribedSince < graceMs
 }
 
 /** How long the controller is still reported as up after DescribeQuorum has begun to fail through the brokers. */
