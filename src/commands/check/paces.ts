@@ -40,8 +40,6 @@ export class Paces {
     const deadlineMs = (): number => Math.round(Math.max(pace.deadlineMs * factor, minMs, this.elapsedMs / 2))
     return {
       ...pace,
-      // The source `quorum` waits for each response only until its next poll is due.
-      alertMs: name === 'quorum' ? Math.round(pace.alertMs * slowness) : pace.alertMs,
       maxAgeMs: Math.max(pace.maxAgeMs, this.#timeoutMs),
       get deadlineMs() {
         return deadlineMs()
