@@ -18,6 +18,7 @@ export function brokers(): Dashboard {
         title: 'Which broker is down, and what would the next failure cost?',
         panels: [table(), availability(), margins()],
       },
+      { title: 'Is a broker slow?', panels: [responseTimes()] },
       { title: 'Which partitions, and since when?', panels: [partitions(), unhealthyOverTime()] },
       { title: 'Outage impact in the selected time range', panels: [withoutWrites(), unavailable(), failovers()] },
       { title: 'What changed?', panels: changes() },
@@ -77,6 +78,20 @@ function availability(): AnyPanel {
       queries: [[brokerState, 'broker {{broker}}']],
     },
     brokerStates,
+  )
+}
+
+function responseTimes(): AnyPanel {
+  return graph(
+    {
+      width: 24,
+      height: 6,
+      title: 'Broker response time',
+      description:
+        'The slowest of the last three probes, from the exporter that measures the least. A broker that needs over a second for 30 s is degraded. A broker that is down has a gap.',
+      queries: [[minOf('kafka_ha_broker_response_seconds', 'broker'), 'broker {{broker}}']],
+    },
+    { unit: 's' },
   )
 }
 

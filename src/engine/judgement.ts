@@ -2,6 +2,8 @@
  * Combines the history with the current time into the judgement: what is known about the cluster right now. This file
  * also decides when a verdict is unknown because its facts are stale or hidden from the exporter.
  */
+import { slowestProbeMs } from '../model/facts/broker-response-times.ts'
+import { stretchedDeadlineMs } from '../model/facts/response-times.ts'
 import type { DataLoss } from '../model/records/data-loss.ts'
 import type { Instant } from '../model/time/instant.ts'
 import { probeResponsesOf, lacksCredentials } from '../model/facts/liveness.ts'
@@ -266,7 +268,10 @@ function replicaVerdicts(
 
 function wereReassignmentsRequested(view: View, { topologyAt }: History, now: Instant): boolean {
   if (view.reassignments !== undefined) return true
-  return topologyAt !== undefined && now.mono - topologyAt.first >= firstReassignmentsMs
+  return (
+    topologyAt !== undefined &&
+    now.mono - topologyAt.first >= stretchedDeadlineMs(firstReassignmentsMs, slowestProbeMs(view))
+  )
 }
 
 function exitCausesOf({ lives }: History): Judgement['exitCauses'] {

@@ -137,6 +137,7 @@ export const contract: readonly string[] = `
   kafka_ha_down_brokers gauge
   kafka_ha_metadata_current gauge
   kafka_ha_broker_down_reason gauge broker reason
+  kafka_ha_broker_response_seconds gauge broker
   kafka_ha_broker_degraded gauge broker reason
   kafka_ha_stuck_replicas gauge broker leader
   kafka_ha_throttled_replicas gauge broker

@@ -79,6 +79,8 @@ function obstacleText({ broker, obstacle, steps }: DegradedAdvice): string {
       return `${opening} unless its disk hangs or clients fail too: only the canary shows this fault.`
     case 'too_early':
       return `Broker ${broker} may only be slow. If nothing has changed in ten seconds, stop it, with kill -9 if the shutdown hangs.`
+    case 'overloaded':
+      return `${opening} unless its disk hangs: it responds slowly, so it may only be overloaded.`
     case 'other_stall':
       return `${opening} yet: other writes have begun to wait, so a second broker may be faulty.`
     case 'other_first':

@@ -49,6 +49,8 @@ export type Obstacle =
   | { readonly kind: 'canary_only' }
   /** The symptoms have not lasted, so the broker may merely be slow. */
   | { readonly kind: 'too_early' }
+  /** The broker's probes are slow, so an overload may explain its symptoms. A stop would move its load to the others. */
+  | { readonly kind: 'overloaded' }
   /** Writes begin to wait for another reason than this broker. The next polls show which replicas can take over. */
   | { readonly kind: 'other_stall' }
   /** Brokers are stopped one at a time. */
@@ -148,6 +150,8 @@ function adviseOn(
   if (!blocksWrites) return advice
   const obstacle = obstacleToStop(situation, broker, hangs ? harmsIfHanging : harmsIfWorking, stoppedFirst)
   if (obstacle !== undefined) return { ...advice, obstacle }
+  if (situation.judgement.brokers.get(broker)?.slowness?.times.probeMs !== undefined)
+    return { ...advice, obstacle: { kind: 'overloaded' } }
   if (lacksSecondSign(situation, broker, roles)) return { ...advice, obstacle: { kind: 'canary_only' } }
   if (degraded.isRecent === true) return { ...advice, obstacle: { kind: 'too_early' } }
   if (isOtherStallBeginning(situation, broker, roles)) return { ...advice, obstacle: { kind: 'other_stall' } }

@@ -126,15 +126,14 @@ export function nextDegraded(
   earliest: number,
 ): readonly DegradedPeriod[] {
   const { at, judgement } = state
-  const current = judgement.degradation?.brokers
-  if (current === undefined) return before
+  const current = judgement.degradation?.brokers ?? new Map<number, never>()
   const updated = before.map((period): DegradedPeriod => {
     if (period.until !== undefined) return period
     const reason = current.get(Number(period.id))?.reason
     if (reason !== undefined)
       return isFurtherFault(period, reason, at.wall) ? { ...period, until: at.wall } : { ...period, reason }
     // Once the broker is down, the record of that loss takes over.
-    const isLost = judgement.brokers.get(Number(period.id))?.state === 'down'
+    const isLost = judgement.degradation !== undefined && judgement.brokers.get(Number(period.id))?.state === 'down'
     return isLost || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period
   })
   const added = [...current].flatMap(([broker, { reason, since }]): readonly DegradedPeriod[] => {

@@ -51,9 +51,8 @@ export class DegradationJournal {
   #brokerEntries(state: State): readonly Entry[] {
     const { judgement } = state
     const { degradation } = judgement
-    if (degradation === undefined) return []
     return [...judgement.brokers.keys()].flatMap((broker) => {
-      const degraded = degradation.brokers.get(broker)
+      const degraded = degradation?.brokers.get(broker)
       const reason = this.#logged.last(`degraded ${broker}`) as DegradedReason | undefined
       // A degraded broker that was stopped has not recovered. The entry follows when it is up again.
       const isEndProven = reason !== undefined && isRunning(state, broker) && wouldShowDegradation(state, reason)

@@ -2,6 +2,8 @@
  * The offsets, consumer lag and member counts for /metrics, including the held ones (subjects/held/age.ts), and how old
  * those are. Verdicts use the current facts instead.
  */
+import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
+import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
 import type { GroupLayout } from '../../model/facts/groups.ts'
 import { mapRows, type Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -24,8 +26,9 @@ export interface GroupOffsets {
   readonly isIncomplete: ((row: number) => boolean) | undefined
 }
 
-/** An exporter that reaches no broker must not show a calm cluster for long. */
-function isClusterWatched({ history: { topologyAt, heldGroups }, at }: Situation): boolean {
+/** An exporter that reaches no broker must not show a calm cluster for long. On a slow cluster, fresh facts can be old. */
+function isClusterWatched({ view, history: { topologyAt, heldGroups }, at }: Situation): boolean {
+  if (view.topology !== undefined || view.groups !== undefined) return true
   return isRecent(Math.max(topologyAt?.last ?? -Infinity, heldGroups?.polledAt ?? -Infinity), at.mono)
 }
 
@@ -56,8 +59,8 @@ export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column
 
 /**
  * Returns a test for the rows of the newest topology. An offset is current only while the broker that reported it still
- * leads the partition and is not down. It is not current if it is older than `maxAgeMs`, or if ListOffsets returned an
- * error for the partition.
+ * leads the partition and is not down. It is not current if it is older than `maxAgeMs` (stretched for a slow leader),
+ * or if ListOffsets returned an error for the partition.
  */
 function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (row: number) => boolean {
   const partitions = view.topology?.value.partitions
@@ -69,11 +72,17 @@ function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (
   // deleted since then.
   const rowIn = rowMaps(offsets.layout, layout)
   const answering = new Set([...judgement.brokers].flatMap(([id, { state }]) => (state === 'down' ? [] : [id])))
+  const slowMaxAgesMs = new Map(
+    [...slowBrokerTimes(view)].map(([id, { probeMs = 0, offsetsMs = 0 }]) => [
+      id,
+      stretchedMaxAgeMs(maxAgeMs, Math.max(probeMs, offsetsMs)),
+    ]),
+  )
   return (row) => {
     const from = rowIn[row] ?? -1
     const leaderId = leader[row] ?? -1
     const readAt = observedAt[from]
-    const isFresh = readAt !== undefined && at.mono - readAt <= maxAgeMs
+    const isFresh = readAt !== undefined && at.mono - readAt <= (slowMaxAgesMs.get(leaderId) ?? maxAgeMs)
     return isFresh && answeredBy[from] === leaderId && answering.has(leaderId)
   }
 }

@@ -2,6 +2,7 @@
  * The steps of an update, in the order in which apply-fact.ts runs them. Each passes its subjects what they read: the
  * previous history (`before`), or the result of an earlier step.
  */
+import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
 import { lacksCredentials, type KnownBrokers } from '../../model/facts/liveness.ts'
 import { misroutedBrokers } from '../../model/facts/misrouting.ts'
 import { exemptCanary } from '../../model/facts/canary-topic.ts'
@@ -95,7 +96,7 @@ export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate
         partitions: before.topologyAt && before.topology?.partitions,
         fetching: [...fetchingFollowers(before.silentFollowers)],
       },
-      { brokers, partitions: topology?.partitions },
+      { brokers, partitions: topology?.partitions, slow: slowBrokerTimes(view) },
       topologyRequestedAt(update),
       now.mono,
     ),

@@ -22,6 +22,11 @@ export function responseDeadlineMs(usualMs: number, responseMs: number): number 
   return Math.max(usualMs, Math.min(responseTolerance * responseMs, maxResponseDeadlineMs))
 }
 
+/** How long to wait for something that takes a few round trips, such as the replication of a record. */
+export function stretchedWaitMs(usualMs: number, responseMs: number): number {
+  return usualMs + responseDeadlineMs(0, responseMs)
+}
+
 /** The deadline for a poll, or for a part of one that takes several round trips. */
 export function stretchedDeadlineMs(usualMs: number, responseMs: number): number {
   return usualMs + extraMs(responseMs)

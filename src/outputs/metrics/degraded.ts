@@ -5,7 +5,7 @@ import { aggregation, gauge, maxSeries, perKey, series, type Family } from './fa
 export const degradedFamilies: readonly Family[] = [
   gauge(
     'kafka_ha_broker_degraded',
-    `1 for a broker that is registered but causes failed replication, or slow or failed writes. ${aggregation.max}`,
+    `1 for a broker that is registered but responds slowly, or causes failed replication, or slow or failed writes. ${aggregation.max}`,
     ['broker', 'reason'],
     ({ judgement }) =>
       [...(judgement.degradation?.brokers ?? [])].map(([broker, { reason }]) => series({ broker, reason }, 1)),

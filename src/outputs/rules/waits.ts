@@ -13,7 +13,7 @@ const conditions: Readonly<Record<AlertName, string>> = {
   KafkaBrokerDown: 'a broker does not respond, except in maintenance',
   KafkaBrokerUnregistered: 'a broker responds, but the cluster does not list it',
   KafkaBrokerDegraded:
-    'a running broker makes replication fail, makes writes slow or fail, or leaves a request unanswered',
+    'a running broker responds slowly, makes replication fail, makes writes slow or fail, or leaves a request unanswered',
   KafkaBrokerNotAcceptingConnections: 'a broker is known to run, but new connections to it fail',
   KafkaBrokerCrashLooping: 'a broker has failed three times, each time within 10 minutes of its return',
   KafkaPartitionsUnderReplicated: 'a broker responds, but has replicas outside the ISR',

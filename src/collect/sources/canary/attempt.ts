@@ -2,6 +2,7 @@
  * One attempt of the canary: writes a record to the partitions that a broker leads, reads it back, and translates what
  * went wrong into a `CanaryError`.
  */
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import { errorCodes, errorName } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type Fetched, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
 import { withheld } from '../../kafka/gate/lane.ts'
@@ -27,6 +28,17 @@ export const canaryDeadlines: CanaryDeadlines = {
   replicationMs: 2_000,
   writeMs: 3_000,
   readMs: 2_000,
+}
+
+/** The lane stretches the read's deadline. It does not see connecting, nor the wait of a write for a slow follower. */
+export function stretchedDeadlines(usual: CanaryDeadlines, responseMs: number): CanaryDeadlines {
+  const replicationMs = stretchedWaitMs(usual.replicationMs, responseMs)
+  return {
+    ...usual,
+    connectMs: stretchedWaitMs(usual.connectMs, responseMs),
+    replicationMs,
+    writeMs: stretchedWaitMs(usual.writeMs + replicationMs - usual.replicationMs, responseMs),
+  }
 }
 
 export interface AttemptSetup {

@@ -3,6 +3,7 @@
  * loop for each broker (writer.ts). A poll tells the loops which partitions their brokers lead, and collects
  * their attempts.
  */
+import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
 import { addressText } from '../../../model/helpers/address.ts'
 import {
   maxPartitionsPerWrite,
@@ -184,15 +185,16 @@ function writesTo(
   const { id, returnedAt } = broker
   const partitions = new Map(led.map(({ partition, epoch }) => [partition, { broker: id, epoch, returnedAt }]))
   const highWatermarks = new Map<number, { offset: number; at: number }>()
+  const writes = { broker, partitions, highWatermarks, responseMs: slowestProbeMs(view) }
   const offsets = view.offsets?.value
   const topic = offsets && topicsByName(offsets.layout).get(name)
-  if (offsets === undefined || topic === undefined) return { broker, partitions, highWatermarks }
+  if (offsets === undefined || topic === undefined) return writes
   for (const partition of partitions.keys()) {
     const row = findRow(offsets.layout, topic, partition)
     const [offset = Number.NaN, at = Number.NaN] = [offsets.latest[row], offsets.observedAt[row]]
     if (offsets.answeredBy[row] === id && !Number.isNaN(offset)) highWatermarks.set(partition, { offset, at })
   }
-  return { broker, partitions, highWatermarks }
+  return writes
 }
 
 /** Why a leader that does not respond at its address gets no write. undefined: no probe has shown that yet. */

@@ -9,7 +9,7 @@
 import type { CanaryAttempt, CanaryBroker, CanaryError } from '../../../model/facts/canary.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
-import { attemptWrite, failedAttempt, type AttemptSetup } from './attempt.ts'
+import { attemptWrite, stretchedDeadlines, failedAttempt, type AttemptSetup } from './attempt.ts'
 import { CanaryConnection, type CanaryConnectionSetup } from './connection.ts'
 import type { Leadership } from './ledger.ts'
 
@@ -31,6 +31,8 @@ export interface Obstacle {
 export interface Writes {
   readonly broker: AnsweringBroker
   readonly partitions: ReadonlyMap<number, Leadership>
+  /** The response time of the cluster's slowest broker, in ms. 0 if all are prompt. */
+  readonly responseMs: number
   /** Partition -> the high watermark that this broker last reported to the source `offsets`, and when (`mono` ms). */
   readonly highWatermarks: ReadonlyMap<number, { readonly offset: number; readonly at: number }>
 }
@@ -140,12 +142,13 @@ export class CanaryWriter {
     if (connection.isBusy) return
     this.#isWithheld = connection.isWithheld
     if (this.#isWithheld) return
+    const deadlines = stretchedDeadlines(this.#setup.deadlines, task.responseMs)
     const {
       attempt,
       hasLeaderMoved,
       isWithheld = false,
       throttleTimeMs = 0,
-    } = await attemptWrite(this.#setup, connection, task.partitions)
+    } = await attemptWrite({ ...this.#setup, deadlines }, connection, task.partitions)
     this.#isWithheld = isWithheld
     if (this.#isClosed || isWithheld) return
     const { partition, error, detail = '' } = attempt

@@ -4,6 +4,8 @@
  * In ZooKeeper mode a broker reads topic configs from ZooKeeper. So a DescribeConfigs response proves that ZooKeeper
  * has a quorum, even if the exporter watches no ZooKeeper server.
  */
+import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
+import { stretchedMaxAgeMs } from '../../../model/facts/response-times.ts'
 import { zookeeperReadAt } from '../../../model/facts/configs.ts'
 import { freshSince } from '../../../model/refresh.ts'
 import type { Situation } from '../../situation.ts'
@@ -56,7 +58,7 @@ const suspectAfterMs = 5_000
  * given, uses only responses that are recent enough for a may-stop request made at that time.
  */
 export function quorumProofs(situation: Situation, requestedAt?: number): readonly QuorumProof[] {
-  const since = requestedAt === undefined ? situation.at.mono - maxProofAgeMs : freshSince(requestedAt)
+  const since = requestedAt === undefined ? provenSince(situation) : freshSince(requestedAt)
   // Behind a proxy that hides the mode, --kafka.controller may still show the quorum.
   const { service, quorums } = situation.judgement
   if (!service.hasQuorum && quorums.has('kraft')) return [kraftProof(situation, since)]
@@ -69,9 +71,14 @@ export function quorumProofs(situation: Situation, requestedAt?: number): readon
 
 type Facts = Pick<Situation, 'at' | 'view' | 'judgement'>
 
+/** `mono` ms of the oldest response that is still proof. */
+function provenSince({ at, view }: Pick<Situation, 'at' | 'view'>): number {
+  return at.mono - stretchedMaxAgeMs(maxProofAgeMs, slowestProbeMs(view))
+}
+
 /** Also if no failover depends on ZooKeeper. */
 export function isZookeeperWorking(facts: Facts): boolean {
-  return zookeeperProof(facts, facts.at.mono - maxProofAgeMs).state === 'proven'
+  return zookeeperProof(facts, provenSince(facts)).state === 'proven'
 }
 
 function zookeeperProof({ at, view, judgement }: Facts, since: number): QuorumProof {
@@ -101,7 +108,7 @@ function zookeeperProof({ at, view, judgement }: Facts, since: number): QuorumPr
   if (readAt !== undefined && readAt >= since) return { kind, state: 'proven' }
   if (view.topology?.value.partitions.layout.topics.length === 0) return unknown('no_topics', false)
   if (readAt === undefined) return unknown(configs?.deniedTopics.size ? 'refused' : 'not_read', false)
-  return unknown('not_read', !isWatched && at.mono - readAt > maxProofAgeMs)
+  return unknown('not_read', !isWatched && readAt < provenSince({ at, view }))
 }
 
 function kraftProof({ at, view, judgement, history }: Situation, since: number): QuorumProof {

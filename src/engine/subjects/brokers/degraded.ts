@@ -3,6 +3,7 @@
  * stuck (replica-progress.ts), replicas that keep leaving the ISR (isr-flaps.ts), slow responses (slowness.ts), and the
  * canary's writes.
  */
+import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
 import type { Configs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
@@ -306,6 +307,7 @@ function withReplicaEnds(
     isMember,
     isExcused: excusedReplicas(history, verdicts, view.configs?.value),
     canChangeIsr: failsOver,
+    slow: slowBrokerTimes(view),
   })
   // A hung disk uses up the request threads, and then the broker stops responding. Silence is no recovery.
   const isSilent = (id: number): boolean => {

@@ -1,4 +1,5 @@
 /** Decides whether a request that has missed its deadline is stuck in a broker that otherwise responds. */
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Liveness } from '../../../model/facts/liveness.ts'
 import { offsetsLaneSubjects, type RequestSubject, type UnansweredRequest } from '../../../model/facts/unanswered.ts'
 
@@ -31,7 +32,7 @@ export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'>
 
 /** `now` is in `mono` ms. */
 export function judgeUnanswered(
-  { unanswered, targets }: Liveness,
+  { unanswered, targets, slow }: Liveness,
   address: string,
   now: number,
 ): Unanswered | undefined {
@@ -40,7 +41,10 @@ export function judgeUnanswered(
   if (oldest === undefined) return undefined
   const target = targets.get(address)
   const respondsFrom = target?.up === true ? (target.returnedAt ?? -Infinity) + returnGraceMs : Infinity
-  const noticedAt = Math.max(respondsFrom, oldest.since + noticeAfterMs)
+  const noticedAt = Math.max(
+    respondsFrom,
+    oldest.since + stretchedWaitMs(noticeAfterMs, slow?.get(address)?.probeMs ?? 0),
+  )
   const isNoticed = now >= noticedAt
   const isConfirmed = requests.some((request) => request.isConfirmed)
   const isFetch = oldest.subject === 'records'

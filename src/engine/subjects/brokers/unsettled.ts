@@ -6,6 +6,8 @@
  *   last metadata is up to 5 s old and still names the broker. After a crash, the next metadata names it too.
  * - After a start, a broker can join an ISR and be elected before a probe has succeeded. A dead broker joins no ISR.
  */
+import { type SlowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { hasClosedPort, type BrokerVerdicts } from './brokers.ts'
 import { sharingAnIsr } from './handovers.ts'
@@ -14,6 +16,8 @@ interface Wait {
   readonly awaits: 'metadata' | 'probe'
   /** `mono` ms. */
   readonly since: number
+  /** The response time of the fastest broker when the wait began, if every broker was slow. */
+  readonly responseMs?: number
   /** Metadata that is requested from now on decides. */
   readonly isDue?: boolean
 }
@@ -27,7 +31,8 @@ const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
 /** With ZooKeeper, the port closes before the other brokers have applied the handover. On a busy host, 140 ms were seen. */
 export const handoverDelayMs = 250
 
-const isOver = ({ awaits, since }: Wait, now: number): boolean => now - since >= maxWaitMs[awaits]
+const isOver = ({ awaits, since, responseMs = 0 }: Wait, now: number): boolean =>
+  now - since >= stretchedWaitMs(maxWaitMs[awaits], responseMs)
 
 export function isAnyWaitOver(unsettled: UnsettledBrokers, now: number): boolean {
   return [...unsettled.values()].some((wait) => isOver(wait, now))
@@ -36,6 +41,10 @@ export function isAnyWaitOver(unsettled: UnsettledBrokers, now: number): boolean
 interface Facts {
   readonly brokers: BrokerVerdicts
   readonly partitions: Partitions | undefined
+}
+
+interface Current extends Facts {
+  readonly slow?: SlowBrokerTimes
 }
 
 interface Earlier extends Facts {
@@ -47,20 +56,23 @@ interface Earlier extends Facts {
 export function nextUnsettled(
   before: UnsettledBrokers,
   last: Earlier,
-  { brokers, partitions }: Facts,
+  { brokers, partitions, slow }: Current,
   metadataAt: number,
   now: number,
 ): UnsettledBrokers {
   const next = new Map<number, Wait>()
   // Only a broker that responds can send newer metadata.
-  if (partitions === undefined || ![...brokers.values()].some(({ state }) => state === 'up')) return next
+  const up = [...brokers].filter(([, { state }]) => state === 'up')
+  if (partitions === undefined || up.length === 0) return next
+  const responseMs = Math.min(...up.map(([id]) => slow?.get(id)?.probeMs ?? 0))
   for (const [id, broker] of brokers) {
     if (broker.state !== 'down') continue
     const isInSync = sharingAnIsr(partitions).has(id)
     const stateBefore = last.brokers.get(id)?.state
     let wait = before.get(id)
     const hasJustClosed = stateBefore === 'up' && hasClosedPort(broker)
-    if (hasJustClosed && (isInSync || partitions.leader.includes(id))) wait = { awaits: 'metadata', since: now }
+    if (hasJustClosed && (isInSync || partitions.leader.includes(id)))
+      wait = { awaits: 'metadata', since: now, responseMs }
     if (stateBefore === 'down' && isInSync && hasJoinedAndLeads(id, last, partitions))
       wait = { awaits: 'probe', since: now }
     if (wait === undefined || isOver(wait, now)) continue

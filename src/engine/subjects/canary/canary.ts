@@ -2,6 +2,8 @@
  * Decides what the canary's writes prove about each broker, and why they fail. history.ts follows the writes
  * over time, causes.ts finds the cause of a failure, and latency.ts finds slow brokers.
  */
+import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
+import { stretchedDeadlineMs, stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Canary, CanaryAttempt } from '../../../model/facts/canary.ts'
 import { exemptCanary } from '../../../model/facts/canary-topic.ts'
 import { minReplicationFactor } from '../../../model/facts/configs.ts'
@@ -126,10 +128,14 @@ function observedOutcomes(
   if (view.canary === undefined) return outcomes
   const { value: canary, at } = view.canary
   const tested = new Set(canaryPartitions(topology, canary.topic).map(({ broker }) => broker))
+  // A write waits for its followers, so any slow broker can delay it.
+  const responseMs = slowestProbeMs(view)
+  const maxAgeMs = stretchedDeadlineMs(canary.intervalMs + maxOutcomeDelayMs, responseMs)
   for (const [id, { last, unansweredSince }] of writes) {
     if (!tested.has(id) || isSetupError(last?.error) || runsUnseen(brokers.get(id))) continue
-    const isOverdue = unansweredSince !== undefined && at.mono - unansweredSince.mono >= minFailureMs
-    const isRecent = last !== undefined && now.mono - last.sentAt.mono <= canary.intervalMs + maxOutcomeDelayMs
+    const isOverdue =
+      unansweredSince !== undefined && at.mono - unansweredSince.mono >= stretchedWaitMs(minFailureMs, responseMs)
+    const isRecent = last !== undefined && now.mono - last.sentAt.mono <= maxAgeMs
     if (isOverdue) outcomes.set(id, false)
     else if (isRecent && canary.byBroker.get(id)?.isWithheld !== true) outcomes.set(id, last.error === undefined)
   }
@@ -145,7 +151,8 @@ function lastingFailure(
   now: Instant,
 ): CanaryFailure | undefined {
   const since = failures?.since ?? unansweredSince
-  if (since === undefined || now.mono - since.mono < minFailureMs) return undefined
+  if (since === undefined || now.mono - since.mono < stretchedWaitMs(minFailureMs, slowestProbeMs(view)))
+    return undefined
   const error = last?.error ?? 'no_response'
   if (isSetupError(error)) return undefined
   const hasTimedOut = error === 'no_response' || error === 'not_replicated' || error === 'not_read_back'

@@ -2,6 +2,8 @@
  * Follows the log end offset of each follower from poll to poll, and decides which replicas are stuck. The result is
  * summed up by link (one follower that fetches from one leader), because Kafka runs its replica fetchers per link.
  */
+import { longestProbeMs, type SlowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
 import {
   mapRows,
@@ -73,6 +75,7 @@ export interface ProgressInputs {
   readonly isExcused: (row: number, follower: number, isInSync: boolean) => boolean
   /** Whether a controller can accept ISR changes. */
   readonly canChangeIsr: boolean
+  readonly slow: SlowBrokerTimes
 }
 
 export function nextReplicaProgress(before: ReplicaProgress | undefined, inputs: ProgressInputs): ReplicaProgress {
@@ -132,7 +135,7 @@ function followReplicas(
   links: LinkTally,
   inputs: ProgressInputs,
 ): FollowerTrack {
-  const { at, partitions, isMember } = inputs
+  const { at, partitions, isMember, slow } = inputs
   const track = emptyTrack(at, rows, logEndOffset)
   const rowsBefore = last?.rows ?? new Int32Array()
   let cursor = 0
@@ -160,10 +163,12 @@ function followReplicas(
     const isOnlyFollower = listLength(partitions.replicas, row) === 2
     const reading = { row, follower, leader, end, leaderEnd, isInSync, isUncommitted, isOnlyFollower }
     const earlier = earlierAt(last, index, leader)
-    const droppedSince = droppedAfterStallSince(reading, earlier, at)
+    // A fetch that waits in the queue of a slow broker is not overdue yet.
+    const dueAt = slow.size === 0 ? at : at - stretchedWaitMs(0, longestProbeMs(slow, [follower, leader]))
+    const droppedSince = droppedAfterStallSince(reading, earlier, dueAt)
     const waitingSince = droppedSince ?? nextWaitingSince(reading, earlier, inputs)
     const keepsUpSince = nextKeepsUpSince(reading, earlier, inputs)
-    const isStuck = droppedSince !== undefined || hasWaitedTooLong(reading, earlier, waitingSince, link, at)
+    const isStuck = droppedSince !== undefined || hasWaitedTooLong(reading, earlier, waitingSince, link, dueAt)
     if (isStuck) {
       link.waits.push(waitingSince)
       if (link.stuck.length < maxNamedPerLink) link.stuck.push({ row, isInSync, since: waitingSince })

@@ -2,6 +2,8 @@
  * Decides which partitions are stalled: the high watermark does not follow the leader's log end offset. A busy healthy
  * partition always has a gap between the two, so the rules look at progress over time and never at the size of the gap.
  */
+import { longestProbeMs, slowBrokerTimes, type SlowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { stretchedDeadlineMs, stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
 import { listOf, sameInts } from '../../../model/helpers/int-lists.ts'
 import {
@@ -93,7 +95,7 @@ export const noStallHistory: StallHistory = {
 }
 
 export interface StallInputs {
-  readonly view: Pick<View, 'offsets' | 'replicas'> & Partial<Pick<View, 'topology'>>
+  readonly view: Pick<View, 'offsets' | 'replicas'> & Partial<Pick<View, 'topology' | 'liveness' | 'knownBrokers'>>
   readonly arrived: FactName
   readonly now: Instant
   readonly partitions: Partitions | undefined
@@ -231,6 +233,7 @@ interface Poll {
   readonly now: Instant
   readonly replicas: ReplicaEnds | undefined
   readonly minIsr: MinIsr | undefined
+  readonly slow: SlowBrokerTimes
 }
 
 function pollOf(offsets: Offsets, commits: Commits, { view, now, minIsr }: StallInputs): Poll {
@@ -242,6 +245,7 @@ function pollOf(offsets: Offsets, commits: Commits, { view, now, minIsr }: Stall
     topologyAt: view.topology?.at.mono ?? -Infinity,
     replicas: view.replicas?.value,
     minIsr,
+    slow: slowBrokerTimes(view),
   }
 }
 
@@ -284,14 +288,18 @@ function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, r
     const polledRow = polledRows?.[row] ?? row
     const last = backlogAt(row)
     if (offsets.answeredBy[polledRow] === leader && !Number.isNaN(commits.logEnd[polledRow])) {
-      const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
+      const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, partitions, poll, polledRow) : undefined
       if (last !== undefined && mayStillFail(last, backlog, partitions, poll)) found.backlogs.push(last)
-      else if (backlog !== undefined) addBacklog(found, backlog)
+      else if (backlog !== undefined) addBacklog(found, backlog, replicationDelayMs(partitions, row, poll))
       continue
     }
 
     if (polledRow >= 0) found.doubtedLeaders.add(leader)
     const known = unreadAt(row)
+    if (known === undefined && isBetweenResponses(leader, poll, polledRow)) {
+      if (last !== undefined) found.backlogs.push(last)
+      continue
+    }
     const wasFailing = last !== undefined || known?.refusedAt !== undefined
     if (wasFailing && leader !== hiddenLeader && reached(leader) === reach.unjudged) {
       // The exporter cannot ask the leader, so the partition is unknown at once.
@@ -305,14 +313,28 @@ function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, r
   return found
 }
 
+/** A poll does not wait for a slow leader, whose last response stays valid until the next one is overdue. */
+function isBetweenResponses(leader: number, { offsets, commits, slow, now }: Poll, polledRow: number): boolean {
+  const times = slow.get(leader)
+  if (times === undefined || offsets.answeredBy[polledRow] !== leader || commits.refused?.has(polledRow) === true)
+    return false
+  const ageMs = now.mono - (offsets.observedAt[polledRow] ?? -Infinity)
+  return ageMs < stretchedDeadlineMs(maxUnreadMs, Math.max(times.probeMs ?? 0, times.offsetsMs ?? 0))
+}
+
+/** How much longer than usual a commit may take, because the followers' fetches wait in the queue of a slow broker. */
+function replicationDelayMs({ isr }: Partitions, row: number, { slow }: Poll): number {
+  return slow.size === 0 ? 0 : stretchedWaitMs(0, longestProbeMs(slow, listOf(isr, row)))
+}
+
 /** Whether a stall seems to be over, but writes may now be rejected instead. */
 function mayStillFail(last: Backlog, current: Backlog | undefined, partitions: Partitions, poll: Poll): boolean {
   return isStalled(last) && !isStalled(current) && mayBeUnderMinIsr(last, partitions, poll)
 }
 
-function addBacklog(found: Findings, backlog: Backlog): void {
+function addBacklog(found: Findings, backlog: Backlog, delayMs: number): void {
   found.backlogs.push(backlog)
-  if (!isStalled(backlog) && backlog.standstillMs >= suspectAfterMs) {
+  if (!isStalled(backlog) && backlog.standstillMs >= suspectAfterMs + delayMs) {
     found.isSuspect = true
     found.doubtedLeaders.add(backlog.leader)
   }
@@ -408,11 +430,13 @@ function mayBeUnderMinIsr(
 function nextBacklog(
   previous: Backlog | undefined,
   row: number,
-  leader: number,
+  partitions: Partitions,
   poll: Poll,
   polledRow: number,
 ): Backlog {
   const { offsets, commits, now } = poll
+  const leader = partitions.leader[row] ?? noLeader
+  const delayMs = replicationDelayMs(partitions, row, poll)
   const logEnd = commits.logEnd[polledRow] ?? Number.NaN
   const reported = commits.highWatermark[polledRow] ?? Number.NaN
   const firstLookAt = offsets.observedAt[polledRow] ?? now.mono
@@ -428,7 +452,7 @@ function nextBacklog(
   const target = isTargetOpen ? last.target : logEnd
   const targetAt = isTargetOpen ? last.targetAt : firstLookAt
   const standstillMs = lastLookAt - movedAt
-  const isOverdue = standstillMs >= maxStandstillMs || lastLookAt - targetAt >= maxCommitMs
+  const isOverdue = standstillMs >= maxStandstillMs + delayMs || lastLookAt - targetAt >= maxCommitMs + delayMs
   // A little progress does not end a stall. The high watermark has to reach the log end offset of the previous poll.
   const isOngoing = last !== undefined && !Number.isNaN(last.stalledSince) && highWatermark < last.logEnd
   const newStallSince = isOverdue ? now.wall - (now.mono - targetAt) : Number.NaN

@@ -143,11 +143,13 @@ function isNoticedByKafka(member: LostMember, suspects: readonly number[], situa
   const { replication, degradation, awaited } = situation.judgement
   const id = Number(member.id)
   const { inSync = Infinity, replicas = 0 } = replication?.perBroker.get(id) ?? {}
+  const degraded = degradation?.brokers.get(id)
   const hasLeftAnIsr = inSync < Math.min(replicas, member.inSyncBefore ?? Infinity)
   return (
     hasLeftAnIsr ||
     awaited?.has(id) === true ||
-    degradation?.brokers.has(id) === true ||
+    // Only the exporter has seen a broker's slow responses.
+    (degraded !== undefined && degraded.times === undefined) ||
     hasCostQuorum(member, situation) ||
     stallsWrites(id, suspects, situation)
   )

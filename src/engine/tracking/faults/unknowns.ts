@@ -2,6 +2,8 @@
  * The faults that consist in a missing fact. The cluster is healthy only if all facts needed for that are known, and an
  * outage that the exporter can no longer observe is not over.
  */
+import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
+import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
@@ -24,8 +26,11 @@ import { present, presentIf, presentWith, type Detection } from './fault.ts'
 const justStartedMs = 15_000
 
 /** Whether the exporter started, or received its first metadata, so recently that some sources have not reported yet. */
-function isFirstReading({ at, history }: Situation): boolean {
-  return at.mono - (history.topologyAt?.first ?? history.startedAt) < justStartedMs
+function isFirstReading({ at, view, history }: Situation): boolean {
+  return (
+    at.mono - (history.topologyAt?.first ?? history.startedAt) <
+    stretchedDeadlineMs(justStartedMs, slowestProbeMs(view))
+  )
 }
 
 /** Why it is not known whether every partition is served. undefined: it is known, or another fault says why not. */
@@ -98,8 +103,11 @@ export function partitionsUnknown(situation: Watched): readonly Detection[] {
   return presentIf(gapOf(situation) === 'stale')
 }
 
-export function blind({ view }: Situation): readonly Detection[] {
-  return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined }]
+/** On a slow cluster, the first metadata can take longer than the alert waits. */
+export function blind(situation: Situation): readonly Detection[] {
+  const { view } = situation
+  const isAwaited = slowestProbeMs(view) > 0 && isFirstReading(situation)
+  return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined && !isAwaited }]
 }
 
 /** The largest size at which bench/limits.ts requires whole scrapes, a known verdict and a kill shown in 2 s. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import type { Liveness } from '../../../../src/model/facts/liveness.ts'
 import { hiddenLeader, pendingHighWatermark, type Topology } from '../../../../src/model/facts/topology.ts'
 import { reachOf } from '../../../../src/engine/subjects/brokers/brokers.ts'
 import { judgeStalledGroups } from '../../../../src/engine/subjects/groups/stalled-groups.ts'
@@ -9,6 +10,7 @@ import {
   down,
   liveness,
   replicaEnds,
+  textOf,
   topology,
   up,
   type PartitionSpec,
@@ -30,6 +32,7 @@ class Cluster {
   readonly store = new TestStore()
   topics: Readonly<Record<string, readonly PartitionSpec[]>> = healthy
   dead: readonly number[] = []
+  slow: Liveness['slow']
 
   constructor() {
     this.refresh().store.receives('configs', configs({ orders: 2, alerts: 2 }))
@@ -51,7 +54,7 @@ class Cluster {
   refresh(): this {
     const state = (id: number) => (this.dead.includes(id) ? down() : up())
     this.store.receives('topology', topology({ topics: this.topics }))
-    this.store.receives('liveness', liveness({ 1: state(1), 2: state(2), 3: state(3) }))
+    this.store.receives('liveness', { ...liveness({ 1: state(1), 2: state(2), 3: state(3) }), slow: this.slow })
     return this
   }
 
@@ -283,5 +286,52 @@ describe('writes_stalled', () => {
   it('leaves partitions under min ISR to their own condition', () => {
     const cluster = Object.assign(new Cluster(), { topics: { orders: [led(1, { isr: [1] })] } }).poll(stuck, 5)
     expect([cluster.stalled, cluster.condition?.holds]).toEqual([[0], false])
+  })
+})
+
+describe('with a slow broker', () => {
+  function slowOn(id: number, times: { probeMs?: number; offsetsMs?: number }): Cluster {
+    const cluster = new Cluster().poll()
+    cluster.slow = new Map([[textOf(id), times]])
+    return cluster
+  }
+
+  /** Plays polls that still have the response which the leader of row 0 sent at `readAt`. */
+  function withoutNewResponse(cluster: Cluster, readAt: number, polls: number): Cluster {
+    for (let i = 0; i < polls; i++) {
+      const fact = offsetsWith(cluster.refresh().topology, cluster.store.now.mono, { 0: unread })
+      fact.observedAt[0] = readAt
+      cluster.store.receives('offsets', fact, 1_000)
+    }
+    return cluster
+  }
+
+  it.each<[why: string, id: number, times: Parameters<typeof slowOn>[1], seconds: number]>([
+    ['four of its round trips later if it is the leader', 1, { probeMs: 2_000 }, 11],
+    ['or a follower', 3, { probeMs: 2_000 }, 11],
+    ['as soon as ever if only its offsets are slow', 3, { offsetsMs: 11_000 }, 3],
+  ])('finds a stall %s', (_, id, times, seconds) => {
+    const cluster = slowOn(id, times)
+    expect(cluster.poll(stuck, seconds - 1).stalled).toEqual([])
+    expect(cluster.poll(stuck).stalled).toEqual([0])
+  })
+
+  it('keeps the verdict between two responses of a slow leader, but not for ever', () => {
+    const cluster = slowOn(1, { probeMs: 2_000 })
+    const readAt = cluster.store.now.mono
+    expect(withoutNewResponse(cluster, readAt, 45).stalled).toEqual([])
+    expect(withoutNewResponse(cluster, readAt, 10).stalled).toBeUndefined()
+    expect(cluster.store.state.judgement.unreadLeaders).toEqual([1])
+  })
+
+  it('finds a stall across the gap between two responses', () => {
+    const cluster = slowOn(1, { probeMs: 2_000 }).poll(stuck)
+    expect(withoutNewResponse(cluster, cluster.store.now.mono, 15).poll(stuck).stalled).toEqual([0])
+    expect(withoutNewResponse(cluster, cluster.store.now.mono, 15).stalled).toEqual([0])
+  })
+
+  it('does not wait longer for a prompt leader', () => {
+    const cluster = slowOn(2, { probeMs: 2_000 })
+    expect(withoutNewResponse(cluster, cluster.store.now.mono, 5).stalled).toBeUndefined()
   })
 })
