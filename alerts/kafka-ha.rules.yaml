@@ -442,7 +442,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerunregistered
 
-      # The exporter fires this when a running broker makes replication fail, makes writes slow or fail, or leaves a request unanswered.
+      # The exporter fires this when a running broker responds slowly, makes replication fail, makes writes slow or fail, or leaves a request unanswered.
       # Default wait: 30 s.
       - alert: KafkaBrokerDegraded
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerDegraded"})

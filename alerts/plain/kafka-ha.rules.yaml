@@ -267,7 +267,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a running broker makes replication fail, makes writes slow or fail, or leaves a request unanswered.
+  # The exporter fires this when a running broker responds slowly, makes replication fail, makes writes slow or fail, or leaves a request unanswered.
   # Default wait: 30 s.
   - alert: KafkaBrokerDegraded
     expr: |-
