@@ -10,6 +10,7 @@ import { ConnectionLimiter } from '../collect/kafka/connection-limiter.ts'
 import type { ConnectionOptions, Authenticator } from '../collect/kafka/connection.ts'
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
 import type { FrameBudget } from '../collect/net/framer.ts'
+import { unblockedNow } from '../collect/net/deadline.ts'
 import { Gates } from '../collect/kafka/gate/gates.ts'
 import { CatchUp } from '../collect/kafka/gate/catch-up.ts'
 import { isUnlisted, symptomsOf } from '../collect/kafka/gate/symptoms.ts'
@@ -184,6 +185,7 @@ export function createGates(
   return new Gates({
     clock,
     isOneShot,
+    stalledMs: () => performance.now() - unblockedNow(),
     isUnlisted: (address) => isUnlisted(address, view()),
     symptomsOf: (address) => symptomsOf(address, view(), isQuorumLost(), catchUp),
   })

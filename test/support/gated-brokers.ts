@@ -51,6 +51,8 @@ export class GatedBrokers {
   symptoms: Symptoms | undefined = noSymptoms
   /** Whether the metadata omits the brokers whose probes fail. */
   isUnlisted = false
+  /** The total of the exporter's own stalls. */
+  stalledMs = 0
   readonly gates: Gates
   readonly #versions: ApiVersions
   readonly #pools: Pool[] = []
@@ -62,6 +64,7 @@ export class GatedBrokers {
     this.#versions = releases[release]
     this.gates = new Gates({
       clock: this.clock,
+      stalledMs: () => this.stalledMs,
       symptomsOf: () => this.symptoms,
       isUnlisted: () => this.isUnlisted,
       isOneShot,

@@ -11,6 +11,7 @@ import type { Wording } from './finding.ts'
 import { withQuote } from '../advice/complaint-text.ts'
 
 const subjects: Readonly<Record<RequestSubject, string>> = {
+  topics: 'topic metadata',
   offsets: 'its offsets',
   groups: 'its consumer groups',
   transactions: 'its transactions',
@@ -49,6 +50,7 @@ function adviceOn(fault: ShownFault<'request_unanswered'>, situation: Situation)
   const causes = [
     'the disk',
     ...(mode === 'kraft' ? [] : ['ZooKeeper']),
+    ...(subject === 'topics' ? ['the authorizer'] : []),
     ...(subject === 'record_times' ? ['remote storage'] : []),
   ]
   const look = `Check the disks of ${broker}, and take a thread dump (jstack). If no thread is blocked on ${causes.join(' or ')}, check the broker's load and the exporter's connection to it.`

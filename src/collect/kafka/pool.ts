@@ -1,6 +1,6 @@
 /**
- * How one source sends requests to brokers. Most requests go through the broker's gate. For metadata, the
- * pool has one connection for each address, opened on demand and replaced when it times out or expires.
+ * How one source sends requests to brokers. They go through the broker's gate. Only for ApiVersions, the pool has one
+ * connection for each address, opened on demand and replaced when it times out or expires.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -11,7 +11,7 @@ import { notOffered, type ApiVersions, type Call } from './api.ts'
 import { closedByExporter, Connection, type ConnectionOptions } from './connection.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
-import { withheld } from './gate/lane.ts'
+import { withheld, type Lane } from './gate/lane.ts'
 import { Gates } from './gate/gates.ts'
 import type { Sender } from './gate/lane-connection.ts'
 import { asksLeaders, routeOf } from './gate/requests.ts'
@@ -84,7 +84,8 @@ export class Pool {
   async #route<T>(address: Address, build: BuildCall<T>, deadlineMs: number): Promise<Result<T>> {
     const until = unblockedNow() + deadlineMs
     const wasOpen = this.#slots.get(addressText(address))?.opened?.ok === true
-    const probed = this.gates.of(address).versions
+    const gate = this.gates.of(address)
+    const probed = gate.versions ?? gate.lane('metadata').connection.versions
     const known =
       probed === undefined ? await this.#connectionWithin(address, deadlineMs) : success({ versions: probed })
     if (!known.ok) return known
@@ -96,14 +97,24 @@ export class Pool {
     const leftMs = (): number => Math.max(1, until - unblockedNow())
     if (asksLeaders(built) && this.gates.isAnyBlockingListOffsets) return withheld
     const route = routeOf(built, versions)
-    if (typeof route === 'object')
-      return this.gates.of(address).request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
+    if (typeof route === 'object') {
+      if (probed === undefined && route.lane === 'metadata') this.#handOver(address, gate.lane('metadata'))
+      return gate.request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
+    }
     const result = await this.#requestOnce(address, call, leftMs())
     // Brokers and load balancers close old connections, so such a request is sent once more.
     const isClosed = !result.ok && result.failure.reason === 'closed'
     return isClosed && wasOpen && this.#slots.has(addressText(address))
       ? this.#requestOnce(address, call, leftMs())
       : result
+  }
+
+  /** The first topology is read before any probe. Its lane takes the connection that gave the versions, which saves a login. */
+  #handOver(address: Address, lane: Lane): void {
+    const key = addressText(address)
+    const opened = this.#slots.get(key)?.opened
+    if (opened?.ok === true && !lane.isInUse && !opened.value.hasPendingRequest && lane.connection.adopt(opened.value))
+      this.#slots.delete(key)
   }
 
   async #requestOnce<T>(address: Address, call: BuildCall<T>, deadlineMs: number): Promise<Result<T>> {

@@ -1,6 +1,6 @@
 /**
  * The source `elr`: the eligible leader replicas (KIP-966) of the partitions that may have any. It queries the broker
- * that supplied the topology. No request is sent in ZooKeeper mode, before Kafka 3.8, or while every partition has
+ * that supplied the topology, unless that one is slow or busy. No request is sent in ZooKeeper mode, before Kafka 3.8, or while every partition has
  * enough in-sync replicas.
  */
 import {
@@ -12,10 +12,12 @@ import { notOffered } from '../kafka/api.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { highestMinIsr, type Configs } from '../../model/facts/configs.ts'
 import { noLeader, type EligibleReplicas, type Elr, type Partitions } from '../../model/facts/topology.ts'
+import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import { listLength } from '../../model/helpers/int-lists.ts'
 import { modeOf } from '../../model/facts/liveness.ts'
+import { unblockedNow } from '../net/deadline.ts'
 import { requestMarginMs, timed, type Poll, type Source } from './source.ts'
-import { answeringBrokers } from './answering-brokers.ts'
+import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource } from './broker-source.ts'
 
 /** The limit of topics in one poll. Topics with leaderless partitions come first. */
@@ -47,24 +49,30 @@ export class ElrSource extends BrokerSource implements Source<Elr> {
     if (mode === undefined || topology === undefined) return undefined
     const due = timed(this.setup.counters, () => partitionsDue(topology.partitions, view.configs?.value))
     if (due.size === 0) return noneDue
-    const brokers = answeringBrokers(view)
-    const broker = brokers.find(({ text }) => text === topology.respondedFrom[0]) ?? brokers[0]
+    const rankOf = ({ address, text }: AnsweringBroker): number =>
+      (this.pool.gates.of(address).isFree('elr') ? 0 : 4) +
+      (view.liveness?.value.slow?.get(text)?.probeMs === undefined ? 0 : 2) +
+      (text === topology.respondedFrom[0] ? 0 : 1)
+    const [broker] = answeringBrokers(view).toSorted((a, b) => rankOf(a) - rankOf(b))
     if (broker === undefined) return undefined
     this.pool.retainOnly([broker.address])
     return this.#readPages(broker.address, due, poll.signal)
   }
 
   async #readPages(address: Address, due: Due, signal: AbortSignal): Promise<Elr | undefined> {
-    const until = performance.now() + this.pace.deadlineMs - requestMarginMs
+    const [startedAt, usualMs] = [unblockedNow(), this.pace.deadlineMs - requestMarginMs]
+    const gate = this.pool.gates.of(address)
     const topics = [...due.keys()].sort()
     const partitions = new Map<string, Map<number, EligibleReplicas>>()
     let cursor: Cursor | undefined
     for (let page = 0; page < maxPages && !signal.aborted; page++) {
       const from = cursor
+      const responseMs = Math.max(gate.probeMs, gate.lane('elr').ownResponseMs('DescribeTopicPartitions'))
+      const remainingMs = startedAt + stretchedDeadlineMs(usualMs, responseMs) - unblockedNow()
       const answer = await this.pool.request(
         address,
         (versions) => describeTopicPartitionsCall(versions, topics, pageSize, from),
-        Math.max(1, until - performance.now()),
+        Math.max(1, Math.min(usualMs, remainingMs)),
         'optional',
       )
       if (answer === notOffered) break

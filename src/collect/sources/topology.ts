@@ -2,6 +2,7 @@
  * The source `topology`: the metadata of all topics. While the probes show that all brokers agree, it queries one
  * broker. While they disagree, it queries all of them and merges the responses (merge-metadata.ts).
  */
+import type { Gate } from '../kafka/gate/gate.ts'
 import { metadataCall } from '../kafka/metadata.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
 import {
@@ -12,6 +13,7 @@ import {
   type Liveness,
   type TargetState,
 } from '../../model/facts/liveness.ts'
+import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
 import { hugePartitions, paceForSize } from '../../model/sources.ts'
 import { mapRows, sameLayout, type ClusterMetadata, type Topology } from '../../model/facts/topology.ts'
@@ -90,8 +92,7 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     this.#completeFrom = new Map(complete.map((address) => [address, returnedAtOf(address, liveness)]))
     const topology = this.#epochGuard.accept(reported, startedAt)
     this.#accepted = topology
-    const remainingMs = this.pace.deadlineMs - requestMarginMs - (this.setup.clock().mono - startedAt)
-    await this.#findHiddenTopics(topology, view, Math.min(this.setup.pace.deadlineMs * hiddenTopicsShare, remainingMs))
+    await this.#findHiddenTopics(topology, view, startedAt)
     this.pace = paceForSize(this.setup.pace, topology.partitions.leader.length)
     return { ...topology, deniedTopics: this.#hiddenTopics.hidden }
   }
@@ -152,19 +153,40 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     return new Set(up.length > 0 ? up : bootstrapServers.filter((text) => answers.has(text)))
   }
 
+  /** Brokers whose metadata lane is free come first, then those with prompt probes, then the one that responded last. */
+  #ordered(candidates: Iterable<string>, liveness: Liveness | undefined, last: string | undefined): readonly string[] {
+    const rankOf = (text: string): number =>
+      (this.#gateOf(text).isFree('metadata') ? 0 : 4) +
+      (hasSlowProbes(text, liveness) ? 2 : 0) +
+      (text === last ? 0 : 1)
+    return [...candidates].sort((a, b) => rankOf(a) - rankOf(b))
+  }
+
+  #gateOf(text: string): Gate {
+    return this.pool.gates.of(parseAddressText(text))
+  }
+
+  /** How long this broker has recently needed for a probe or for metadata, in ms. */
+  #responseMs(text: string): number {
+    const gate = this.#gateOf(text)
+    return Math.max(gate.probeMs, gate.lane('metadata').ownResponseMs('Metadata'))
+  }
+
   async #readFromOne(candidates: Candidates, view: View, signal: AbortSignal): Promise<Topology | undefined> {
     const cluster = view.liveness ? prevailingCluster(view.liveness.value) : this.#accepted?.clusterId
     const last = view.topology?.value.respondedFrom[0]
-    const ordered = [...candidates].sort((a, b) => Number(b === last) - Number(a === last))
+    const ordered = this.#ordered(candidates, view.liveness?.value, last)
     const shareMs = this.pace.deadlineMs / ((this.#isHuge ? maxAskedInHugeCluster : candidates.size) + 1)
     const timeoutMs = this.#isHuge ? shareMs : Math.min(nextBrokerAfterMs, Math.max(minNextBrokerAfterMs, shareMs))
-    const first = await firstAnswer(ordered, timeoutMs, (text) => this.#requestAllTopics(text, cluster), signal)
+    // If all brokers are slow, asking the next one early would only add to their load.
+    const staggerMs = responseDeadlineMs(timeoutMs, Math.min(...ordered.map((text) => this.#responseMs(text))))
+    const first = await firstAnswer(ordered, staggerMs, (text) => this.#requestAllTopics(text, cluster), signal)
     return first && topologyFrom({ from: first.from, metadata: first.answer })
   }
 
   /**
    * Uses half of the usual timeout, so that a hung broker does not hold back the responses of the others. The responses
-   * of a huge cluster need all of it.
+   * of a huge cluster need all of it. Slow brokers are awaited only if no prompt broker responds.
    */
   async #readFromAll(
     candidates: Candidates,
@@ -172,16 +194,27 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     { hasKraftTakenOver, topology: last }: View,
   ): Promise<Topology | undefined> {
     const deadlineMs = this.#isHuge ? undefined : this.pace.deadlineMs / 2
-    const asked = this.#isHuge ? representatives(candidates, liveness, last?.value.respondedFrom[0]) : [...candidates]
+    // A broker that is still busy with an earlier request is not asked again, unless all are.
+    const free = new Set([...candidates].filter((text) => this.#gateOf(text).isFree('metadata')))
+    const askable = free.size > 0 ? free : candidates
+    const asked = this.#isHuge
+      ? representatives(this.#ordered(askable, liveness, last?.value.respondedFrom[0]), liveness)
+      : [...askable]
     const cluster = prevailingCluster(liveness)
     const isKraft = hasKraftTakenOver || modeOf(liveness) === 'kraft'
-    const answers = await Promise.all(
-      asked.map(async (from): Promise<MetadataResponse[]> => {
-        const answer = await this.#requestAllTopics(from, cluster, deadlineMs)
-        return answer.ok ? [{ from, metadata: answer.value }] : []
-      }),
+    const isPrompt = asked.map(
+      // In a huge cluster, the size of a response makes it slow on every broker.
+      (text) => !hasSlowProbes(text, liveness) && (this.#isHuge || this.#responseMs(text) <= slowResponseMs),
     )
-    const [first, ...rest] = answers.flat()
+    const responses: (MetadataResponse | undefined)[] = asked.map(() => undefined)
+    const requests = asked.map(async (from, i) => {
+      const answer = await this.#requestAllTopics(from, cluster, deadlineMs)
+      if (answer.ok) responses[i] = { from, metadata: answer.value }
+    })
+    const all = Promise.all(requests)
+    await Promise.race([all, Promise.all(requests.filter((_, i) => isPrompt[i]))])
+    if (!responses.some((response) => response !== undefined)) await all
+    const [first, ...rest] = responses.filter((response) => response !== undefined)
     if (first === undefined || rest.length === 0) return first && topologyFrom(first)
     const { counters } = this.setup
     const merge = (): Topology => mergeMetadata([first, ...rest], isKraft, last?.value.respondedFrom[0])
@@ -211,12 +244,17 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     return answer.value.brokers.length === 0 ? failed('protocol', 'its metadata lists no brokers yet') : answer
   }
 
-  async #findHiddenTopics(topology: Topology, view: View, deadlineMs: number): Promise<void> {
+  async #findHiddenTopics(topology: Topology, view: View, startedAt: number): Promise<void> {
     const now = this.setup.clock().mono
     const before = view.topology?.value.partitions.layout
     const names = this.#hiddenTopics.due(topology.partitions.layout, before, now, view.znodes?.value.topics)
-    const [from] = topology.respondedFrom
-    if (names.length === 0 || from === undefined || deadlineMs <= 0) return
+    if (names.length === 0) return
+    const [from] = this.#ordered(topology.respondedFrom, view.liveness?.value, topology.respondedFrom[0])
+    if (from === undefined) return
+    const pollMs = stretchedDeadlineMs(this.pace.deadlineMs, this.#responseMs(from))
+    const remainingMs = pollMs - requestMarginMs - (now - startedAt)
+    const deadlineMs = Math.min(this.setup.pace.deadlineMs * hiddenTopicsShare, remainingMs)
+    if (deadlineMs <= 0) return
     const answer = await this.#request(from, names, deadlineMs)
     if (answer.ok) this.#hiddenTopics.take(names, answer.value.deniedTopics, now)
   }
@@ -245,9 +283,12 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
 /** The `host:port` of each broker that may be queried. */
 type Candidates = ReadonlySet<string>
 
-/** A few brokers, with as many different views as possible. The one that was most authoritative last time is first. */
-function representatives(candidates: Candidates, liveness: Liveness, lastFrom: string | undefined): readonly string[] {
-  const ordered = [...candidates].sort((a, b) => Number(b === lastFrom) - Number(a === lastFrom))
+function hasSlowProbes(text: string, liveness: Liveness | undefined): boolean {
+  return liveness?.slow?.get(text)?.probeMs !== undefined
+}
+
+/** A few brokers, with as many different views as possible. Of those that agree, the earlier in `ordered` is preferred. */
+function representatives(ordered: readonly string[], liveness: Liveness): readonly string[] {
   const agree = (a: string, b: string): boolean => {
     const [first, second] = answeringOf(liveness, new Set([a, b]))
     return first === undefined || second === undefined || sameView(first.view, second.view)

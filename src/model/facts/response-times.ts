@@ -27,6 +27,16 @@ export function stretchedWaitMs(usualMs: number, responseMs: number): number {
   return usualMs + responseDeadlineMs(0, responseMs)
 }
 
+/**
+ * The deadline for one response in a lane. A remote authorizer can need `maxResponseDeadlineMs` for the metadata of all
+ * topics, so a lane that has seen such a response leaves a margin above that.
+ */
+export function laneDeadlineMs(usualMs: number, responseMs: number): number {
+  const marginMs = maxResponseDeadlineMs - maxResponseMs
+  const hasSeenLonger = responseMs > maxResponseMs
+  return responseDeadlineMs(usualMs, responseMs) + (hasSeenLonger ? marginMs : 0)
+}
+
 /** The deadline for a poll, or for a part of one that takes several round trips. */
 export function stretchedDeadlineMs(usualMs: number, responseMs: number): number {
   return usualMs + extraMs(responseMs)

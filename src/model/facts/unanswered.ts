@@ -2,6 +2,7 @@
 
 /** What a request asks a broker for. `coordinator` is a request for consumer groups outside the offsets lane. */
 export type RequestSubject =
+  | 'topics'
   | 'offsets'
   | 'groups'
   | 'transactions'
@@ -19,7 +20,7 @@ export interface UnansweredRequest {
   readonly subject: RequestSubject
   /** When it was sent, in `mono` ms. */
   readonly since: number
-  /** The network may lose any request. But a repeat is unanswered too, or the broker shows other trouble. */
+  /** The network may lose any request. But a repeat is unanswered too, or three different requests are. */
   readonly isConfirmed?: true
   /** So many requests are unanswered that the broker is not asked for its offsets either. */
   readonly withholdsOffsets?: true

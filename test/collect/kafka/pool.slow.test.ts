@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Result } from '../../../src/model/helpers/result.ts'
-import type { ClusterMetadata } from '../../../src/model/facts/topology.ts'
+import { featuresCall, type Features } from '../../../src/collect/kafka/api-versions.ts'
 import { metadataCall } from '../../../src/collect/kafka/metadata.ts'
 import { Pool } from '../../../src/collect/kafka/pool.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
@@ -10,7 +10,8 @@ import { answer, type FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { close, Held, http, reset, silent } from '../../../testbed/fake-kafka/behaviours.ts'
 import { failureOf, valueOf } from '../../support/results.ts'
 
-const startBroker = useFakeBrokers()
+const startAny = useFakeBrokers()
+const startBroker = () => startAny({ kraft: true })
 const pools: Pool[] = []
 afterEach(() => {
   for (const pool of pools.splice(0)) pool.retainOnly([])
@@ -25,9 +26,30 @@ function newPool(sent: string[] = []): Pool {
   return pool
 }
 
-function ask(pool: Pool, { address }: FakeBroker, deadlineMs = longTimeoutMs): Promise<Result<ClusterMetadata>> {
-  return pool.request(address, (versions) => metadataCall(versions, 'all'), deadlineMs)
+/** Only ApiVersions is sent on the pool's own connection. */
+function ask(pool: Pool, { address }: FakeBroker, deadlineMs = longTimeoutMs): Promise<Result<Features>> {
+  return pool.request(address, featuresCall, deadlineMs)
 }
+
+/** The handshake uses an older version of ApiVersions. */
+function onFeatures(behaviour: typeof answer): FakeBroker['behaviours'] {
+  return { ApiVersions: (request) => (request.version >= 3 ? behaviour : answer)(request) }
+}
+
+function featureRequests({ requests }: FakeBroker): number {
+  return requests.filter(({ version }) => version >= 3).length
+}
+
+it("reads the metadata of an unprobed broker on one connection, which then is the lane's", async () => {
+  const broker = await startBroker()
+  const pool = newPool()
+  onTestFinished(() => pool.close())
+  for (let i = 0; i < 2; i++) {
+    valueOf(await pool.request(broker.address, (versions) => metadataCall(versions, 'all'), longTimeoutMs))
+    pool.retainOnly([])
+  }
+  expect([broker.accepted, broker.count('Metadata')]).toEqual([1, 2])
+})
 
 describe('Pool', () => {
   it('opens one connection for concurrent requests, and reuses it', async () => {
@@ -37,7 +59,7 @@ describe('Pool', () => {
     for (const reply of await Promise.all([ask(pool, broker), ask(pool, broker)])) valueOf(reply)
     valueOf(await ask(pool, broker))
     expect(broker.accepted).toBe(1)
-    expect(sent).toEqual(['ApiVersions', 'Metadata', 'Metadata', 'Metadata'])
+    expect(sent).toEqual(Array(4).fill('ApiVersions'))
   })
 
   it('has one connection for each address', async () => {
@@ -54,19 +76,19 @@ describe('Pool', () => {
     const broker = await startBroker()
     const pool = newPool()
     valueOf(await ask(pool, broker))
-    broker.behaviours = { Metadata: (asked) => (asked.connection === 1 ? behaviour(asked) : answer(asked)) }
+    broker.behaviours = onFeatures((asked) => (asked.connection === 1 ? behaviour(asked) : answer(asked)))
     valueOf(await ask(pool, broker))
     expect(broker.accepted).toBe(2)
-    broker.behaviours = { Metadata: behaviour }
+    broker.behaviours = onFeatures(behaviour)
     expect(failureOf(await ask(pool, broker)).reason).toBe('closed')
-    expect([broker.accepted, broker.count('Metadata')]).toEqual([3, 5])
+    expect([broker.accepted, featureRequests(broker)]).toEqual([3, 5])
   })
 
   it('fails a request on a malformed response, and opens a new connection for the next request', async () => {
     const broker = await startBroker()
     const pool = newPool()
     valueOf(await ask(pool, broker))
-    broker.behaviours = { Metadata: http }
+    broker.behaviours = onFeatures(http)
     expect(failureOf(await ask(pool, broker)).reason).toBe('protocol')
     broker.behaviours = {}
     valueOf(await ask(pool, broker))
@@ -104,7 +126,7 @@ describe('Pool', () => {
     const broker = await startBroker()
     const pool = newPool()
     valueOf(await ask(pool, broker))
-    broker.behaviours = { Metadata: silent }
+    broker.behaviours = onFeatures(silent)
     const { result, ms } = await timed(ask(pool, broker, 150))
     expect(failureOf(result).reason).toBe('hung')
     expect(ms).toBeGreaterThanOrEqual(145)
@@ -142,7 +164,7 @@ describe('Pool', () => {
     const broker = await startBroker()
     const pool = newPool()
     valueOf(await ask(pool, broker))
-    broker.behaviours = { Metadata: silent }
+    broker.behaviours = onFeatures(silent)
     const slowerRequest = ask(pool, broker, 600)
     expect(failureOf(await ask(pool, broker, 100)).reason).toBe('hung')
     expect(broker.open.size).toBe(1)
@@ -155,7 +177,7 @@ describe('Pool', () => {
     const pool = newPool()
     valueOf(await ask(pool, broker))
     const held = new Held()
-    broker.behaviours = { Metadata: (asked) => (asked.connection === 1 ? held.behaviour : answer)(asked) }
+    broker.behaviours = onFeatures((asked) => (asked.connection === 1 ? held.behaviour : answer)(asked))
     const pending = ask(pool, broker)
     expect(failureOf(await ask(pool, broker, 100)).reason).toBe('hung')
     valueOf(await ask(pool, broker))
@@ -175,7 +197,7 @@ describe('Pool', () => {
   })
 
   it('reports that there is no common version, and keeps the connection', async () => {
-    const broker = await startBroker({ versions: { 3: [13, 15] } })
+    const broker = await startAny({ versions: { 3: [13, 15] } })
     const pool = newPool()
     expect(failureOf(await ask(pool, broker)).detail).toContain('share no version')
     expect(failureOf(await ask(pool, broker)).reason).toBe('protocol')
@@ -212,9 +234,9 @@ describe('Pool.retainOnly', () => {
   it('fails pending requests', async () => {
     const broker = await startBroker()
     const pool = newPool()
-    broker.behaviours = { Metadata: silent }
+    broker.behaviours = onFeatures(silent)
     const pending = ask(pool, broker)
-    await broker.waitForRequests('Metadata', 1)
+    await waitUntil('asked', () => featureRequests(broker) === 1, longTimeoutMs, 2)
     pool.retainOnly([])
     expect(failureOf(await pending).reason).toBe('closed')
     await broker.allConnectionsClosed()
@@ -224,9 +246,9 @@ describe('Pool.retainOnly', () => {
     const broker = await startBroker()
     const pool = newPool()
     valueOf(await ask(pool, broker))
-    broker.behaviours = { Metadata: silent }
+    broker.behaviours = onFeatures(silent)
     const pending = ask(pool, broker)
-    await broker.waitForRequests('Metadata', 2)
+    await waitUntil('asked', () => featureRequests(broker) === 2, longTimeoutMs, 2)
     pool.retainOnly([])
     expect(failureOf(await pending).reason).toBe('closed')
     await broker.allConnectionsClosed()

@@ -81,6 +81,37 @@ describe('while the probes agree', () => {
   })
 })
 
+describe('beside a slow broker', () => {
+  const slowAt = (liveness: Liveness, ...slow: readonly FakeBroker[]): Liveness => ({
+    ...liveness,
+    slow: new Map(slow.map(({ text }) => [text, { probeMs: 2_500 }])),
+  })
+
+  it('a prompt broker is queried, also for hidden topics', async () => {
+    const brokers = await cluster()
+    await new Setup(brokers).poll(slowAt(allUp(brokers), brokers[0]))
+    expect(brokers.map((node) => node.count('Metadata'))).toEqual([0, 2, 0])
+  })
+
+  it.each([
+    ['is not awaited', false],
+    ['is read if the prompt ones fail', true],
+  ])('while the probes differ, it %s', async (_, doOthersFail) => {
+    const brokers = await cluster()
+    const [a, b, c] = brokers
+    for (const node of doOthersFail ? [b, c] : [a]) node.behaviours = { Metadata: doOthersFail ? close : silent }
+    const states = brokers.map((node) => [node, upWith({}, now)] as const)
+    const { result, ms } = await timed(new Setup(brokers).poll(slowAt(livenessOf(states), a)))
+    expect(result?.respondedFrom.toSorted()).toEqual(doOthersFail ? [a.text] : [b.text, c.text].toSorted())
+    expect(ms).toBeLessThan(longTimeoutMs / 2)
+  })
+
+  it('the topology is read if all brokers are slow', async () => {
+    const brokers = await cluster()
+    expect(leaderOf(await new Setup(brokers).poll(slowAt(allUp(brokers), ...brokers)))).toBe(1)
+  })
+})
+
 describe('all brokers are queried', () => {
   const differing: readonly (readonly [string, Parameters<typeof upWith>])[] = [
     ['one reports a different controller', [{ controllerId: 3 }]],

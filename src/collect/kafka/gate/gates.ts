@@ -11,8 +11,13 @@ export const newProcessMs = 30_000
 /** Limits the gates of addresses that are no longer probed. A broker that is not registered may come back as it was. */
 const maxUnprobed = 100
 
+/** A broker that has not been asked for offsets for this long no longer counts as slow for them. */
+const offsetsAskedMs = 60_000
+
 export interface GatesSetup {
   readonly clock?: Clock
+  /** The total of the exporter's own stalls, in ms. */
+  readonly stalledMs?: () => number
   readonly symptomsOf?: (address: string) => Symptoms | undefined
   readonly isUnlisted?: (address: string) => boolean
   /** The process stays new for all of its life, as `check` does. */
@@ -22,6 +27,7 @@ export interface GatesSetup {
 export class Gates {
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
+  readonly #stalledMs: () => number
   readonly #symptomsOf: (address: string) => Symptoms | undefined
   readonly #isUnlisted: (address: string) => boolean
   readonly #isOneShot: boolean
@@ -31,11 +37,13 @@ export class Gates {
 
   constructor({
     clock = systemClock,
+    stalledMs = () => 0,
     symptomsOf = () => noSymptoms,
     isUnlisted = () => false,
     isOneShot = false,
   }: GatesSetup = {}) {
     this.#clock = clock
+    this.#stalledMs = stalledMs
     this.#symptomsOf = symptomsOf
     this.#isUnlisted = isUnlisted
     this.#isOneShot = isOneShot
@@ -48,10 +56,13 @@ export class Gates {
     if (gate === undefined) {
       gate = new Gate(address, {
         clock: this.#clock,
+        stalledMs: this.#stalledMs,
         symptoms: () => this.#symptomsOf(text),
         isUnlisted: () => this.#isUnlisted(text),
         zookeeperRecoveredAt: () =>
           Math.max(...[...this.#gates.values()].map((each) => each.lane('zookeeper').recoveredAt)),
+        isMetadataPending: () =>
+          [...this.#gates.values()].some((each) => !this.#unprobed.has(each) && each.isMetadataPending),
         isOneShot: this.#isOneShot,
         isNewProcess: () => this.#clock().mono < this.#newUntil,
       })
@@ -62,7 +73,8 @@ export class Gates {
 
   /** How long the broker at this address has recently needed for ListOffsets, in ms. */
   offsetsResponseMs(address: string): number {
-    return this.#gates.get(address)?.lane('offsets').ownResponseMs('ListOffsets') ?? 0
+    const lane = this.#gates.get(address)?.lane('offsets')
+    return lane?.isAskedFor('ListOffsets', offsetsAskedMs) === true ? lane.ownResponseMs('ListOffsets') : 0
   }
 
   get isAnyBlockingListOffsets(): boolean {

@@ -67,6 +67,18 @@ export class LaneConnection {
     return this.#connection?.isReceiving === true ? this.#connection : undefined
   }
 
+  /** Those of the open connection. */
+  get versions(): Connection['versions'] | undefined {
+    return this.#usable?.versions
+  }
+
+  /** Takes over a new connection unless the lane has one. Returns whether it did. */
+  adopt(connection: Connection): boolean {
+    if (this.#connection !== undefined || this.#isClosed) return false
+    this.#connection = connection
+    return true
+  }
+
   get #usable(): Connection | undefined {
     return this.#connection?.usable === true && !this.#isRetired ? this.#connection : undefined
   }

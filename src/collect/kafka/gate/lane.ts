@@ -5,19 +5,25 @@
  * A timeout ends the sender's waiting, and not the request. Nothing more is sent until the request or a repeat of it is
  * answered, or the gate knows that the request has ended.
  */
-import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
+import {
+  laneDeadlineMs,
+  responseDeadlineMs,
+  slowResponseMs,
+  stretchedDeadlineMs,
+} from '../../../model/facts/response-times.ts'
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Failure, type Result } from '../../../model/helpers/result.ts'
 import type { Clock } from '../../../model/time/instant.ts'
 import { deadline, unblockedNow } from '../../net/deadline.ts'
 import { frameLimit } from '../../net/framer.ts'
-import { ResponseTime } from '../../net/response-time.ts'
 import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts'
 import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
 import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
 import { ApiLimits } from './api-limits.ts'
+import type { LaneState } from './decision.ts'
 import { LaneConnection, outcomeOfClose, type Sender } from './lane-connection.ts'
+import { LaneTimes } from './lane-times.ts'
 import { Repeats } from './repeats.ts'
 import { lanes, type LaneName, type LaneTraits } from './requests.ts'
 import { dayMs } from './schedule.ts'
@@ -38,6 +44,8 @@ interface LaneSetup {
   readonly clock: Clock
   /** The broker's response time in ms, from its probes. */
   readonly probeMs: () => number
+  /** When a probe of the broker last failed, in `mono` ms. */
+  readonly probeFailedAt: () => number
   /** Whether the broker's other lanes leave this one a request handler. */
   readonly hasHandler: () => boolean
   readonly onHandlerFree: () => void
@@ -86,7 +94,7 @@ export function unsent({ failure }: { readonly failure: Failure }): { readonly o
 /** The result of a request that was left out as a precaution. It is no error of the broker. */
 export const withheld = unsent(failed('hung', 'not requested, because it could block a thread of the broker'))
 
-export class Lane {
+export class Lane implements LaneState {
   readonly name: LaneName
   readonly traits: LaneTraits
   readonly connection: LaneConnection
@@ -106,7 +114,8 @@ export class Lane {
   /** `#firstSince` on the clock of `unblockedNow`. */
   #firstSinceUnblocked = 0
   /** Has each API that the broker has answered in this lane. */
-  readonly #responseTimes = new Map<ApiName, ResponseTime>()
+  readonly #responseTimes = new Map<ApiName, LaneTimes>()
+  #queuedSince: number | undefined
   #abandonedAt: number[] = []
   #throttledAt = -Infinity
   #isConfirming = false
@@ -141,6 +150,22 @@ export class Lane {
     return overdue !== undefined && this.#now - overdue.since >= minTakenMs ? overdue : undefined
   }
 
+  get isTaken(): boolean {
+    return this.takenBy !== undefined
+  }
+
+  get isReceiving(): boolean {
+    return this.connection.receiving !== undefined
+  }
+
+  get repeatedAt(): readonly number[] {
+    return this.repeats.times
+  }
+
+  get queuedSince(): number | undefined {
+    return this.#queued.length > 0 ? this.#queuedSince : undefined
+  }
+
   /** Each may hold a thread. They count for a day, or until another Fetch is answered. */
   get abandonedFetches(): number {
     return this.#abandonedAt.length
@@ -156,7 +181,13 @@ export class Lane {
 
   /** The longest of the last three responses to this API in this lane, in ms. */
   ownResponseMs(api: ApiName): number {
-    return this.#responseTimes.get(api)?.ms ?? 0
+    return this.#responseTimes.get(api)?.longestMs(this.#setup.probeMs()) ?? 0
+  }
+
+  /** Whether a request to this API is waiting, or was answered within the last `ms`. */
+  isAskedFor(api: ApiName, ms: number): boolean {
+    const isWaiting = [...this.#sent, ...this.#queued].some((entry) => entry.api === api)
+    return isWaiting || this.#now - (this.#responseTimes.get(api)?.answeredAt ?? -Infinity) < ms
   }
 
   /** Call this if the last response to this API waited for something else than a slow server. */
@@ -178,7 +209,7 @@ export class Lane {
     let settle: Entry['settle'] = () => undefined
     const response = new Promise<Result<unknown>>((resolve) => (settle = resolve))
     const entry: Entry = { ...request, until: unblockedNow() + deadlineMs, settle, overdueAt: undefined, responseMs: 0 }
-    this.#queued.push(entry)
+    if (this.#queued.push(entry) === 1) this.#queuedSince = undefined
     this.#stretchWaits()
     this.advance()
     // The extra 10 ms let a connection attempt fail first, with its more specific reason.
@@ -204,7 +235,7 @@ export class Lane {
     const { api, sender, call, repeatCall = call } = first
     const callIfDue = ({ versions }: Connection) =>
       this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined
-    const outcome = await this.repeats.send({ ...sender, options }, callIfDue)
+    const outcome = await this.repeats.send({ ...sender, options }, callIfDue, this.#setup.probeMs())
     if (outcome === 'answered') this.recoveredAt = this.answeredAt = this.#now
     // A service that has always refused this API never handled the request.
     const isAlwaysRefused = outcome === 'refused' && this.#limits.wasRefused(api) && !this.hasAnswered(api)
@@ -213,6 +244,8 @@ export class Lane {
 
   review(): void {
     this.connection.disconnectIfIdle()
+    // The lane that was ahead in the wait for a handler may have given up.
+    if (this.queuedSince !== undefined) this.advance()
     const { receiving } = this.connection
     if (receiving !== undefined && receiving.silentMs >= brokenOffMs) this.connection.disconnect()
     if (this.repeats.hasResponseBegun) this.release()
@@ -258,6 +291,8 @@ export class Lane {
   advance(): void {
     const [next] = this.#queued
     if (next === undefined || this.#isConfirming || this.overdue !== undefined) return
+    // A ping would be outdated by the time that a handler is free.
+    if (this.#queuedSince !== undefined && !this.#setup.hasHandler()) return
     const connection = next.connection ?? this.connection.confirmed
     if (connection !== undefined) this.#sendQueued(connection)
     else if (this.#sent.length === 0) void this.#confirm(next)
@@ -281,7 +316,7 @@ export class Lane {
     this.#stretchWaits()
     const { until, responseMs } = entry
     const firstWaitedMs = this.#sent.length === 0 ? 0 : unblockedNow() - this.#firstSinceUnblocked
-    const isAdvancing = firstWaitedMs < responseDeadlineMs(minTakenMs, this.responseMs)
+    const isAdvancing = firstWaitedMs < laneDeadlineMs(minTakenMs, this.responseMs)
     return isAdvancing && unblockedNow() + recheckMs < stretchedDeadlineMs(until, responseMs)
   }
 
@@ -316,7 +351,11 @@ export class Lane {
 
   /** Each sender's requests keep their order. Those of a sender that has filled its window are passed by the others. */
   #sendQueued(connection: Connection): void {
-    if (this.#sent.length === 0 && !this.#setup.hasHandler()) return
+    if (this.#sent.length === 0 && !this.#setup.hasHandler()) {
+      this.#queuedSince ??= this.#now
+      return
+    }
+    this.#queuedSince = undefined
     const full = new Set<Sender>()
     for (const entry of this.#queued.splice(0)) {
       const { sender, api } = entry
@@ -362,8 +401,9 @@ export class Lane {
     entry.isAnswered = true
     this.#sent = this.#sent.filter((other) => other !== entry)
     this.#limits.answered(api, now - this.#firstSince)
-    const responseTime = this.#responseTimes.get(api) ?? new ResponseTime()
-    responseTime.note(Math.max(0, unblockedNow() - this.#firstSinceUnblocked))
+    const responseTime = this.#responseTimes.get(api) ?? new LaneTimes()
+    const wasBrokerSlow = this.#setup.probeMs() > slowResponseMs || this.#setup.probeFailedAt() >= this.#firstSince
+    responseTime.note({ tookMs: Math.max(0, unblockedNow() - this.#firstSinceUnblocked), wasBrokerSlow }, now)
     this.#responseTimes.set(api, responseTime)
     this.repeats.forget()
     if (api === 'Fetch') this.#abandonedAt = []

@@ -1,4 +1,5 @@
 /** The repeats of one unanswered request. Each has its own connection, which stays open for a late response. */
+import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import type { Clock } from '../../../model/time/instant.ts'
 import type { Call } from '../api.ts'
@@ -33,10 +34,12 @@ export class Repeats {
   async send(
     { options, counters }: Sender,
     callIfDue: (connection: Connection) => Call<unknown> | undefined,
+    probeMs: number,
   ): Promise<ReturnType<typeof outcomeOfClose> | undefined> {
     if (this.#clock().mono < this.#nextAttemptAt) return undefined
     this.#nextAttemptAt = Infinity
-    const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, connectMs)
+    const deadlineMs = responseDeadlineMs(connectMs, probeMs)
+    const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
     const sentAt = this.#clock().mono
     this.#nextAttemptAt = sentAt + attemptPauseMs
     if (!opened.ok) return undefined

@@ -7,6 +7,9 @@ import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api
 import { isKraftBroker } from '../describe-quorum.ts'
 
 export type LaneName =
+  | 'metadata'
+  | 'elr'
+  | 'cluster'
   | 'offsets'
   | 'disk'
   | 'records'
@@ -33,6 +36,9 @@ export interface LaneTraits {
 }
 
 export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
+  metadata: { holdsHandler: true },
+  elr: { holdsHandler: true, blocksWith: ['metadata'] },
+  cluster: { holdsHandler: true },
   offsets: { holdsHandler: true },
   disk: { holdsHandler: true, blocksWith: ['offsets', 'canary'] },
   records: { holdsHandler: true },
@@ -118,10 +124,13 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   ShareGroupDescribe: coordinator,
   StreamsGroupDescribe: coordinator,
 
-  // Only metadata, probes and the handshake belong here.
-  Metadata: 'own',
-  DescribeTopicPartitions: 'own',
-  DescribeCluster: 'own',
+  // The authorizer, for each topic. A remote one may cache its results for each connection.
+  Metadata: { lane: 'metadata', subject: 'topics' },
+  // Apart from the metadata lane, so that its pages do not delay the topology.
+  DescribeTopicPartitions: { lane: 'elr', subject: 'topics' },
+  DescribeCluster: { lane: 'cluster' },
+
+  // Only the handshake belongs here. Probes name no topic, and do not pass this table.
   ApiVersions: 'own',
   SaslHandshake: 'own',
   SaslAuthenticate: 'own',

@@ -28,7 +28,8 @@ const seeminglyFromMemory = [
   callOf('ShareGroupDescribe'),
   callOf('StreamsGroupDescribe'),
 ]
-const blocking = [...onLocksOrDisks, ...seeminglyFromMemory, ...onZookeeper, callOf('Produce')]
+const onAuthorizer = [callOf('Metadata'), callOf('DescribeTopicPartitions'), callOf('DescribeCluster')]
+const blocking = [...onAuthorizer, ...onLocksOrDisks, ...seeminglyFromMemory, ...onZookeeper, callOf('Produce')]
 const forwarded = [callOf('DescribeQuorum'), callOf('ListPartitionReassignments')]
 const shareOffsets = callOf('DescribeShareGroupOffsets')
 const shareProbe = callOf('DescribeShareGroupOffsets', 'probe')
@@ -84,6 +85,12 @@ it('has a case for every request that the table does not call harmless', () => {
   expect([...blocking, ...forwarded, shareOffsets, shareProbe].map(nameOf).sort()).toEqual(gated.map(nameOf).sort())
 })
 
+it('exempts only the handshake', () => {
+  const isExempt = (api: ApiName) => Object.values(releases).some((each) => routeOf(callOf(api), each) === 'own')
+  const exempt = (Object.keys(apiKeys) as ApiName[]).filter(isExempt)
+  expect(exempt.sort()).toEqual(['ApiVersions', 'SaslAuthenticate', 'SaslHandshake'])
+})
+
 it('without a shared gate, eight abandoned requests stop the broker until the thaw', async () => {
   const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets')])
   for (let i = 0; i < handlerCount; i++) {
@@ -94,7 +101,34 @@ it('without a shared gate, eight abandoned requests stop the broker until the th
   }
   expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ failure: { reason: 'hung' } })
   handlers.thaw()
+  await cluster.settle()
   expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
+})
+
+it.each(named(blocking))('a blocked %s holds one handler in check', async (_, call) => {
+  const cluster = new GatedBrokers('3.9 with ZooKeeper', true)
+  const broker = await cluster.add()
+  broker.handlers.block(({ api }) => api === call.api)
+  for (let i = 0; i < 4; i++) {
+    await cluster.ask(broker, call)
+    await cluster.pass(10)
+  }
+  expect(broker.handlers.maxHeld).toBe(1)
+})
+
+it('reads the topology beside three blocked lanes, and risks a fourth handler on one broker only', async () => {
+  const calls = [callOf('ListOffsets'), callOf('ListGroups'), callOf('DescribeConfigs')]
+  const { cluster, broker, handlers } = await blockedAt(calls)
+  const other = await cluster.add()
+  other.handlers.block(({ api }) => api !== 'ApiVersions')
+  cluster.symptoms = outOfSync
+  for (const { address } of [broker, other])
+    for (const call of calls) void cluster.pool().request(address, () => call, deadlineMs)
+  await cluster.pass(5)
+  expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
+  await cluster.ask(other, callOf('Metadata'))
+  expect(await cluster.ask(broker, callOf('Metadata'))).toBe(withheld)
+  expect([handlers.maxHeld, other.handlers.maxHeld]).toEqual([3, 4])
 })
 
 describe('through an hour', () => {
@@ -104,12 +138,12 @@ describe('through an hour', () => {
     expect(handlers.maxHeld).toBe(call.api === 'Fetch' ? 2 : 3)
   })
 
-  it('a broker with a symptom gets no repeat until the symptom has gone', async () => {
+  it('a broker with a symptom gets no second repeat until the symptom has gone', async () => {
     const call = callOf('ListOffsets')
     const { cluster, broker, handlers } = await blockedAt([call])
     cluster.symptoms = outOfSync
     await pollForAnHour(cluster, broker, [call])
-    expect(handlers.maxHeld).toBe(1)
+    expect(handlers.maxHeld).toBe(2)
     handlers.thaw()
     cluster.symptoms = noSymptoms
     await cluster.pass(3)

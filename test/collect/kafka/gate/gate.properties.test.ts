@@ -79,8 +79,10 @@ class Story {
     await cluster.settle()
     await this.poll()
     const heldAfterPoll = broker.handlers.held.length
+    // A symptom holds back only the later repeats.
+    const hasHeldRepeat = new Set(broker.handlers.held.map(({ api }) => api)).size < heldAfterPoll
     await cluster.pass(seconds)
-    if (cluster.symptoms?.isOutOfSync === true && broker.handlers.held.length > heldAfterPoll)
+    if (cluster.symptoms?.isOutOfSync === true && broker.handlers.held.length > heldAfterPoll && hasHeldRepeat)
       this.hasRepeatedInSymptom = true
     // A connection that closes at once is a refusal, and a probe that fails at once explains a loss. Both have their own tests.
     await cluster.passWithoutProbes(5)

@@ -13,6 +13,8 @@ it.each([
   broker.handlers.block(({ api }) => api === 'ListOffsets')
   cluster.symptoms = { ...noSymptoms, isOutOfSync: true }
   await cluster.ask(broker, callOf('ListOffsets'))
+  // The first repeat is blocked too, and the symptom holds back the later ones.
+  for (const seconds of [10, 60]) await cluster.pass(seconds)
   broker.handlers.link.drop(broker.fake.open)
   broker.handlers.thaw()
   cluster.isUnlisted = true

@@ -173,7 +173,7 @@ it('repeats a lost request beside a blocked one', async () => {
 })
 
 it.each([
-  ['a broker', true, 1],
+  ['a broker', true, 2],
   ['a proxy, however often', false, 3],
 ])('repeats during a symptom after the restart of %s, which stayed listed', async (_, isFree, maxHeld) => {
   const { cluster, broker, handlers, fake, send, isRead } = await scene()
@@ -204,4 +204,16 @@ it('lets check hold two handlers, and repeat nothing', async () => {
   for (const call of [offsets, logDirs, callOf('ListGroups'), callOf('DescribeConfigs')]) await send(call)
   for (const seconds of [10, 300]) await cluster.pass(seconds)
   expect(handlers.maxHeld).toBe(2)
+})
+
+it.each([
+  ['at once', 1, true],
+  ['a minute later', 60, false],
+])('repeats one of three lost requests if the exporter is paused %s: %i s, %s', async (_, seconds, isRepeated) => {
+  const { cluster, lose, isRead } = await scene()
+  for (const call of [logDirs, callOf('ListGroups'), offsets]) await lose(call)
+  await cluster.pass(seconds)
+  cluster.stalledMs += 40_000
+  for (const step of [40, 2]) await cluster.pass(step)
+  expect(await isRead(offsets)).toBe(isRepeated)
 })

@@ -1,0 +1,219 @@
+/**
+ * Decides what a lane of a broker's gate may do now. `decide` is pure, and the gate acts on its result. See
+ * contributing/decisions/0032. Times are in `mono` ms.
+ */
+import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
+import type { ApiName } from '../api.ts'
+import { lanes, type LaneName } from './requests.ts'
+import { dayMs, maxUnanswered, repeatPauseMs } from './schedule.ts'
+import { hasSymptom, type Symptoms } from './symptoms.ts'
+
+export interface LaneState {
+  readonly name: LaneName
+  /** The request that the broker is handling. `closedAt` is set once its connection has closed. */
+  readonly unanswered:
+    { readonly api: ApiName; readonly since: number; readonly closedAt?: number | undefined } | undefined
+  /** Whether that request has missed its deadline, so that it may be blocked or lost. */
+  readonly isTaken: boolean
+  /** Whether a part of its response has arrived. */
+  readonly isReceiving: boolean
+  /** When each unanswered repeat of that request was sent. */
+  readonly repeatedAt: readonly number[]
+  readonly abandonedFetches: number
+  readonly answeredAt: number | undefined
+  /** Since when the lane's queue has waited for one of the three handlers. */
+  readonly queuedSince: number | undefined
+  /** How long a response is expected to take, in ms. */
+  readonly responseMs: number
+}
+
+export interface GateState {
+  /** The lanes whose requests hold a request handler. */
+  readonly lanes: readonly LaneState[]
+  /** Undefined without fresh metadata. */
+  readonly symptoms: Symptoms | undefined
+  readonly areProbesFailing: boolean
+  /** `check` repeats nothing, and holds one handler less. */
+  readonly isOneShot: boolean
+  /** Whether the broker writes ISR changes to ZooKeeper itself, as before Kafka 2.7. */
+  readonly writesIsrItself: boolean
+  /** Whether any broker of the cluster leaves a request for topics unanswered. */
+  readonly isMetadataPending: boolean
+  /** When the broker last showed a symptom. */
+  readonly symptomAt: number
+  /** When a probe last failed together with a request. */
+  readonly interruptedAt: number
+  /** The end of an event that loses the requests under way: a pause of the exporter, or what looks like a reboot. */
+  readonly lossEndedAt: number
+  /** When the broker came back from what looks like a restart. */
+  readonly restartedAt: number
+  /** When any broker last stopped waiting for ZooKeeper. */
+  readonly zookeeperRecoveredAt: number
+  /** When the lane `records` last abandoned a Fetch. */
+  readonly recordsAbandonedAt: number
+}
+
+/** `abandon` frees the lane of a Fetch, which is never repeated. A request that is withheld as `busy` stays queued. */
+export type Decision =
+  | { readonly action: 'send'; readonly reason: 'free' | 'spared' | 'topology' }
+  | {
+      readonly action: 'repeat'
+      readonly reason: 'first' | 'second' | 'daily' | 'recovered' | 'symptom_ended' | 'loss'
+    }
+  | { readonly action: 'abandon'; readonly reason: 'fetch' }
+  | { readonly action: 'withhold'; readonly reason: WithholdReason }
+
+type WithholdReason =
+  | 'busy'
+  | 'limit'
+  | 'related_lane'
+  | 'risky_fetch'
+  | 'likely_to_block'
+  | 'one_shot'
+  | 'probes_fail'
+  | 'receiving'
+  | 'other_lane_first'
+  | 'symptom'
+  | 'not_due'
+
+/** After a pause or a thaw, the response comes by itself within this time. */
+const graceMs = 2_000
+/** A response this long after the blocked requests were sent shows that their fault has spared the lane. */
+const sparedAfterMs = 3_000
+
+const withhold = (reason: WithholdReason): Decision => ({ action: 'withhold', reason })
+
+/**
+ * For a taken lane, decides about its unanswered request. For any other lane, decides about a new request.
+ * `isFirstRisk`: the process has just started, and the new request would be the lane's first that can wait for a lock.
+ */
+export function decide(gate: GateState, lane: LaneState, now: number, isFirstRisk = false): Decision {
+  const request = lane.isTaken ? lane.unanswered : undefined
+  if (request === undefined) return decideNew(gate, lane, isFirstRisk)
+  if (gate.isOneShot) return withhold('one_shot')
+  if (gate.areProbesFailing) return withhold('probes_fail')
+  if (now - Math.max(gate.interruptedAt, gate.lossEndedAt) < graceMs) return withhold('not_due')
+  if (request.api === 'Fetch') return decideFetch(gate, lane, request.since, now)
+  if (lane.isReceiving) return withhold('receiving')
+  if (lane !== nextToRepeat(gate)) return withhold('other_lane_first')
+  if (now - request.since < repeatPauseMs(0, lane.responseMs)) return withhold('not_due')
+  return decideRepeat(gate, lane, request, now)
+}
+
+function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Decision {
+  const { holdsHandler, blocksWith } = lanes[lane.name]
+  if (!holdsHandler) return { action: 'send', reason: 'free' }
+  const taken = gate.lanes.filter(({ isTaken }) => isTaken)
+  if (taken.some(({ name }) => blocksWith?.includes(name))) return withhold('related_lane')
+  // A Fetch can block a network thread, and with it the clients that share that thread.
+  if (lane.name === 'records' && (taken.length > 0 || !looksHealthy(gate))) return withhold('risky_fetch')
+  if (isFirstRisk && isLikelyToBlock(gate, lane.name)) return withhold('likely_to_block')
+
+  const limit = gate.isOneShot ? maxUnanswered - 1 : maxUnanswered
+  const held = countHeld(gate, isUnderWay, lane)
+  const overdue = countHeld(gate, ({ isTaken }) => isTaken, lane)
+  // Lanes get a free handler in the order in which they began to wait, so that a busy lane starves no other.
+  const isAhead = ({ queuedSince = Infinity }: LaneState): boolean => queuedSince < (lane.queuedSince ?? Infinity)
+  if (countHeld(gate, (other) => isUnderWay(other) || isAhead(other), lane) < limit)
+    return { action: 'send', reason: 'free' }
+  if (overdue < limit) return withhold('busy')
+  if (gate.isOneShot) return withhold('limit')
+
+  // Every verdict needs the topology. So one broker of the cluster at a time is asked for it beyond the limit.
+  const isForTopology = lane.name === 'metadata' && (!gate.isMetadataPending || isUnderWay(lane))
+  // Without this exception, one slow disk and its repeats would hide the offsets of a healthy broker for a day.
+  const isSpared = ({ unanswered }: LaneState): boolean =>
+    (lane.answeredAt ?? -Infinity) >= (unanswered?.since ?? 0) + sparedAfterMs
+  if (!isForTopology && !(looksHealthy(gate) && taken.every(isSpared))) return withhold('limit')
+  return held > overdue ? withhold('busy') : { action: 'send', reason: isForTopology ? 'topology' : 'spared' }
+}
+
+/** Follows the table in schedule.ts. */
+function decideRepeat(
+  gate: GateState,
+  lane: LaneState,
+  { since, closedAt = Infinity }: NonNullable<LaneState['unanswered']>,
+  now: number,
+): Decision {
+  const repeats = gate.lanes.flatMap(({ repeatedAt }) => repeatedAt)
+  const lastAt = repeats.length === 0 ? since : Math.max(...repeats)
+  const held = countHeld(gate)
+  const [hasRoom, mayTakeFourth] = [held < maxUnanswered, held <= maxUnanswered]
+
+  // A symptom holds back none of these three.
+  if (repeats.length === 0 && hasRoom) return { action: 'repeat', reason: 'first' }
+  if (gate.lossEndedAt > lastAt && mayTakeFourth) return { action: 'repeat', reason: 'loss' }
+  // The replicas of a restarted broker are behind, and only the offsets lane can show that they advance.
+  if (gate.restartedAt > Math.max(since, lastAt) && hasRoom) return { action: 'repeat', reason: 'recovered' }
+  if (showsSymptom(gate, now)) return withhold('symptom')
+
+  // Many exporters cannot reach ZooKeeper, so only another broker shows them that it is back.
+  const isZookeeperBack = lane.name === 'zookeeper' && gate.zookeeperRecoveredAt > Math.max(closedAt, lastAt)
+  if ((gate.restartedAt > lastAt || isZookeeperBack) && mayTakeFourth) return { action: 'repeat', reason: 'recovered' }
+  if (Math.max(gate.symptomAt, gate.interruptedAt) >= lastAt && repeats.length < 2 && mayTakeFourth)
+    return { action: 'repeat', reason: 'symptom_ended' }
+  if (now - lastAt >= dayMs) return { action: 'repeat', reason: 'daily' }
+  if (!hasRoom) return withhold('limit')
+  return now - lastAt >= repeatPauseMs(repeats.length) ? { action: 'repeat', reason: 'second' } : withhold('not_due')
+}
+
+/**
+ * The canary reads only what it has just written. Another Fetch may read any segment, and a response about one proves
+ * nothing about the others, so its pauses are longer.
+ */
+function decideFetch(gate: GateState, lane: LaneState, since: number, now: number): Decision {
+  if (gate.symptoms === undefined || showsSymptom(gate, now)) return withhold('symptom')
+  const recordsPauseMs = since - gate.recordsAbandonedAt < dayMs ? dayMs : repeatPauseMs(1)
+  const pauseMs = lane.name === 'records' ? recordsPauseMs : repeatPauseMs(lane.abandonedFetches, lane.responseMs)
+  const isDue = now - since >= (countHeld(gate) < maxUnanswered ? pauseMs : dayMs)
+  return isDue ? { action: 'abandon', reason: 'fetch' } : withhold('not_due')
+}
+
+/**
+ * The handlers that the selected lanes may hold, plus all repeats and abandoned requests. Lanes of one name count once,
+ * because they lead to different brokers behind a proxy.
+ */
+export function countHeld(
+  gate: Pick<GateState, 'lanes'>,
+  isCounted: (lane: LaneState) => boolean = isUnderWay,
+  except?: LaneState,
+): number {
+  const names = new Set<LaneName>()
+  let earlier = 0
+  for (const lane of gate.lanes) {
+    if (lane.name !== except?.name && isCounted(lane)) names.add(lane.name)
+    earlier += lane.repeatedAt.length + lane.abandonedFetches
+  }
+  return names.size + earlier
+}
+
+/** Whether a request has waited long enough to be reported. Quicker responses are not worth a new fact. */
+export function isReportable(sentAt: number, { responseMs }: LaneState, now: number): boolean {
+  return now - sentAt >= responseDeadlineMs(3_000, responseMs)
+}
+
+/** After the offsets lane, the others take turns, so that a blocked request cannot starve a lost one. */
+function nextToRepeat(gate: GateState): LaneState | undefined {
+  const rankOf = ({ name, repeatedAt }: LaneState): number => (name === 'offsets' ? -1 : repeatedAt.length)
+  return gate.lanes
+    .filter(({ isTaken, isReceiving, unanswered }) => isTaken && !isReceiving && unanswered?.api !== 'Fetch')
+    .sort((a, b) => rankOf(a) - rankOf(b))[0]
+}
+
+function isUnderWay({ unanswered }: LaneState): boolean {
+  return unanswered !== undefined
+}
+
+function looksHealthy({ symptoms }: GateState): boolean {
+  return symptoms !== undefined && !hasSymptom(symptoms)
+}
+
+/** Readings that the exporter lacks are no symptom. */
+function showsSymptom({ symptoms, symptomAt }: GateState, now: number): boolean {
+  return (symptoms !== undefined && hasSymptom(symptoms)) || now - symptomAt < graceMs
+}
+
+function isLikelyToBlock(gate: GateState, name: LaneName): boolean {
+  if (name === 'disk') return gate.symptoms?.isOutOfSync !== false
+  return name === 'offsets' && gate.writesIsrItself && gate.symptoms?.mayWaitToShrinkIsr === true
+}

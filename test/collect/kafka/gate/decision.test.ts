@@ -1,0 +1,98 @@
+import { expect, it } from 'vitest'
+import { decide, type GateState, type LaneState } from '../../../../src/collect/kafka/gate/decision.ts'
+import type { LaneName } from '../../../../src/collect/kafka/gate/requests.ts'
+import { noSymptoms } from '../../../../src/collect/kafka/gate/symptoms.ts'
+
+const day = 86_400
+const healthy: Omit<GateState, 'lanes'> = {
+  symptoms: noSymptoms,
+  areProbesFailing: false,
+  isOneShot: false,
+  writesIsrItself: false,
+  isMetadataPending: false,
+  symptomAt: -Infinity,
+  interruptedAt: -Infinity,
+  lossEndedAt: -Infinity,
+  restartedAt: -Infinity,
+  zookeeperRecoveredAt: -Infinity,
+  recordsAbandonedAt: -Infinity,
+}
+const sick = { symptoms: { ...noSymptoms, isOutOfSync: true } }
+
+function idle(name: LaneName, rest: Partial<LaneState> = {}): LaneState {
+  const unused = { unanswered: undefined, answeredAt: undefined, queuedSince: undefined }
+  return {
+    name,
+    ...unused,
+    isTaken: false,
+    isReceiving: false,
+    repeatedAt: [],
+    abandonedFetches: 0,
+    responseMs: 0,
+    ...rest,
+  }
+}
+
+/** Every request was sent at the time 0. */
+const busy = (name: LaneName, rest: Partial<LaneState> = {}) =>
+  idle(name, { unanswered: { api: name === 'records' ? 'Fetch' : 'ListOffsets', since: 0 }, ...rest })
+const taken = (name: LaneName, rest: Partial<LaneState> = {}) => busy(name, { isTaken: true, ...rest })
+
+const [offsets, metadata, lost] = [idle('offsets'), idle('metadata'), taken('offsets')]
+const once = taken('offsets', { repeatedAt: [10_000] })
+const twice = taken('offsets', { repeatedAt: [10_000, 310_000] })
+const twoBusy = [busy('groups'), busy('disk')]
+const twoTaken = [taken('groups'), taken('disk')]
+const threeTaken = [...twoTaken, taken('configs')]
+const spared = idle('offsets', { answeredAt: 3_000 })
+
+/** The decision is about the first lane. */
+type Row = readonly [string, readonly [LaneState, ...LaneState[]], Partial<GateState>, seconds: number, string]
+
+// prettier-ignore
+const rows: readonly Row[] = [
+  ['beside two requests', [offsets, ...twoBusy], sick, 1, 'send free'],
+  ['beside three requests', [offsets, ...twoBusy, busy('configs')], {}, 1, 'withhold busy'],
+  ['behind a lane that waits', [offsets, ...twoBusy, idle('configs', { queuedSince: 0 })], {}, 1, 'withhold busy'],
+  ['ahead of a lane that waits', [idle('configs', { queuedSince: 0 }), ...twoBusy, idle('offsets', { queuedSince: 1 })], {}, 1, 'send free'],
+  ['beside three taken lanes', [offsets, ...threeTaken], {}, 5, 'withhold limit'],
+  ['a spared lane', [spared, ...threeTaken], {}, 5, 'send spared'],
+  ['a spared lane, with a symptom', [spared, ...threeTaken], sick, 5, 'withhold limit'],
+  ['a spared lane beside another', [spared, ...threeTaken, busy('canary')], {}, 5, 'withhold busy'],
+  ['metadata beside three taken lanes', [metadata, ...threeTaken], sick, 5, 'send topology'],
+  ['the same while another broker owes metadata', [metadata, ...threeTaken], { isMetadataPending: true }, 5, 'withhold limit'],
+  ['check beside two taken lanes', [metadata, ...twoTaken], { isOneShot: true }, 5, 'withhold limit'],
+  ['a forwarded request', [idle('quorum'), ...threeTaken], sick, 5, 'send free'],
+  ['the disk while offsets are blocked', [idle('disk'), lost], {}, 5, 'withhold related_lane'],
+  ['a Fetch with a symptom', [idle('records')], sick, 5, 'withhold risky_fetch'],
+
+  ['an early repeat', [lost], {}, 9.9, 'withhold not_due'],
+  ['the first repeat', [lost], {}, 10, 'repeat first'],
+  ['the first repeat, with a symptom', [lost], sick, 10, 'repeat first'],
+  ['an early repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 29.9, 'withhold not_due'],
+  ['the first repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 30, 'repeat first'],
+  ['a repeat by check', [lost], { isOneShot: true }, day, 'withhold one_shot'],
+  ['a repeat while probes fail', [lost], { areProbesFailing: true }, day, 'withhold probes_fail'],
+  ['a repeat while the response arrives', [taken('metadata', { isReceiving: true })], {}, 20, 'withhold receiving'],
+  ['a repeat before that of the offsets', [taken('groups'), lost], {}, 10, 'withhold other_lane_first'],
+  ['an early second repeat', [once], {}, 309, 'withhold not_due'],
+  ['the second repeat', [once], {}, 310, 'repeat second'],
+  ['the second repeat, without metadata', [once], { symptoms: undefined }, 310, 'repeat second'],
+  ['the second repeat, with a symptom', [once], sick, day, 'withhold symptom'],
+  ['the second repeat, after a symptom', [once], { symptomAt: 20_000 }, 22, 'repeat symptom_ended'],
+  ['the second repeat, after a restart', [once], { ...sick, restartedAt: 20_000 }, 22, 'repeat recovered'],
+  ['the third repeat, after a symptom', [twice], { symptomAt: 400_000 }, 410, 'withhold limit'],
+  ['the third repeat', [twice], {}, day + 310, 'repeat daily'],
+  ['a fourth request', [lost, ...twoTaken], {}, day - 1, 'withhold limit'],
+  ['a fourth request, after a symptom', [lost, ...twoTaken], { symptomAt: 20_000 }, 22, 'repeat symptom_ended'],
+  ['a fourth request, after our pause', [lost, ...twoTaken], { ...sick, lossEndedAt: 40_000 }, 42, 'repeat loss'],
+  ['a fifth request, after our pause', [once, ...twoTaken], { lossEndedAt: 40_000 }, 42, 'withhold limit'],
+  ['a recent Fetch', [taken('records')], {}, 299, 'withhold not_due'],
+  ['an old Fetch', [taken('records')], {}, 300, 'abandon fetch'],
+  ['an old Fetch, with a symptom', [taken('records')], sick, 300, 'withhold symptom'],
+]
+
+it.each(rows)('%s', (_, lanes, state, seconds, expected) => {
+  const { action, reason } = decide({ ...healthy, ...state, lanes }, lanes[0], seconds * 1_000)
+  expect(`${action} ${reason}`).toBe(expected)
+})
