@@ -6,6 +6,7 @@ import type { Config, ClientTls, Credential, TokenSource } from '../config/confi
 import { readSmallFile, readText } from '../config/input/read-file.ts'
 import { isInvalid } from '../config/values/invalid.ts'
 import { awsTokenProvider } from '../collect/kafka/aws-iam.ts'
+import { SlowSteps } from '../collect/kafka/slow-steps.ts'
 import { ConnectionLimiter } from '../collect/kafka/connection-limiter.ts'
 import type { ConnectionOptions, Authenticator } from '../collect/kafka/connection.ts'
 import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
@@ -332,13 +333,11 @@ export function kafkaAccess(
   // With AWS IAM, brokers limit the rate of new connections. With the mechanism `awsiam`, the limiter applies that
   // limit from the start. With generic OAUTHBEARER, it applies the limit only after a broker rejects a connection.
   const limiter = sasl && new ConnectionLimiter({ isLimitKnown: sasl.mechanism === 'awsiam' })
-  // A broker checks SCRAM in its memory, but may pass a PLAIN password on to LDAP or an OAuth server.
-  const isLoginCostly = ['plain', 'gssapi', 'oauthbearer', 'awsiam'].includes(sasl?.mechanism ?? '')
   return {
     clientId,
     tls: options,
     authenticator: sasl && authenticatorOf(sasl, options, tickets),
-    isLoginCostly,
+    slowTls: options && new SlowSteps(),
     limiter,
   }
 }

@@ -14,13 +14,9 @@ export const longTimeoutMs = 20_000
 export class EventLog {
   readonly sent: string[] = []
   readonly closed: Failure[] = []
-  late = 0
   readonly events = {
     sent: (api: string) => void this.sent.push(api),
     closed: (failure: Failure) => void this.closed.push(failure),
-    late: () => {
-      this.late++
-    },
   }
 }
 

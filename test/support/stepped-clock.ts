@@ -45,3 +45,19 @@ export function useFastClock(stepMs = 20, { hasRealDate = false } = {}): void {
     vi.useRealTimers()
   })
 }
+
+/** Advances a fake clock, and lets the sockets work between its steps. */
+export async function pass(ms: number, stepMs = 50): Promise<void> {
+  for (let passed = 0; passed < ms; passed += stepMs) {
+    vi.advanceTimersByTime(stepMs)
+    for (let i = 0; i < 10; i++) await new Promise(setImmediate)
+  }
+}
+
+/** Advances a fake clock until `work` is done. */
+export async function finished<T>(work: Promise<T>, stepMs = 10): Promise<T> {
+  const progress = { isDone: false }
+  void work.finally(() => (progress.isDone = true))
+  while (!progress.isDone) await pass(stepMs, stepMs)
+  return work
+}

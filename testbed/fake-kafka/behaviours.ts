@@ -3,7 +3,7 @@
  */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { Writer } from '../../src/collect/net/writer.ts'
-import type { ReceivedRequest, Behaviour } from './broker.ts'
+import { answer, type ReceivedRequest, type Behaviour } from './broker.ts'
 import { frameOf } from './protocol/replies.ts'
 
 export const silent: Behaviour = () => undefined
@@ -109,5 +109,27 @@ export class Held {
   releaseBackwards(): void {
     this.#kept.reverse()
     this.release()
+  }
+}
+
+/**
+ * Answers each SaslAuthenticate after `delayMs`, and the requests behind it in order, as Kafka does. Use it as `every`.
+ * `onLogin` gets the number of unanswered logins.
+ */
+export function slowLogins(delayMs: number, onLogin?: (count: number) => void): (request: ReceivedRequest) => void {
+  const waiting = new Map<number, ReceivedRequest[]>()
+  return (request) => {
+    const queue = waiting.get(request.connection)
+    if (queue !== undefined) queue.push(request)
+    else if (request.api !== 'SaslAuthenticate') answer(request)
+    else {
+      const requests = [request]
+      waiting.set(request.connection, requests)
+      onLogin?.(waiting.size)
+      setTimeout(() => {
+        waiting.delete(request.connection)
+        requests.forEach(answer)
+      }, delayMs)
+    }
   }
 }

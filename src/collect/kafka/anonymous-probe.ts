@@ -1,4 +1,4 @@
-/** Probes a broker while its logins are withheld. A broker responds to ApiVersions before the authentication. */
+/** Tests a broker while its logins are withheld. A broker responds to ApiVersions before the authentication. */
 import { loginWithheld } from '../../model/facts/throttling.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import type { Failure, Result } from '../../model/helpers/result.ts'
@@ -8,6 +8,8 @@ import { Connection, type ConnectionOptions } from './connection.ts'
 /** A broker assigns new connections to its network threads in turn, and our logins may block two of them. */
 const maxAttempts = 3
 const nextAttemptMs = 50
+/** Enough to meet each of the default three network threads, even if clients connect in between. */
+const connectionsForAllThreads = 8
 
 interface Setup {
   readonly connection: ConnectionOptions
@@ -15,14 +17,25 @@ interface Setup {
   readonly sent: (api: string) => void
 }
 
-/** Returns why the broker cannot be read: the withheld login if the broker responds, and otherwise its own failure. */
-export async function probeAnonymously(address: Address, { connection, deadlineMs, sent }: Setup): Promise<Failure> {
+async function greet(address: Address, { connection, deadlineMs, sent }: Setup): Promise<Result<Connection>> {
   const options = { ...connection, authenticator: undefined, limiter: undefined }
+  const opened = await Connection.open(address, options, { sent }, deadlineMs)
+  if (opened.ok) opened.value.destroy()
+  return opened
+}
+
+/** Whether no network thread of the broker seems to be blocked. */
+export async function doAllThreadsRespond(address: Address, setup: Setup): Promise<boolean> {
+  const greetings = await Promise.all(Array.from({ length: connectionsForAllThreads }, () => greet(address, setup)))
+  return greetings.every(({ ok }) => ok)
+}
+
+/** Returns why the broker cannot be read: the withheld login if the broker responds, and otherwise its own failure. */
+export async function probeAnonymously(address: Address, setup: Setup): Promise<Failure> {
   const failures: Failure[] = []
   const attempt = async (): Promise<Result<Connection>> => {
-    const opened = await Connection.open(address, options, { sent }, deadlineMs)
-    if (opened.ok) opened.value.destroy()
-    else failures.push(opened.failure)
+    const opened = await greet(address, setup)
+    if (!opened.ok) failures.push(opened.failure)
     return opened
   }
   const attempts = Array.from({ length: maxAttempts }, () => address)

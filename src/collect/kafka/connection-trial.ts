@@ -5,7 +5,8 @@
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { failed, isRejection, type Failure } from '../../model/helpers/result.ts'
-import { isThrottled } from '../../model/facts/throttling.ts'
+import { isLoginWithheld, isThrottled } from '../../model/facts/throttling.ts'
+import { doAllThreadsRespond } from './anonymous-probe.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 
 export interface TrialSetup {
@@ -23,12 +24,10 @@ const failuresToReport = 3
 const confirmAfterMs = 5_000
 /** Each attempt stays in the accept backlog of a broker that takes no connections. */
 const whileFailingMs = 20_000
-/** Such an authentication costs a line in the broker's log, or a network thread's wait for the identity provider. */
-const costlyLoginIntervalMs = 600_000
 /** Clients wait longer for a new connection than the probe waits for a response. */
 const deadlineFactor = 3
 
-const loginsHang = failed('hung', 'no answer to SaslAuthenticate, several times in a row').failure
+const loginsHang = failed('hung', 'no answer to SaslAuthenticate').failure
 
 export class ConnectionTrial {
   /** Why new connections fail, once that is confirmed. */
@@ -37,39 +36,53 @@ export class ConnectionTrial {
   readonly #setup: TrialSetup
   #failures = 0
   #dueAt: number
-  #authenticatedAt: number
 
   /** Create it when a new connection has just worked. */
   constructor(address: Address, setup: TrialSetup) {
     this.#address = address
     this.#setup = setup
-    this.#authenticatedAt = setup.clock().mono
-    this.#dueAt = this.#authenticatedAt + intervalMs
+    this.#dueAt = setup.clock().mono + intervalMs
   }
 
   async runIfDue(): Promise<void> {
-    const { clock, connection, deadlineMs, sent } = this.#setup
+    const { clock, connection, sent } = this.#setup
     const startedAt = clock().mono
     if (startedAt < this.#dueAt) return
     this.#dueAt = Infinity
-    const doLoginsHang = connection.logins?.keepsTimingOut(this.#address) === true
-    const authenticates =
-      doLoginsHang || connection.isLoginCostly !== true || startedAt - this.#authenticatedAt >= costlyLoginIntervalMs
-    const options = authenticates ? connection : { ...connection, authenticator: undefined }
-    const opened = await Connection.open(this.#address, options, { sent }, deadlineMs() * deadlineFactor)
+    const deadlineMs = this.#setup.deadlineMs() * deadlineFactor
+    const { logins } = connection
+    await logins?.checkIfLost(this.#address, () => doAllThreadsRespond(this.#address, { connection, deadlineMs, sent }))
+    // A late TLS handshake shows a slow listener that works, so the count begins again.
+    const opened = await Connection.open(
+      this.#address,
+      connection,
+      { sent, securedLate: () => this.#passed() },
+      deadlineMs,
+    )
     if (opened.ok) {
       opened.value.destroy()
-      this.failure = undefined
-      this.#failures = 0
-      if (authenticates) this.#authenticatedAt = startedAt
-    } else if (!isThrottled(opened.failure)) {
-      this.#setup.failed(opened.failure)
-      if (++this.#failures >= failuresToReport) this.failure = opened.failure
-    } else if (doLoginsHang) {
-      // The trial's own login was withheld, but the earlier ones show what a new client meets.
-      if (++this.#failures >= failuresToReport) this.failure = loginsHang
+      this.#passed()
+    } else {
+      this.#noteFailure(opened.failure)
     }
-    this.#dueAt = startedAt + this.#pauseMs
+    // A withheld login has cost the broker nothing, and has tested nothing.
+    const isUntested = !opened.ok && isLoginWithheld(opened.failure)
+    this.#dueAt = startedAt + (isUntested ? confirmAfterMs : this.#pauseMs)
+  }
+
+  #passed(): void {
+    this.failure = undefined
+    this.#failures = 0
+  }
+
+  #noteFailure(failure: Failure): void {
+    if (!isThrottled(failure)) {
+      this.#setup.failed(failure)
+      if (++this.#failures >= failuresToReport) this.failure = failure
+    }
+    // No further logins can confirm a hang, because they are withheld. Any connection's login shows what a client meets.
+    const isUnanswered = failure.reason === 'hung' || isLoginWithheld(failure)
+    if (isUnanswered && this.#setup.connection.logins?.areHanging(this.#address) === true) this.failure = loginsHang
   }
 
   get #pauseMs(): number {

@@ -8,11 +8,12 @@
 import type net from 'node:net'
 import type tls from 'node:tls'
 import { loginWithheld } from '../../model/facts/throttling.ts'
+import { maxResponseDeadlineMs, responseDeadlineMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { isLoopback } from '../../model/helpers/host.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { blameOwnCertificate } from '../net/certificate-chain.ts'
-import { unblockedNow } from '../net/deadline.ts'
+import { deadline, unblockedNow } from '../net/deadline.ts'
 import { frameLimit, Framer, type FrameBudget } from '../net/framer.ts'
 import { RequestConnection } from '../net/request-connection.ts'
 import { openSocket } from '../net/socket.ts'
@@ -20,17 +21,30 @@ import { apiKeys, type ApiName, type ApiVersions, type Call } from './api.ts'
 import { apiVersionsCall, negotiateVersions } from './api-versions.ts'
 import type { ConnectionLimiter } from './connection-limiter.ts'
 import type { LoginPermit, Logins } from './logins.ts'
+import type { SlowSteps } from './slow-steps.ts'
 import { Writer } from '../net/writer.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
 
+/** A SaslAuthenticate request. */
+export interface LoginCall<T> extends Call<T> {
+  /** Whether it is the mechanism's only message. Otherwise a ping behind it would break the exchange. */
+  readonly isOnlyMessage: boolean
+}
+
+/** A new connection, as a SASL mechanism sees it. */
+export interface LoginChannel extends Pick<Connection, 'request' | 'versions'> {
+  /** Waits for the response for as long as a client would. */
+  readonly login: <T>(call: LoginCall<T>) => Promise<Result<T>>
+}
+
 /**
- * Authenticates a new connection. `remainingMs` returns the timeout for the next request. The result is the SASL
- * session lifetime in ms (KIP-368), or undefined if the session does not expire.
+ * Authenticates a new connection. `deadlineMs` applies to each step. The result is the SASL session lifetime in ms
+ * (KIP-368), or undefined if the session does not expire.
  */
 export type Authenticator = (
-  connection: Pick<Connection, 'request' | 'versions'>,
+  channel: LoginChannel,
   target: Address,
-  remainingMs: () => number,
+  deadlineMs: number,
 ) => Promise<Result<number | undefined>>
 
 export interface ConnectionOptions {
@@ -38,8 +52,8 @@ export interface ConnectionOptions {
   /** Options for `tls.connect`, or undefined for plain TCP. */
   readonly tls: tls.ConnectionOptions | undefined
   readonly authenticator: Authenticator | undefined
-  /** Set if an authentication may involve another server, such as a directory or an identity provider. */
-  readonly isLoginCostly?: boolean
+  /** The slow TLS handshakes of all connections to one cluster. */
+  readonly slowTls?: SlowSteps | undefined
   /** Set if brokers may limit the rate of new connections. */
   readonly limiter?: ConnectionLimiter | undefined
   /** Shared by all connections to one cluster. */
@@ -57,21 +71,17 @@ export interface ConnectionEvents {
   readonly sent?: (api: ApiName) => void
   /** Called at most once, when the connection closes or fails without the exporter having closed it. */
   readonly closed?: (failure: Failure) => void
-  /** Called when a response arrives after its deadline, which shows that the broker is responding again. */
-  readonly late?: () => void
+  /** Called when a TLS handshake completes after its deadline. The next connection gets more time. */
+  readonly securedLate?: () => void
 }
 
 /** Waits for the responses to some APIs in place of the connection, whose deadline then does not apply to them. */
 export interface Waiter {
   readonly takes: (api: ApiName) => boolean
   readonly wait: (call: Call<unknown>, response: Promise<Result<Buffer>>) => Promise<Result<Buffer>>
+  /** Called when a login misses its deadline. The connection keeps waiting for it. */
+  readonly loginOverdue: (timeout: Result<never>) => void
 }
-
-/**
- * The time limit for the whole handshake. It is separate from the request deadline, because the handshake takes up to
- * five round trips, which together may exceed that deadline on a slow network.
- */
-const maxHandshakeMs = 10_000
 
 /** Some firewalls and load balancers silently drop connections that are idle for 30 s. */
 const maxIdleMs = 25_000
@@ -81,6 +91,8 @@ const keepAlive = 'keep-alive'
 
 /** A connection is replaced after this fraction of its SASL session lifetime. */
 const renewalFraction = 0.85
+/** After a slow login it is replaced sooner, so that the next login has time, but not before this fraction. */
+const minRenewalFraction = 0.5
 /**
  * A connection is used for at most this fraction of its SASL session lifetime, even if its replacement is still
  * authenticating. The rest of the lifetime lets a last request reach the broker before the session expires.
@@ -138,7 +150,13 @@ export class Connection extends RequestConnection {
     events: ConnectionEvents,
     deadlineMs: number,
   ): Promise<Result<Connection>> {
-    const socket = await openSocket(target, options.tls, deadlineMs)
+    const { slowTls } = options
+    const secured = (tookMs: number, isLate: boolean): void => {
+      slowTls?.note(target, tookMs)
+      if (isLate) events.securedLate?.()
+    }
+    const connectMs = slowTls?.deadlineMs(target, deadlineMs) ?? deadlineMs
+    const socket = await openSocket(target, options.tls, connectMs, slowTls && secured)
     if (!socket.ok && socket.failure.reason === 'refused') options.logins?.forgetOverdue(target)
     return socket.ok
       ? success(new Connection(socket.value, target, options, events))
@@ -169,37 +187,40 @@ export class Connection extends RequestConnection {
     return ready
   }
 
-  /** Negotiates the API versions and authenticates. `deadlineMs` applies to each round trip. */
-  async handshake(deadlineMs: number): Promise<Result<undefined>> {
-    const dueAt = unblockedNow() + deadlineMs
-    let until = unblockedNow() + Math.max(deadlineMs, maxHandshakeMs)
-    const remainingMs = (): number => Math.max(1, Math.min(deadlineMs, until - unblockedNow()))
-    const negotiated = await negotiateVersions((call) => this.request(call, remainingMs()))
+  /**
+   * Negotiates the API versions and authenticates. `usualMs` is the deadline for each round trip. It stretches if the
+   * first one is slow, and a login is awaited beyond it.
+   */
+  async handshake(usualMs: number): Promise<Result<undefined>> {
+    const startedAt = unblockedNow()
+    const negotiated = await negotiateVersions((call) => this.request(call, Math.max(1, usualMs)))
     // With TLS 1.3, the client's handshake ends before the server has checked its certificate.
     const versions = blameOwnCertificate(negotiated, this.#options.tls)
     if (!versions.ok) return versions
     this.versions = versions.value
     this.#negotiationResponseCount = this.#responseCount
-    const authenticatedAt = performance.now()
-    const request = async <T>(call: Call<T>, timeoutMs: number): Promise<Result<T>> => {
-      if (call.api !== 'SaslAuthenticate') return this.request(call, timeoutMs)
-      const queuedAt = unblockedNow()
-      const admitted = await this.#queueForLogin(dueAt, deadlineMs)
-      // The time in our own queue is not the broker's delay.
-      until += unblockedNow() - queuedAt
-      return admitted.ok ? this.#sendLogin(call, timeoutMs) : admitted
+    const deadlineMs = responseDeadlineMs(usualMs, unblockedNow() - startedAt)
+    // The broker's session begins no earlier than this.
+    let lastSentAt = performance.now()
+    const login = async <T>(call: LoginCall<T>): Promise<Result<T>> => {
+      const admitted = await this.#queueForLogin(startedAt + usualMs, deadlineMs)
+      lastSentAt = performance.now()
+      return admitted.ok ? this.#sendLogin(call, this.#login?.deadlineMs ?? deadlineMs) : admitted
     }
     const { authenticator, logins } = this.#options
-    const channel = { request, versions: this.versions }
-    const authenticated = (await authenticator?.(channel, this.#target, remainingMs)) ?? success(undefined)
+    const channel = { request: this.request.bind(this), versions: this.versions, login }
+    const authenticated = (await authenticator?.(channel, this.#target, deadlineMs)) ?? success(undefined)
     if (!authenticated.ok) return authenticated
     if (authenticator !== undefined) {
       logins?.forgetOverdue(this.#target)
       this.#keepAlive()
     }
     if (authenticated.value !== undefined) {
-      this.#renewAt = authenticatedAt + authenticated.value * renewalFraction
-      this.#expiresAt = authenticatedAt + authenticated.value * expiryFraction
+      const sessionMs = authenticated.value
+      const usableMs = sessionMs * expiryFraction
+      const renewalMs = Math.min(sessionMs * renewalFraction, usableMs - 2 * (unblockedNow() - startedAt))
+      this.#renewAt = lastSentAt + Math.max(renewalMs, sessionMs * minRenewalFraction)
+      this.#expiresAt = lastSentAt + usableMs
     }
     this.framer.limit = this.#options.maxFrameBytes ?? frameLimit
     this.framer.budget = this.#options.frameBudget
@@ -218,13 +239,19 @@ export class Connection extends RequestConnection {
     return { ok: false, failure: this.closure }
   }
 
-  async #sendLogin<T>(call: Call<T>, deadlineMs: number): Promise<Result<T>> {
-    const response = await this.request(call, deadlineMs)
-    if (this.#login !== undefined) {
-      this.#login.timedOut()
-      this.#keepAlive()
-    }
-    return response
+  async #sendLogin<T>(call: LoginCall<T>, deadlineMs: number): Promise<Result<T>> {
+    const timeout = (ms: number) => failed('hung', `no answer to ${call.api} within ${Math.round(ms)} ms`)
+    const response = this.request(call, Infinity)
+    const inTime = await deadline(response, deadlineMs)
+    if (inTime !== undefined) return inTime
+    this.#login?.timedOut()
+    this.waiter?.loginOverdue(timeout(deadlineMs))
+    if (call.isOnlyMessage && this.#login !== undefined) this.#keepAlive()
+    const late = await deadline(response, Math.max(0, maxResponseDeadlineMs - deadlineMs))
+    if (late !== undefined) return late
+    this.#hasTimedOut = true
+    if (!call.isOnlyMessage && this.#login !== undefined) this.#keepAlive()
+    return timeout(Math.max(deadlineMs, maxResponseDeadlineMs))
   }
 
   /**
@@ -232,6 +259,7 @@ export class Connection extends RequestConnection {
    * so a reaction shows that the login was lost. The pings also keep a proxy from closing the connection.
    */
   #keepAlive(): void {
+    clearTimeout(this.#keepAliveTimer)
     if (this.closed) return
     const leftMs = this.#login === undefined ? keepAliveMs - this.silentMs : 0
     const isIdle = leftMs <= 0 && this.pending.size === 0 && this.usable
@@ -309,9 +337,8 @@ export class Connection extends RequestConnection {
 
   protected onFrame(response: Buffer): void {
     this.#responseCount++
-    const request = this.settle(response.readInt32BE(0), response)
+    this.settle(response.readInt32BE(0), response)
     this.#login?.answered()
-    if (request?.isExpired === true && !this.#isAbandoned) this.#events.late?.()
   }
 
   protected closeHint(): string {

@@ -6,15 +6,18 @@
  *     unanswered logins   the next one is sent
  *     none                at once
  *     one                 after `providerTimeoutMs`, or once its connection has closed: it may have been lost
+ *                         after `maxResponseMs`, if no network thread is blocked: see `checkIfLost`
  *     two                 when one of them no longer counts
  *
  * A login counts until its connection has a response, another authentication succeeds, or the broker's port closes.
  * Without such evidence, it counts for `providerTimeoutMs` after its connection has closed, or else for `maxCountedMs`.
  */
 import { loginWithheld } from '../../model/facts/throttling.ts'
+import { maxResponseDeadlineMs, maxResponseMs } from '../../model/facts/response-times.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import { success, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
+import { SlowSteps } from './slow-steps.ts'
 
 /** Longer than a broker usually waits for its identity provider. Strimzi's default is 60 s. */
 const providerTimeoutMs = 90_000
@@ -24,7 +27,7 @@ const maxCountedMs = 3_600_000
 export interface Applicant {
   /** The queue's order, so that a probe does not wait behind sources that have more time. */
   readonly dueAt: number
-  /** How long it waits for each login ahead of it. On a slow link, the whole queue takes longer. */
+  /** The usual deadline for its own login, and for each one ahead of it. It stretches where logins are slow. */
   readonly deadlineMs: number
   /** Called when its login no longer counts. The connection must stay open until then. */
   readonly released: () => void
@@ -32,6 +35,8 @@ export interface Applicant {
 
 /** How a connection reports what became of its login. */
 export interface LoginPermit {
+  /** When to call `timedOut`, in ms from now. */
+  readonly deadlineMs: number
   answered(): void
   timedOut(): void
   disconnected(): void
@@ -43,9 +48,12 @@ interface Login {
   readonly released: () => void
   state: 'awaited' | 'overdue' | 'disconnected'
   countsUntil: number
+  /** What `checkIfLost` has found out about the broker's network threads. */
+  threads?: 'unknown' | 'free'
 }
 
 interface Waiter extends Applicant {
+  readonly target: Address
   readonly address: string
   readonly settle: (permit: Result<LoginPermit>) => void
 }
@@ -53,8 +61,9 @@ interface Waiter extends Applicant {
 export class Logins {
   readonly #unanswered = new Set<Login>()
   readonly #waiters = new Set<Waiter>()
-  /** Address -> the timeouts since its last successful authentication. */
+  /** Address -> the timeouts since it last answered a login within the time that a client waits. */
   readonly #timeouts = new Map<string, number>()
+  readonly #slow = new SlowSteps()
   readonly #isAlias: (address: string) => boolean
   #isClosed = false
 
@@ -68,20 +77,33 @@ export class Logins {
     return this.#isWithholding(addressText(target))
   }
 
-  /** Whether several logins in a row have timed out. A single one may have been lost. */
-  keepsTimingOut(target: Address): boolean {
-    return (this.#timeouts.get(addressText(target)) ?? 0) > 1
+  /** Whether a login is unanswered for longer than a client waits, or several in a row have timed out. */
+  areHanging(target: Address): boolean {
+    const address = addressText(target)
+    return this.#hangingAt(address) !== undefined || (this.#timeouts.get(address) ?? 0) > 1
+  }
+
+  /**
+   * A login that the network has lost looks like one that hangs, and must not raise an alert. If all network threads
+   * respond, the login blocks none of them, so a second one may find out at once. Each login is checked only once.
+   */
+  async checkIfLost(target: Address, doAllThreadsRespond: () => Promise<boolean>): Promise<void> {
+    const login = this.#hangingAt(addressText(target))
+    if (login === undefined || login.threads !== undefined) return
+    login.threads = 'unknown'
+    if (await doAllThreadsRespond()) login.threads = 'free'
   }
 
   async acquire(target: Address, applicant: Applicant): Promise<Result<LoginPermit>> {
     const address = addressText(target)
     let settle: Waiter['settle'] = () => undefined
     const settled = new Promise<Result<LoginPermit>>((resolve) => (settle = resolve))
-    const waiter = { ...applicant, address, settle }
+    const waiter = { ...applicant, target, address, settle }
     this.#waiters.add(waiter)
     this.#advance(address)
     while (this.#waiters.has(waiter)) {
-      const leftMs = (this.#awaitedAt(address)?.sentAt ?? -Infinity) + applicant.deadlineMs - unblockedNow()
+      const deadlineMs = this.#slow.deadlineMs(target, applicant.deadlineMs)
+      const leftMs = (this.#awaitedAt(address)?.sentAt ?? -Infinity) + deadlineMs - unblockedNow()
       if (leftMs > 0) await deadline(settled, leftMs)
       else this.#settle(waiter, loginWithheld)
     }
@@ -110,7 +132,16 @@ export class Logins {
     // Logins through aliases must not make a healthy broker unreadable, so together they count as one of the two.
     const isAnyThroughAlias = overdue.some((login) => !own.includes(login) && this.#isAlias(login.address))
     if (own.length + Number(isAnyThroughAlias) >= 2) return true
-    return own.some(({ state, sentAt }) => state === 'overdue' && now - sentAt < providerTimeoutMs)
+    return own.some(
+      ({ state, sentAt, threads }) => state === 'overdue' && threads !== 'free' && now - sentAt < providerTimeoutMs,
+    )
+  }
+
+  #hangingAt(address: string): Login | undefined {
+    const sentBefore = unblockedNow() - maxResponseMs
+    return [...this.#unanswered].find(
+      (login) => login.address === address && login.state === 'overdue' && login.sentAt <= sentBefore,
+    )
   }
 
   #awaitedAt(address: string): Login | undefined {
@@ -127,16 +158,22 @@ export class Logins {
     }
   }
 
-  #permit({ address, released }: Waiter): LoginPermit {
+  #permit({ target, address, released, deadlineMs }: Waiter): LoginPermit {
     const sentAt = unblockedNow()
     const login: Login = { address, released, sentAt, state: 'awaited', countsUntil: sentAt + maxCountedMs }
     this.#unanswered.add(login)
-    const answered = (): void => {
+    const end = (): void => {
       this.#drop(login)
       this.#advance(address)
     }
     return {
-      answered,
+      deadlineMs: this.#slow.deadlineMs(target, deadlineMs),
+      answered: () => {
+        const tookMs = unblockedNow() - sentAt
+        this.#slow.note(target, tookMs)
+        if (tookMs <= maxResponseDeadlineMs) this.#timeouts.delete(address)
+        end()
+      },
       timedOut: () => {
         login.state = 'overdue'
         this.#timeouts.set(address, (this.#timeouts.get(address) ?? 0) + 1)
@@ -144,12 +181,13 @@ export class Logins {
       },
       disconnected: () => {
         // A prompt close is the broker's rejection or exit. A late one may be a proxy's timeout.
-        if (login.state === 'awaited') {
-          answered()
+        if (login.state === 'awaited' && unblockedNow() - sentAt <= deadlineMs) {
+          end()
           return
         }
         login.state = 'disconnected'
         login.countsUntil = unblockedNow() + providerTimeoutMs
+        this.#advance(address)
       },
     }
   }

@@ -15,11 +15,17 @@ const probeApis: ReadonlySet<ApiName> = new Set(['Metadata', 'DescribeCluster', 
 /** A network thread may answer these by itself, so a quick response says nothing about the request handlers. */
 const handshakeApis: ReadonlySet<ApiName> = new Set(['ApiVersions', 'SaslHandshake'])
 
-/** What to do about a request that has missed its deadline. `wasLate`: an earlier one on the connection did so too. */
-type OnOverdue = (timeout: ReturnType<typeof failed>, wasLate: boolean) => void
+/** What becomes of the requests on one connection. */
+interface WaitEvents {
+  readonly overdue: (timeout: Result<never>) => void
+  /** An overdue request of the handshake has got its response. */
+  readonly greetedLate: () => void
+}
 
 export class ProbeWaits {
   readonly #responseTime = new ResponseTime()
+  /** Until when a quota keeps the broker from reading a connection (KIP-219), on the clock of `unblockedNow`. */
+  readonly #mutedUntil = new WeakMap<Connection, number>()
   readonly #usualDeadlineMs: number
   readonly #measured: ((responseMs: number) => void) | undefined
 
@@ -44,28 +50,43 @@ export class ProbeWaits {
   }
 
   /** Takes over the waits for the connection's probe and handshake requests. */
-  watch(connection: Connection, onOverdue: OnOverdue): void {
-    let wasLate = false
-    let lastThrottleMs = 0
+  watch(connection: Connection, { overdue, greetedLate }: WaitEvents): void {
     const wait = async (call: Call<unknown>, response: Promise<Result<Buffer>>): Promise<Result<Buffer>> => {
-      const [sentAt, { deadlineMs }] = [unblockedNow(), this]
-      const isOverdue = (await deadline(response, deadlineMs)) === undefined
-      if (isOverdue) {
-        onOverdue(failed('hung', `no answer to ${call.api} within ${Math.round(deadlineMs)} ms`), wasLate)
+      const sentAt = unblockedNow()
+      const missedMs = await this.#missedDeadlineMs(response)
+      if (missedMs !== undefined) {
+        overdue(failed('hung', `no answer to ${call.api} within ${Math.round(missedMs)} ms`))
         // This wait only lets `unblockedNow` notice the exporter's own stalls.
         await deadline(response, maxResponseDeadlineMs)
       }
-      wasLate = isOverdue
       const frame = await response
       if (!frame.ok) return frame
-      // A quota delays the next request (KIP-219), or before Kafka 2.0 the response itself.
-      const throttleMs = throttleTimeMs(call, frame.value)
-      const tookMs = Math.max(0, unblockedNow() - sentAt - Math.max(throttleMs, lastThrottleMs))
-      lastThrottleMs = throttleMs
-      if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
-      this.#measured?.(this.responseMs)
+      this.#measure(connection, call, frame.value, sentAt)
+      if (missedMs !== undefined && handshakeApis.has(call.api)) greetedLate()
       return frame
     }
-    connection.waiter = { takes: (api) => probeApis.has(api) || handshakeApis.has(api), wait }
+    connection.waiter = { takes: (api) => probeApis.has(api) || handshakeApis.has(api), wait, loginOverdue: overdue }
+  }
+
+  /** Undefined if the response is in time. A late response on another connection stretches a running deadline too. */
+  async #missedDeadlineMs(response: Promise<unknown>): Promise<number | undefined> {
+    let waitedMs = 0
+    while (waitedMs < this.deadlineMs) {
+      const { deadlineMs } = this
+      if ((await deadline(response, deadlineMs - waitedMs)) !== undefined) return undefined
+      waitedMs = deadlineMs
+    }
+    return waitedMs
+  }
+
+  #measure(connection: Connection, call: Call<unknown>, frame: Buffer, sentAt: number): void {
+    const now = unblockedNow()
+    // A quota delays the next request, or before Kafka 2.0 the response itself.
+    const throttleMs = throttleTimeMs(call, frame)
+    const mutedMs = (this.#mutedUntil.get(connection) ?? sentAt) - sentAt
+    this.#mutedUntil.set(connection, now + throttleMs)
+    const tookMs = Math.max(0, now - sentAt - Math.max(throttleMs, mutedMs))
+    if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
+    this.#measured?.(this.responseMs)
   }
 }

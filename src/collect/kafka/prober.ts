@@ -4,7 +4,8 @@
  * - The address is up whenever a probe gets a response, also after its deadline.
  * - It is down as soon as the connection closes and a new connection fails.
  * - It is `hung` if requests time out on both the existing connection and a new one.
- * - It is unknown if it responds, but the login for a new connection is unanswered or withheld.
+ * - It is unknown if it responds, but the login for a new connection is unanswered or withheld, or if only
+ *   the handshake has had a late response so far.
  *
  * A connection whose SASL session is about to expire stays in use until its replacement has authenticated.
  */
@@ -17,6 +18,7 @@ import { Backoff } from '../net/backoff.ts'
 import { probeAnonymously } from './anonymous-probe.ts'
 import { ConnectionTrial } from './connection-trial.ts'
 import { closedByExporter, Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
+import { ProbeRenewal } from './probe-renewal.ts'
 import { ProbeWaits } from './probe-waits.ts'
 import { unauthenticatedFrameLimit } from '../net/framer.ts'
 
@@ -90,9 +92,7 @@ export class Prober<V> {
   readonly #waits: ProbeWaits
   /** Counts the successful probes. An attempt that one of them has overtaken must not mark the address as down. */
   #responseCount = 0
-  /** An authenticated connection that takes over at the next probe. */
-  #replacement: Connection | undefined
-  #isRenewing = false
+  readonly #renewal: ProbeRenewal
   #trial: ConnectionTrial | undefined
   /** Whether a probe has timed out on an established connection since the last response. */
   #hasProbeHung = false
@@ -121,6 +121,8 @@ export class Prober<V> {
     this.#setup = setup
     this.#backoff = new Backoff(setup.random)
     this.#waits = new ProbeWaits(setup.deadlineMs, setup.measured)
+    const open = () => Connection.open(address, this.#options(), this.#events(), this.#waits.deadlineMs)
+    this.#renewal = new ProbeRenewal({ clock: setup.clock, open, backoff: this.#backoff, failed: setup.failed })
   }
 
   /** The longest of the last three probes, in ms. */
@@ -147,7 +149,7 @@ export class Prober<V> {
     this.#closed = true
     this.#connection?.destroy()
     this.#closeOverdue()
-    this.#replacement?.destroy()
+    this.#renewal.close()
     this.#unauthenticated?.destroy()
   }
 
@@ -172,8 +174,7 @@ export class Prober<V> {
     if (this.#closed) return
     if (result.ok) {
       this.#markUp(result.value)
-      // Re-authentication runs in the background, so that it never delays a probe.
-      if (!connection.usable) void this.#renew()
+      if (!connection.usable) void this.#renewal.start()
       void this.#trial?.runIfDue()
       return
     }
@@ -265,38 +266,17 @@ export class Prober<V> {
     }
   }
 
-  /** Opens the replacement for a connection that still works. A failure here does not change the broker's state. */
-  async #renew(): Promise<void> {
-    const { clock } = this.#setup
-    const isUnderWay = this.#isRenewing || this.#replacement !== undefined
-    if (isUnderWay || this.#backoff.isWaiting(clock().mono)) return
-    this.#isRenewing = true
-    const opened = await Connection.open(this.#address, this.#options(), this.#events(), this.#waits.deadlineMs)
-    this.#isRenewing = false
-    if (!opened.ok) {
-      this.#backoff.failed(clock().mono)
-      if (!this.#closed) this.#setup.failed(opened.failure)
-    } else if (this.#closed) {
-      opened.value.destroy()
-    } else {
-      this.#backoff.reset()
-      this.#replacement = opened.value
-    }
-  }
-
   #useReplacement(): void {
-    const replacement = this.#replacement
-    this.#replacement = undefined
-    if (replacement?.working === true) {
-      this.#connection?.destroy()
-      this.#connection = replacement
-    } else {
-      replacement?.destroy()
-    }
+    const replacement = this.#renewal.take()
+    if (replacement === undefined) return
+    this.#connection?.destroy()
+    this.#connection = replacement
   }
 
   #options(): ConnectionOptions {
-    return { ...this.#setup.connection, maxFrameBytes }
+    // An earlier slow TLS handshake must not delay the news that a broker has stopped responding.
+    const isConfirmingHang = this.state?.up === true && this.#hasProbeHung
+    return { ...this.#setup.connection, maxFrameBytes, ...(isConfirmingHang && { slowTls: undefined }) }
   }
 
   /** The event handlers for a connection that is being opened now. */
@@ -305,7 +285,7 @@ export class Prober<V> {
     return {
       sent: this.#setup.sent,
       closed: () => this.#closedByPeer(openedAt),
-      late: () => this.#hungAddressReacted(),
+      securedLate: () => this.#markGreetingLate(),
     }
   }
 
@@ -320,10 +300,7 @@ export class Prober<V> {
    */
   async #attempt(connection: Connection, work: () => Promise<Result<V>>): Promise<Result<V>> {
     const result = await new Promise<Result<V>>((resolve, reject) => {
-      this.#waits.watch(connection, (timeout, wasLate) => {
-        if (wasLate) this.#markRespondingLate()
-        resolve(timeout)
-      })
+      this.#waits.watch(connection, { overdue: resolve, greetedLate: () => this.#markGreetingLate() })
       const finish = (outcome: Result<V>): void => {
         if (this.#overdue.has(connection)) this.#takeLate(connection, outcome)
         resolve(outcome)
@@ -339,23 +316,33 @@ export class Prober<V> {
   /** A late response makes its connection the current one again, and ends any newer attempt. */
   #takeLate(connection: Connection, result: Result<V>): void {
     if (!result.ok) {
-      // The server has responded, for example by rejecting the credentials. The next probe reports that.
-      if (result.failure.reason !== 'hung' && !connection.closed) this.#hungAddressReacted()
+      this.#takeLateFailure(connection, result.failure)
       return
     }
     this.#overdue.delete(connection)
     this.#connection?.destroy()
     this.#connection = connection
     this.#hasProbeHung = false
-    const wasDown = this.state?.up === false
+    const wasDown = this.state?.up !== true
     if (wasDown || this.#trial === undefined) this.#startTrials()
     this.#markUp(result.value)
     if (wasDown) this.#setup.alert()
   }
 
-  /** A new connection has had a late response, and waits for the next. So the address is unknown, and not hung. */
-  #markRespondingLate(): void {
-    if (!this.#isHung) return
+  /** A late rejection, as of a wrong password, is reported like a prompt one. `#closedByPeer` handles a reset. */
+  #takeLateFailure(connection: Connection, failure: Failure): void {
+    if (failure.reason === 'hung' || failure.reason === 'closed') return
+    this.#overdue.delete(connection)
+    connection.destroy()
+    this.#markDown(failure)
+  }
+
+  /**
+   * A new connection has had a late response, and its probe is still to come. So the address is unknown, and not hung.
+   * An address that has left a probe unanswered stays hung until it answers one.
+   */
+  #markGreetingLate(): void {
+    if (!this.#isHung || this.#hasProbeHung || this.#closed) return
     this.state = undefined
     this.#setup.changed()
   }
@@ -384,18 +371,13 @@ export class Prober<V> {
     if ([...this.#overdue.keys()].some(({ closed }) => closed)) {
       this.#closeOverdue()
       this.#wasReset = true
-      this.#hungAddressReacted()
+      this.#lastConnectAt = -Infinity
+      this.#hasChanged = true
+      this.#setup.alert()
     } else if (this.#probing === undefined && this.#setup.clock().mono - openedAt >= minConnectionAgeMs) {
       this.#hasChanged = true
       this.#setup.trigger()
     }
-  }
-
-  /** Called when a hung address responds or resets its connection. The next probe may then reconnect immediately. */
-  #hungAddressReacted(): void {
-    this.#lastConnectAt = -Infinity
-    this.#hasChanged = true
-    this.#setup.alert()
   }
 
   #markUp(view: V): void {

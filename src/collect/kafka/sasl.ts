@@ -38,20 +38,26 @@ export interface SaslOptions {
 /** The server chooses the SCRAM iteration count. A count above this limit would only tie up the exporter's CPU. */
 const maxScramIterations = 1_000_000
 
+/** Kerberos needs the most round trips, which is three. The limit ends an exchange that a server would never end. */
+const maxMessages = 8
+
 /** Amazon MSK's message for a connection above its rate limit. The error code is the same as for wrong credentials. */
 const rateLimitMessage = /too many connects/i
 
 /** Returns the function that authenticates each new connection with the configured mechanism. */
 export function saslAuthenticator(options: SaslOptions): Authenticator {
-  return async (connection, target, remainingMs) => {
-    const handshake = await connection.request(handshakeCall(options.mechanism), remainingMs())
+  return async (connection, target, deadlineMs) => {
+    const handshake = await connection.request(handshakeCall(options.mechanism), deadlineMs)
     if (!handshake.ok) return handshake
     // From v1 on, the broker reports the session lifetime (KIP-368).
     const version = commonVersion(connection.versions, 'SaslAuthenticate', 0, 1) ?? 0
+    const isOnlyMessage = options.mechanism === 'PLAIN' || options.mechanism === 'OAUTHBEARER'
+    let messageCount = 0
     let requestFailure: Failure | undefined
     let sessionMs = 0
     const send = async (body: Buffer): Promise<Buffer> => {
-      const response = await connection.request(authenticateCall(body, version), remainingMs())
+      if (++messageCount > maxMessages) throw new Error(`the SASL exchange takes over ${maxMessages} round trips`)
+      const response = await connection.login({ ...authenticateCall(body, version), isOnlyMessage })
       if (!response.ok) {
         requestFailure = response.failure
         throw new Error(response.failure.detail)
@@ -77,7 +83,7 @@ export function saslAuthenticator(options: SaslOptions): Authenticator {
     let isExporterSide: boolean | undefined
     const credentials = async <T>(what: string, get: () => Promise<T> | undefined): Promise<T> => {
       isExporterSide = true
-      const value = await deadline(Promise.resolve(get()), remainingMs())
+      const value = await deadline(Promise.resolve(get()), deadlineMs)
       if (value === undefined)
         throw new Error(`no ${what} in time: check whether the server that issues it is slow or down`)
       isExporterSide = false

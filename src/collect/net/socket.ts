@@ -3,6 +3,7 @@
  */
 import net from 'node:net'
 import tls from 'node:tls'
+import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import { failed, failedWith, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from './deadline.ts'
@@ -22,6 +23,9 @@ const keepAliveAfterMs = 15_000
 const closedInHandshake =
   'closed during the TLS handshake: a listener without TLS, one that refuses our certificate, or a proxy without servers'
 
+/** Gets the duration of a successful TLS handshake. A late one is completed only to be timed, and is then closed. */
+type OnSecured = (tookMs: number, isLate: boolean) => void
+
 /**
  * A missed deadline fails with `timeout` before the TCP connection is established, and with `hung` during the TLS
  * handshake.
@@ -30,6 +34,7 @@ export async function openSocket(
   target: Address,
   secure: tls.ConnectionOptions | undefined,
   deadlineMs: number,
+  onSecured?: OnSecured,
 ): Promise<Result<net.Socket>> {
   const until = unblockedNow() + deadlineMs
   const { host, port } = target
@@ -40,7 +45,7 @@ export async function openSocket(
   if (!socket.ok) return socket.failure.reason === 'timeout' ? timedOut('timeout', 'no connection', deadlineMs) : socket
   prefer(host, socket.value.remoteAddress ?? '')
   if (secure === undefined) return socket
-  const secured = await secureSocket(socket.value, host, secure, until)
+  const secured = await secureSocket(socket.value, host, secure, until, onSecured)
   return secured ?? timedOut('hung', 'no TLS handshake', deadlineMs)
 }
 
@@ -112,6 +117,7 @@ async function secureSocket(
   host: string,
   secure: tls.ConnectionOptions,
   until: number,
+  onSecured: OnSecured | undefined,
 ): Promise<Result<net.Socket> | undefined> {
   const servername = net.isIP(host) === 0 ? host : ''
   let socket: tls.TLSSocket
@@ -135,7 +141,21 @@ async function secureSocket(
       resolve({ ok: false, failure: failure.reason === 'closed' ? inHandshake : failure })
     })
   })
-  const result = await deadline(handshake, Math.max(1, until - unblockedNow()))
-  if (result?.ok !== true) socket.destroy()
+  const startedAt = unblockedNow()
+  const result = await deadline(handshake, Math.max(1, until - startedAt))
+  if (result?.ok === true) {
+    onSecured?.(unblockedNow() - startedAt, false)
+  } else if (result === undefined && onSecured !== undefined) {
+    // Neither the socket nor the timer may keep the process from exiting.
+    socket.unref()
+    const timer = setTimeout(() => socket.destroy(), startedAt + maxResponseDeadlineMs - unblockedNow()).unref()
+    void handshake.then((late) => {
+      clearTimeout(timer)
+      socket.destroy()
+      if (late.ok) onSecured(unblockedNow() - startedAt, true)
+    })
+  } else {
+    socket.destroy()
+  }
   return result
 }

@@ -103,16 +103,15 @@ describe('the deadline', () => {
 })
 
 describe('a late response', () => {
-  it('is reported, and does not make the connection usable again', async () => {
+  it('does not make the connection usable again', async () => {
     const broker = await startBroker()
     const eventLog = new EventLog()
     const connection = await opened(broker.address, eventLog)
     const held = new Held()
     broker.behaviours = { Metadata: held.behaviour }
     expect(failureOf(await askMetadata(connection, deadlineMs)).reason).toBe('hung')
-    expect(eventLog.late).toBe(0)
     held.release()
-    await waitUntil('late', () => eventLog.late === 1, longTimeoutMs, 2)
+    await waitUntil('the response', () => connection.silentMs < deadlineMs / 2, longTimeoutMs, 2)
     expect([connection.usable, connection.closed]).toEqual([false, false])
     expect(eventLog.closed).toEqual([])
     connection.destroy()
@@ -128,7 +127,7 @@ describe('a late response', () => {
     connection.destroy()
     held.release()
     await broker.allConnectionsClosed()
-    expect([eventLog.late, eventLog.closed]).toEqual([0, []])
+    expect(eventLog.closed).toEqual([])
   })
 })
 

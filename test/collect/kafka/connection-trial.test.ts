@@ -63,14 +63,13 @@ it.each([
   expect(await reasonAfter(180)).toBe(reason)
 })
 
-it('rarely repeats a costly authentication', async () => {
+it('authenticates each time', async () => {
   let logins = 0
   const { reasonAfter } = await started({
-    isLoginCostly: true,
     authenticator: () => Promise.resolve(success(++logins)),
   })
-  await reasonAfter(1_000)
-  expect(logins).toBe(1)
+  await reasonAfter(180)
+  expect(logins).toBe(4)
 })
 
 it('the prober stays up, and carries the failure', async () => {

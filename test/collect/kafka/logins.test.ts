@@ -4,13 +4,14 @@ import { Connection } from '../../../src/collect/kafka/connection.ts'
 import { Logins } from '../../../src/collect/kafka/logins.ts'
 import { saslAuthenticator } from '../../../src/collect/kafka/sasl.ts'
 import { loginWithheld } from '../../../src/model/facts/throttling.ts'
-import { silent } from '../../../testbed/fake-kafka/behaviours.ts'
+import { silent, slowLogins } from '../../../testbed/fake-kafka/behaviours.ts'
 import { answer, type ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
 import { plainServer, requireSasl } from '../../../testbed/fake-kafka/sasl.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { plain } from '../../support/connections.ts'
 import { TestProber } from '../../support/probers.ts'
 import { failureOf, valueOf } from '../../support/results.ts'
+import { finished, pass } from '../../support/stepped-clock.ts'
 
 const startBroker = useFakeBrokers()
 const ignore = (): void => undefined
@@ -18,21 +19,6 @@ const deadlineMs = 1_500
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
 afterEach(() => void vi.useRealTimers())
-
-/** Advances the clock, and lets the sockets work between its steps. */
-async function pass(ms: number, stepMs = 50): Promise<void> {
-  for (let passed = 0; passed < ms; passed += stepMs) {
-    vi.advanceTimersByTime(stepMs)
-    for (let i = 0; i < 10; i++) await new Promise(setImmediate)
-  }
-}
-
-async function finished<T>(work: Promise<T>): Promise<T> {
-  const progress = { isDone: false }
-  void work.finally(() => (progress.isDone = true))
-  while (!progress.isDone) await pass(10, 10)
-  return work
-}
 
 /** A broker with three network threads. After `hang`, each login blocks the thread of its connection. */
 async function started() {
@@ -52,8 +38,8 @@ async function started() {
     }
   }
   const open = () => Connection.open(broker.address, options, {}, deadlineMs)
-  const openMany = (count: number) => finished(Promise.all(Array.from({ length: count }, open)))
-  return { broker, logins, options, blocked, held, hang, openMany, open: () => finished(open()) }
+  const openMany = (count: number) => finished(Promise.all(Array.from({ length: count }, open)), 50)
+  return { broker, logins, options, blocked, held, hang, openMany, open: () => finished(open(), 50) }
 }
 
 describe('a hanging identity provider', () => {
@@ -61,7 +47,8 @@ describe('a hanging identity provider', () => {
     const { blocked, hang, openMany } = await started()
     hang()
     const counts = []
-    for (const seconds of [0, 80, 10, 3_400]) {
+    // Each round that sends a login also waits 35 s for it.
+    for (const seconds of [0, 45, 10, 3_400]) {
       await pass(seconds * 1_000, 10_000)
       await openMany(6)
       counts.push(blocked.size)
@@ -69,20 +56,60 @@ describe('a hanging identity provider', () => {
     expect(counts).toEqual([1, 1, 2, 2])
   })
 
-  it('is reported by the trial from the second login on, until a login works', async () => {
-    const { broker, options, held, hang } = await started()
+  /** The first trial begins after 45 s. `reasonsUntil` returns the reported reason for each second. */
+  async function tried() {
+    const scene = await started()
     const clock = () => ({ mono: performance.now(), wall: 0 })
-    const setup = { clock, connection: options, deadlineMs: () => deadlineMs, sent: ignore, failed: ignore }
-    const trial = new ConnectionTrial(broker.address, setup)
-    const reasonAfter = async (seconds: number) => {
-      for (let i = 0; i < seconds; i += 5) await pass(5_000, 5_000).then(() => finished(trial.runIfDue()))
-      return trial.failure?.reason
+    const setup = { clock, connection: scene.options, deadlineMs: () => deadlineMs, sent: ignore, failed: ignore }
+    const trial = new ConnectionTrial(scene.broker.address, setup)
+    const reasons: (string | undefined)[] = []
+    const reasonsUntil = async (second: number) => {
+      while (reasons.length < second) {
+        void trial.runIfDue()
+        await pass(1_000, 250)
+        reasons.push(trial.failure?.reason)
+      }
+      return reasons
     }
+    return { ...scene, reasonsUntil }
+  }
+
+  it('is reported 35 s after the trial has sent one login, until a login works', async () => {
+    const { broker, held, hang, reasonsUntil } = await tried()
     hang()
-    expect([await reasonAfter(120), await reasonAfter(30)]).toEqual([undefined, 'hung'])
+    const reasons = await reasonsUntil(130)
+    expect([reasons[78], ...new Set(reasons.slice(82)), broker.count('SaslAuthenticate')]).toEqual([
+      undefined,
+      'hung',
+      1,
+    ])
     broker.behaviours = {}
     held.forEach(answer)
-    expect(await reasonAfter(25)).toBeUndefined()
+    expect((await reasonsUntil(137)).at(-1)).toBeUndefined()
+  })
+
+  it('that blocks no thread stays reported, after a second login', async () => {
+    const { broker, reasonsUntil } = await tried()
+    const muted = new Set<number>()
+    broker.behaviours.every = (request) => {
+      if (request.api === 'SaslAuthenticate') muted.add(request.connection)
+      if (!muted.has(request.connection)) answer(request)
+    }
+    expect([...new Set((await reasonsUntil(300)).slice(82)), muted.size]).toEqual(['hung', 2])
+  })
+
+  it('is distinguished from one lost connection long before an alert would fire', async () => {
+    const { broker, reasonsUntil } = await tried()
+    broker.behaviours.every = (request) => {
+      if (request.connection > 1 || broker.count('SaslAuthenticate') === 0) answer(request)
+    }
+    expect((await reasonsUntil(150)).filter((reason) => reason !== undefined).length).toBeLessThan(4)
+  })
+
+  it('is not reported if it takes 30 s', async () => {
+    const { broker, reasonsUntil } = await tried()
+    broker.behaviours.every = slowLogins(30_000)
+    expect([...new Set(await reasonsUntil(170)), broker.count('SaslAuthenticate')]).toEqual([undefined, 3])
   })
 
   it.each(['hung', 'refused'])('leaves the broker unknown, until one probe finds it %s', async (reason) => {
@@ -110,7 +137,7 @@ describe('logins resume', () => {
   it.each<[string, number, (scene: Scene) => unknown, number]>([
     ['a late response', 1, ({ held }) => held.forEach(answer), 1],
     ['a closed connection', 1, ({ broker }) => broker.dropAll(), 1],
-    ['a silently dropped connection', 1, ignore, 90],
+    ['a silently dropped connection', 1, ignore, 55],
     ['a restart', 2, restart, 1],
     ['two closed connections', 2, ({ broker }) => broker.dropAll(), 91],
     ['two silently dropped connections', 2, ignore, 3_600],
