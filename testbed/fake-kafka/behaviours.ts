@@ -123,6 +123,8 @@ export function slowLogins(delayMs: number, onLogin?: (count: number) => void): 
     if (queue !== undefined) queue.push(request)
     else if (request.api !== 'SaslAuthenticate') answer(request)
     else {
+      // Nagle's algorithm would hold back the next responses in real time, which a stepped clock outruns.
+      request.socket.setNoDelay()
       const requests = [request]
       waiting.set(request.connection, requests)
       onLogin?.(waiting.size)

@@ -90,7 +90,7 @@ export class Prober<V> {
   /** The connections that have completed their handshake, and have been sent a probe. */
   readonly #probed = new WeakSet<Connection>()
   readonly #waits: ProbeWaits
-  /** Counts the successful probes. An attempt that one of them has overtaken must not mark the address as down. */
+  /** Counts the successful probes and the late rejections. An attempt that one of them has overtaken is outdated. */
   #responseCount = 0
   readonly #renewal: ProbeRenewal
   #trial: ConnectionTrial | undefined
@@ -186,7 +186,7 @@ export class Prober<V> {
   async #probeNewConnection(): Promise<void> {
     const responseCount = this.#responseCount
     const result = await this.#reconnectUnlessWithheld()
-    if (this.#closed || responseCount !== this.#responseCount) return
+    if (this.#closed || (!result.ok && responseCount !== this.#responseCount)) return
     if (result.ok) {
       this.#startTrials()
       this.#markUp(result.value)
@@ -334,6 +334,7 @@ export class Prober<V> {
     if (failure.reason === 'hung' || failure.reason === 'closed') return
     this.#overdue.delete(connection)
     connection.destroy()
+    this.#responseCount++
     this.#markDown(failure)
   }
 

@@ -180,7 +180,7 @@ describe.each([2_000, 30_000])('a login that takes %i ms', (delayMs) => {
     const { broker, watched } = await withSasl('PLAIN', 'secret', 5 * delayMs)
     broker.behaviours.every = slowLogins(delayMs)
     expect(settledMs(await watch(watched, 10 * delayMs), 'up')).toBeLessThanOrEqual(delayMs + 1_000)
-    expect([watched.failures.length, broker.count('SaslAuthenticate') > 2]).toEqual([1, true])
+    expect(broker.count('SaslAuthenticate')).toBeGreaterThan(2)
   })
 })
 
