@@ -88,7 +88,7 @@ export class DegradationJournal {
   }
 
   #throttleEntries({ judgement: { degradation } }: State): readonly Entry[] {
-    if (degradation === undefined) return []
+    if (degradation === undefined || degradation.isOnlyFromProbes === true) return []
     const { throttle } = degradation
     if (!this.#logged.hasChanged('throttle', throttle !== undefined) || throttle === undefined) return []
     const followers = [...(throttle.replicas?.keys() ?? [])].sort((a, b) => a - b)

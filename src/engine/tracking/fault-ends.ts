@@ -32,7 +32,8 @@ export function wouldShowStuckReplicas({ view, judgement }: Situation): boolean 
 export function wouldShowDegradation(situation: Situation, reason: DegradedReason): boolean {
   const { view, judgement, sources } = situation
   // The probes show slow responses without the replicas' offsets, and on a service without real ISRs.
-  if (judgement.degradation === undefined && !(reason === 'slow' && judgement.hasMetadata)) return false
+  const isKnown = judgement.degradation !== undefined && judgement.degradation.isOnlyFromProbes !== true
+  if (!isKnown && !(reason === 'slow' && judgement.hasMetadata)) return false
   if (reason === 'isr_flapping') return true
   const source = reason === 'slow' || reason === 'not_writing' ? 'canary' : 'replicas'
   // No fact would ever follow from a source that a reload has disabled.

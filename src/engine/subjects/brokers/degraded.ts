@@ -98,6 +98,8 @@ export interface ReplicationThrottle {
 export interface Degradation {
   /** A broker stays here while its probes time out and Kafka still lists it. */
   readonly brokers: ReadonlyMap<number, DegradedBroker>
+  /** Only response times are known, so a broker that is not listed may be degraded too. */
+  readonly isOnlyFromProbes?: true
   /** The brokers that were degraded when they exited or lost their registration, until they are back. */
   readonly stopped?: ReadonlyMap<number, DegradedReason>
   /** Symptoms that no degraded broker explains. */
@@ -418,19 +420,14 @@ export function judgeDegradation(
   now: Instant,
 ): Degradation | undefined {
   const { view } = evidence
-  if (view.topology === undefined) return undefined
-  if (!hasRealIsr(view.service)) {
-    const slow = slowResponders(evidence, now)
-    return slow.size === 0
-      ? undefined
-      : { brokers: slow, links: [], replicas: [], catchUp: new Map(), throttle: undefined }
-  }
+  if (view.topology === undefined || !hasRealIsr(view.service)) return onlySlow(slowResponders(evidence, now))
   const toWall = (mono: number): number => roundedWallOf(mono, now)
   const hasEnds = view.replicas !== undefined
   const progress = hasEnds ? history.progress : undefined
   const flapping = flappingLinks(history.flaps, now.mono)
   const brokers = degradedBrokers(history, flapping, evidence, now)
-  if (!hasEnds && brokers.size === 0) return undefined
+  if (!hasEnds && [...brokers.values()].every(({ times, isFlapping }) => times !== undefined && isFlapping !== true))
+    return onlySlow(brokers)
 
   const stuck = unexplainedSymptoms(progress, brokers, evidence.brokers, toWall)
   const unexplainedFlaps = flapping
@@ -452,6 +449,11 @@ export function judgeDegradation(
     catchUp: judgeCatchUp(evidence, progress),
     throttle: judgeThrottle(history, evidence),
   }
+}
+
+function onlySlow(brokers: Degradation['brokers']): Degradation | undefined {
+  if (brokers.size === 0) return undefined
+  return { brokers, isOnlyFromProbes: true, links: [], replicas: [], catchUp: new Map(), throttle: undefined }
 }
 
 function roundedWallOf(mono: number, now: Instant): number {

@@ -72,7 +72,8 @@ export function brokerDegraded({ judgement: { brokers, degradation, canary, hasI
   return [...brokers].map(([id, { unanswered, slowness }]): Reading => {
     const broker = String(id)
     // Without real ISRs, slow responses are the only symptom, and the probes always show them.
-    const isDegraded = degradation?.brokers.has(id) ?? (hasIsr ? undefined : false)
+    const isKnown = !hasIsr || (degradation !== undefined && degradation.isOnlyFromProbes !== true)
+    const isDegraded = degradation?.brokers.has(id) === true || (isKnown ? false : undefined)
     const slow = slowness?.hasLasted === true ? { heldSince: slowness.since } : undefined
     if (isDegraded === true || unanswered?.isStuck === true)
       return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id), slow]) }

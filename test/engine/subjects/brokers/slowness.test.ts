@@ -8,6 +8,7 @@ import type { State } from '../../../../src/engine/store.ts'
 import type { SlowResponses } from '../../../../src/model/facts/response-times.ts'
 import { stopOf } from '../../../../src/model/records/turns.ts'
 import { down, textOf } from '../../../../testbed/scenes/facts.ts'
+import { withSymptoms } from '../../../support/degraded.ts'
 import { ReplicatingCluster } from '../../../support/replicating-cluster.ts'
 
 const overloaded = { probeMs: 2_600, offsetsMs: 2_700 }
@@ -84,6 +85,23 @@ describe('a slow broker', () => {
     cluster.probes.set(2, down('refused'))
     cluster.run(2).probes.clear()
     expect(cluster.run(2).named).toEqual({})
+  })
+
+  it('stays degraded without metadata, which leaves the other brokers unknown', () => {
+    const cluster = slowOn([2]).run(32)
+    const { store } = cluster
+    for (let i = 0; i < 60; i++) store.pass(1_000).receives('liveness', store.state.history.liveness)
+    expect([store.state.judgement.hasMetadata, cluster.named, alerts(cluster)]).toEqual([false, { 2: 'slow' }, true])
+    expect(conditionOf(store.state, 'broker_degraded', 1)?.holds).toBeUndefined()
+  })
+
+  it('gets no advice to stop it while its probes are slow', () => {
+    const cluster = slowOn([3])
+    const roles = { stalled: [0], degraded: { 3: 'not_replicating' } } as const
+    const actions = () => nextSteps(withSymptoms(cluster.run(12).store, roles)).map(({ action }) => action)
+    expect(actions()).toEqual(['check_broker'])
+    cluster.slow.clear()
+    expect(actions()).toEqual(['stop', 'check_broker'])
   })
 
   it('does not hide a broker that replicates nothing', () => {

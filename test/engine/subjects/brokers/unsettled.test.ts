@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { stoppableBrokers } from '../../../../src/answers/may-stop/may-stop.ts'
 import { triggered } from '../../../../src/engine/pace.ts'
 import { exposition } from '../../../../testbed/scenes/exposition.ts'
-import { topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
+import { textOf, topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../../../testbed/scenes/state.ts'
 import { answering, onlyAnswering, rf3, running, statusIn } from '../../../support/outages.ts'
 
@@ -37,6 +37,16 @@ describe.each([
     expect(levelOf(store)).toBe('unknown')
     expect(triggered(store.state.history, probed(store, 150).state.history)).toContain('topology')
     expect(levelOf(listed(store, partition))).toBe('critical')
+  })
+
+  it.each<[slow: readonly number[], waitMs: number]>([
+    [[1], 1_000],
+    [[1, 2], 9_000],
+  ])('waits longer for metadata only if every broker is slow: %j', (ids, waitMs) => {
+    const slow = new Map(ids.map((id) => [textOf(id), { probeMs: 2_000 }]))
+    const store = running([partition])
+    const after = (ms: number) => levelOf(store.pass(ms).receives('liveness', { ...answering([1, 2]), slow }))
+    expect([after(100), after(waitMs - 1), after(1)]).toEqual(['unknown', 'unknown', 'critical'])
   })
 
   it('is an outage after a second without metadata', () => {
