@@ -10,7 +10,7 @@ import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tr
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
 import type { Wording } from './finding.ts'
-import { unwatchedText } from './unanswered.ts'
+import { asksAgain, unwatchedText } from './unanswered.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
 import { listingAdvice } from './unlisted-zookeeper.ts'
@@ -58,9 +58,12 @@ export function unsettledText({ brokers: ids }: ShownFault<'brokers_unsettled'>)
 }
 
 export function partitionsUnknownText(state: State): Wording {
+  const requests = [...(state.view.liveness?.value.unanswered?.values() ?? [])].flat()
   return withSizeAsCause(state, {
     text: 'Brokers answer, but it is not known whether every partition is served.',
-    advice: 'See below what the exporter could not read.',
+    advice: requests.some(({ subject }) => subject === 'topics')
+      ? `A request for topic metadata is unanswered. Check the brokers' load and their authorizer. ${asksAgain}`
+      : 'See below what the exporter could not read.',
   })
 }
 

@@ -2,7 +2,7 @@
  * The gate of one broker. Every request but the probes and the handshake passes it, in the lane that requests.ts gives it.
  * The gate keeps the lanes and what the probes have shown, and acts on decision.ts. Times are in `mono` ms.
  */
-import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { UnansweredRequest } from '../../../model/facts/unanswered.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Failure, type Result } from '../../../model/helpers/result.ts'
@@ -106,7 +106,7 @@ export class Gate {
       clock: this.#setup.clock,
       probeMs: () => this.probeMs,
       probeFailedAt: () => this.#probeFailedAt,
-      hasHandler: () => this.#decide(lane).action === 'send',
+      decide: () => this.#decide(lane),
       onHandlerFree: () => this.#handlerLanes.forEach((other) => other.advance()),
     })
     this.#lanes.set(key, lane)
@@ -282,7 +282,7 @@ export class Gate {
     const repeatedAt = this.#handlerLanes.flatMap((lane) => lane.repeatedAt)
     if (repeatedAt.length > 0 && countHeld(this.#state) >= maxUnanswered) return false
     const sentAt = [...repeatedAt, ...this.#handlerLanes.flatMap(({ unanswered }) => unanswered?.since ?? [])]
-    return at - Math.max(...sentAt) < togetherMs + responseDeadlineMs(0, this.probeMs)
+    return at - Math.max(...sentAt) < stretchedWaitMs(togetherMs, this.probeMs)
   }
 
   #decide(lane: Lane, isFirstRisk = false): Decision {

@@ -21,7 +21,7 @@ import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts
 import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
 import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
 import { ApiLimits } from './api-limits.ts'
-import type { LaneState } from './decision.ts'
+import type { Decision, LaneState } from './decision.ts'
 import { LaneConnection, outcomeOfClose, type Sender } from './lane-connection.ts'
 import { LaneTimes } from './lane-times.ts'
 import { Repeats } from './repeats.ts'
@@ -46,8 +46,7 @@ interface LaneSetup {
   readonly probeMs: () => number
   /** When a probe of the broker last failed, in `mono` ms. */
   readonly probeFailedAt: () => number
-  /** Whether the broker's other lanes leave this one a request handler. */
-  readonly hasHandler: () => boolean
+  readonly decide: () => Decision
   readonly onHandlerFree: () => void
 }
 
@@ -220,7 +219,7 @@ export class Lane implements LaneState {
     if (inTime !== undefined || entry.isAnswered === true) return (await response) as Result<T>
     entry.overdueAt = this.#now
     this.#queued = this.#queued.filter((other) => other !== entry)
-    if (this.#sent.length === 0 && !this.#setup.hasHandler()) return withheld
+    if (this.#sent.length === 0 && this.#setup.decide().action !== 'send') return withheld
     const waitedMs = entry.responseMs > slowResponseMs ? unblockedNow() - entry.until + deadlineMs : deadlineMs
     const timeout = failed('hung', `no answer to ${api} within ${Math.round(waitedMs)} ms`)
     if (!this.#sent.includes(entry)) return unsent(timeout)
@@ -292,7 +291,7 @@ export class Lane implements LaneState {
     const [next] = this.#queued
     if (next === undefined || this.#isConfirming || this.overdue !== undefined) return
     // A ping would be outdated by the time that a handler is free.
-    if (this.#queuedSince !== undefined && !this.#setup.hasHandler()) return
+    if (this.#queuedSince !== undefined && !this.#mayBegin()) return
     const connection = next.connection ?? this.connection.confirmed
     if (connection !== undefined) this.#sendQueued(connection)
     else if (this.#sent.length === 0) void this.#confirm(next)
@@ -300,6 +299,13 @@ export class Lane implements LaneState {
 
   get #now(): number {
     return this.#setup.clock().mono
+  }
+
+  /** Whether the idle lane may send. It keeps its place in the wait for a handler only while nothing else withholds it. */
+  #mayBegin(): boolean {
+    const { action, reason } = this.#setup.decide()
+    if (action === 'withhold') this.#queuedSince = reason === 'busy' ? (this.#queuedSince ?? this.#now) : undefined
+    return action === 'send'
   }
 
   /** Passes the lane's response time on to the waiting requests, and to the polls that have sent them. */
@@ -351,10 +357,7 @@ export class Lane implements LaneState {
 
   /** Each sender's requests keep their order. Those of a sender that has filled its window are passed by the others. */
   #sendQueued(connection: Connection): void {
-    if (this.#sent.length === 0 && !this.#setup.hasHandler()) {
-      this.#queuedSince ??= this.#now
-      return
-    }
+    if (this.#sent.length === 0 && !this.#mayBegin()) return
     this.#queuedSince = undefined
     const full = new Set<Sender>()
     for (const entry of this.#queued.splice(0)) {

@@ -8,7 +8,7 @@
  * | one                | after 5 minutes, or as soon as a symptom has ended |
  * | more               | after a day                                        |
  */
-import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 
 /** Of a broker's eight request handlers, so that two exporters leave two. */
 export const maxUnanswered = 3
@@ -16,5 +16,5 @@ export const dayMs = 24 * 60 * 60_000
 
 /** `responseMs` is how long a response is expected to take. */
 export function repeatPauseMs(unansweredRepeats: number, responseMs = 0): number {
-  return [10_000 + responseDeadlineMs(0, responseMs), 5 * 60_000][unansweredRepeats] ?? dayMs
+  return [stretchedWaitMs(10_000, responseMs), 5 * 60_000][unansweredRepeats] ?? dayMs
 }
