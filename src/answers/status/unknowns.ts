@@ -7,6 +7,7 @@ import { brokers, count, list, capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tracking/faults/unknowns.ts'
+import { isMetadataUnanswered } from '../../engine/questions/pending-metadata.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { requestQuotaText } from './request-quota.ts'
 import type { Wording } from './finding.ts'
@@ -58,10 +59,9 @@ export function unsettledText({ brokers: ids }: ShownFault<'brokers_unsettled'>)
 }
 
 export function partitionsUnknownText(state: State): Wording {
-  const requests = [...(state.view.liveness?.value.unanswered?.values() ?? [])].flat()
   return withSizeAsCause(state, {
     text: 'Brokers answer, but it is not known whether every partition is served.',
-    advice: requests.some(({ subject }) => subject === 'topics')
+    advice: isMetadataUnanswered(state)
       ? `A request for topic metadata is unanswered. Check the brokers' load and their authorizer. ${asksAgain}`
       : 'See below what the exporter could not read.',
   })

@@ -48,7 +48,7 @@ class Scene {
     return this.alerts.filter(isFiring).map(({ name }) => name)
   }
 
-  /** The request has just missed a deadline of 3 s. By default a symptom confirms it at once. */
+  /** The request has just missed a deadline of 3 s. By default it is confirmed at once. */
   hang(
     subject: RequestSubject,
     ids: readonly number[] = [3],

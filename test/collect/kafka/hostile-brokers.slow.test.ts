@@ -117,12 +117,18 @@ describe.each(hostilities)('$name', ({ behaviour, reason, probed = reason }) => 
     expect(ms).toBeLessThan(5_000)
     await waitUntil('the failure', () => counters.failures.length > 0, longTimeoutMs, 2)
     expect(counters.failures).toEqual([[brokers[0].text, reason]])
+    // The lane keeps waiting for an overdue response, until the broker closes the connection.
+    if (reason === 'hung') brokers[0].dropAll()
     await brokers[0].allConnectionsClosed()
     // After it recovers, the broker is queried again on a new connection, and its response is used.
     brokers[0].behaviours = {}
     const others = livenessOf([[brokers[0], upWith()]])
-    const again = await source.observe(pollOf(viewWith(brokers, { liveness: seen(others) })))
-    expect([again?.respondedFrom, brokers[0].accepted]).toEqual([[brokers[0].text], 2])
+    const isRead = async (): Promise<boolean> => {
+      const again = await source.observe(pollOf(viewWith(brokers, { liveness: seen(others) })))
+      return again?.respondedFrom[0] === brokers[0].text
+    }
+    await waitUntil('its response is used', isRead, longTimeoutMs, 20)
+    expect(brokers[0].accepted).toBe(2)
   })
 
   it('in a ListOffsets request: the offsets of the other brokers are kept', async () => {

@@ -80,6 +80,8 @@ type WithholdReason =
 const graceMs = 2_000
 /** A response this long after the blocked requests were sent shows that their fault has spared the lane. */
 const sparedAfterMs = 3_000
+/** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
+const maxArrivalMs = 60_000
 
 const withhold = (reason: WithholdReason): Decision => ({ action: 'withhold', reason })
 
@@ -94,8 +96,8 @@ export function decide(gate: GateState, lane: LaneState, now: number, isFirstRis
   if (gate.areProbesFailing) return withhold('probes_fail')
   if (now - Math.max(gate.interruptedAt, gate.lossEndedAt) < graceMs) return withhold('not_due')
   if (request.api === 'Fetch') return decideFetch(gate, lane, request.since, now)
-  if (lane.isReceiving) return withhold('receiving')
-  if (lane !== nextToRepeat(gate)) return withhold('other_lane_first')
+  if (isArriving(lane, now)) return withhold('receiving')
+  if (lane !== nextToRepeat(gate, now)) return withhold('other_lane_first')
   if (now - request.since < repeatPauseMs(0, lane.responseMs)) return withhold('not_due')
   return decideRepeat(gate, lane, request, now)
 }
@@ -193,11 +195,15 @@ export function isReportable(sentAt: number, { responseMs }: LaneState, now: num
 }
 
 /** After the offsets lane, the others take turns, so that a blocked request cannot starve a lost one. */
-function nextToRepeat(gate: GateState): LaneState | undefined {
+function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
   const rankOf = ({ name, repeatedAt }: LaneState): number => (name === 'offsets' ? -1 : repeatedAt.length)
   return gate.lanes
-    .filter(({ isTaken, isReceiving, unanswered }) => isTaken && !isReceiving && unanswered?.api !== 'Fetch')
+    .filter((lane) => lane.isTaken && !isArriving(lane, now) && lane.unanswered?.api !== 'Fetch')
     .sort((a, b) => rankOf(a) - rankOf(b))[0]
+}
+
+function isArriving({ isReceiving, unanswered }: LaneState, now: number): boolean {
+  return isReceiving && now - (unanswered?.since ?? now) < maxArrivalMs
 }
 
 function isUnderWay({ unanswered }: LaneState): boolean {

@@ -44,6 +44,8 @@ export function outcomeOfClose(
 const pingCall: Call<undefined> = { ...apiVersionsCall, decode: () => success(undefined) }
 
 export class LaneConnection {
+  /** Those of the latest connection, also after it has closed. */
+  versions: Connection['versions'] | undefined
   readonly #address: Address
   #connection: Connection | undefined
   #confirmedMs = minConfirmedMs
@@ -67,15 +69,10 @@ export class LaneConnection {
     return this.#connection?.isReceiving === true ? this.#connection : undefined
   }
 
-  /** Those of the open connection. */
-  get versions(): Connection['versions'] | undefined {
-    return this.#usable?.versions
-  }
-
   /** Takes over a new connection unless the lane has one. Returns whether it did. */
   adopt(connection: Connection): boolean {
     if (this.#connection !== undefined || this.#isClosed) return false
-    this.#connection = connection
+    this.#use(success(connection))
     return true
   }
 
@@ -135,7 +132,7 @@ export class LaneConnection {
 
   #use(opened: Result<Connection>): Result<Connection> {
     this.disconnect()
-    if (opened.ok) this.#connection = opened.value
+    if (opened.ok) [this.#connection, this.versions] = [opened.value, opened.value.versions]
     if (!this.#isClosed) return opened
     this.disconnect()
     return closedByExporter

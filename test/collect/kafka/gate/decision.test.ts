@@ -74,6 +74,7 @@ const rows: readonly Row[] = [
   ['a repeat by check', [lost], { isOneShot: true }, day, 'withhold one_shot'],
   ['a repeat while probes fail', [lost], { areProbesFailing: true }, day, 'withhold probes_fail'],
   ['a repeat while the response arrives', [taken('metadata', { isReceiving: true })], {}, 20, 'withhold receiving'],
+  ['a repeat while the response trickles', [taken('metadata', { isReceiving: true })], {}, 60, 'repeat first'],
   ['a repeat before that of the offsets', [taken('groups'), lost], {}, 10, 'withhold other_lane_first'],
   ['an early second repeat', [once], {}, 309, 'withhold not_due'],
   ['the second repeat', [once], {}, 310, 'repeat second'],
