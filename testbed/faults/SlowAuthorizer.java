@@ -12,12 +12,15 @@ import org.apache.kafka.server.authorizer.*;
  * Allows everything, but keeps the request handler for each topic of a Metadata request, like an authorizer that asks
  * a remote service. The file `authorizer-delay` beside the log directory holds the milliseconds for each topic, a
  * space, and a regular expression for the slow topics. Without that file, nothing is slow.
+ * The file `authorizer-peak` gets the most handlers that requests for several topics have held at once.
  */
 public class SlowAuthorizer implements Authorizer {
   /** The client ids with which the testbed creates topics. They are never delayed, so that they hold no handler. */
   private static final Set<String> SET_UP_CLIENTS = Set.of("testbed", "drill");
 
   private Path delayFile;
+  private int held;
+  private int peak;
 
   @Override
   public void configure(Map<String, ?> configs) {
@@ -26,20 +29,33 @@ public class SlowAuthorizer implements Authorizer {
 
   @Override
   public List<AuthorizationResult> authorize(AuthorizableRequestContext request, List<Action> actions) {
-    if (request.requestType() == ApiKeys.METADATA.id && !SET_UP_CLIENTS.contains(String.valueOf(request.clientId())))
-      actions.forEach(this::delay);
-    return Collections.nCopies(actions.size(), AuthorizationResult.ALLOWED);
-  }
-
-  private void delay(Action action) {
-    boolean describesTopic = action.operation() == AclOperation.DESCRIBE && action.resourcePattern().resourceType() == ResourceType.TOPIC;
-    if (!describesTopic || !Files.exists(delayFile)) return;
+    boolean isSetUp = SET_UP_CLIENTS.contains(String.valueOf(request.clientId()));
     try {
-      String[] fields = Files.readString(delayFile).split(" ");
-      if (action.resourcePattern().name().matches(fields[1])) Thread.sleep(Long.parseLong(fields[0]));
+      if (request.requestType() == ApiKeys.METADATA.id && !isSetUp && Files.exists(delayFile)) delay(actions);
     } catch (IOException | InterruptedException error) {
       throw new IllegalStateException(error);
     }
+    return Collections.nCopies(actions.size(), AuthorizationResult.ALLOWED);
+  }
+
+  private void delay(List<Action> actions) throws IOException, InterruptedException {
+    // A producer asks for only its own topic, so its requests are not counted.
+    int handlers = actions.size() > 1 ? 1 : 0;
+    count(handlers);
+    for (Action action : actions) {
+      String[] fields = Files.readString(delayFile).split(" ");
+      boolean describesTopic = action.operation() == AclOperation.DESCRIBE && action.resourcePattern().resourceType() == ResourceType.TOPIC;
+      if (describesTopic && action.resourcePattern().name().matches(fields[1])) Thread.sleep(Long.parseLong(fields[0]));
+    }
+    count(-handlers);
+  }
+
+  private synchronized void count(int handlers) throws IOException {
+    held += handlers;
+    if (held <= peak) return;
+    peak = held;
+    Path written = Files.writeString(delayFile.resolveSibling("authorizer-peak.new"), "" + peak);
+    Files.move(written, delayFile.resolveSibling("authorizer-peak"), StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Override

@@ -1,5 +1,5 @@
 /** Gives the brokers an authorizer that can hold a request handler for each topic of a Metadata request. */
-import { renameSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { compileClasses } from '../clients/java-client.ts'
 import { unitDirectoryOf } from '../servers/layout.ts'
@@ -15,6 +15,12 @@ export async function withSlowAuthorizer(options: ClusterOptions): Promise<Clust
     classPath: [...(options.classPath ?? []), classes],
     brokerConfig: { ...options.brokerConfig, 'authorizer.class.name': 'SlowAuthorizer' },
   }
+}
+
+/** The most handlers of the broker that Metadata requests for several topics have held at once, since the first delay. */
+export function peakInAuthorizer(cluster: Cluster, broker: number): number {
+  const file = join(unitDirectoryOf(cluster.directory, `kafka${broker}`), 'authorizer-peak')
+  return existsSync(file) ? Number(readFileSync(file, 'utf8')) : 0
 }
 
 /** Sets the time that every broker needs for each topic, or for only one topic. */

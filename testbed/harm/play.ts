@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Witness } from '../clients/witness/witness.ts'
 import { startCluster } from '../cluster.ts'
-import { withSlowAuthorizer } from '../faults/slow-authorizer.ts'
+import { peakInAuthorizer, withSlowAuthorizer } from '../faults/slow-authorizer.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { threadDump } from '../servers/thread-dump.ts'
 import type { Cluster } from '../types.ts'
@@ -86,7 +86,10 @@ function dumpBrokers(cluster: Cluster, directory: string): Promise<Outcome['held
       const dumps: string[] = []
       while (dumps.push(await threadDump(cluster, `kafka${id}`)) < DUMPS) await sleep(DUMP_EVERY_MS)
       writeFileSync(join(directory, `threads-${id}.txt`), dumps.join('\n'))
-      return { broker: id, ...heldThreads(dumps) }
+      const { handlers, network } = heldThreads(dumps)
+      // A slow authorizer releases each handler after a while, so the dumps can miss the worst moment.
+      const missed = peakInAuthorizer(cluster, id) - handlers.filter((api) => api === 'Metadata').length
+      return { broker: id, handlers: [...handlers, ...Array.from({ length: missed }, () => 'Metadata')], network }
     }),
   )
 }
