@@ -15,7 +15,7 @@ import { targetsText, type StepWords, type Words } from './step-words.ts'
 import { sparedBrokers } from './shared-cautions.ts'
 
 /** What to examine on a degraded broker, as the object of "check". */
-const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
+export const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
   not_writing: (broker) => `whether the disk of ${broker} hangs`,
   not_replicating: (broker) => `the disk of ${broker} and its connections to the other brokers`,
   not_fetched_from: (broker) => `the network from the other brokers to the inter-broker listener of ${broker}`,

@@ -1,5 +1,7 @@
 /** The wording of the faults that consist in a missing fact. */
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
+import { slowClause } from '../advice/replication-clauses.ts'
+import { suspects as suspectsOfDegraded } from '../advice/replication-text.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import type { OverLimit } from '../../model/source-status.ts'
@@ -93,6 +95,12 @@ export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writ
   const throttling = throttlingBrokers(state)
   if (omitted === undefined && throttling.length > 0 && silent.every((id) => throttling.includes(id)))
     return { ...wording, advice: requestQuotaText(throttling).advice }
+  const times = silent.flatMap((id) => state.judgement.brokers.get(id)?.slowness?.times ?? [])
+  if (omitted === undefined && times.length > 0 && times.length === silent.length)
+    return {
+      text: `Not known yet whether writes${others} succeed: ${slowClause({ ids: silent, times })}.${unwatched}`,
+      advice: `Check ${suspectsOfDegraded.slow(leaders)}.`,
+    }
   return detail.areFewSilent ? wording : withSizeAsCause(state, wording)
 }
 

@@ -41,10 +41,9 @@ export function judgeUnanswered(
   if (oldest === undefined) return undefined
   const target = targets.get(address)
   const respondsFrom = target?.up === true ? (target.returnedAt ?? -Infinity) + returnGraceMs : Infinity
-  const noticedAt = Math.max(
-    respondsFrom,
-    oldest.since + stretchedWaitMs(noticeAfterMs, slow?.get(address)?.probeMs ?? 0),
-  )
+  const { probeMs = 0, offsetsMs = 0 } = slow?.get(address) ?? {}
+  const responseMs = inOffsetsLane.has(oldest.subject) ? Math.max(probeMs, offsetsMs) : probeMs
+  const noticedAt = Math.max(respondsFrom, oldest.since + stretchedWaitMs(noticeAfterMs, responseMs))
   const isNoticed = now >= noticedAt
   const isConfirmed = requests.some((request) => request.isConfirmed)
   const isFetch = oldest.subject === 'records'

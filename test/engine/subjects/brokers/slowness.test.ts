@@ -5,9 +5,10 @@ import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.
 import { responseTimes } from '../../../../src/engine/questions/brokers/response-times.ts'
 import { steadyUntil } from '../../../../src/engine/steady.ts'
 import type { State } from '../../../../src/engine/store.ts'
+import { judgeUnanswered } from '../../../../src/engine/subjects/brokers/unanswered.ts'
 import type { SlowResponses } from '../../../../src/model/facts/response-times.ts'
 import { stopOf } from '../../../../src/model/records/turns.ts'
-import { down, textOf } from '../../../../testbed/scenes/facts.ts'
+import { down, liveness, offsets, textOf, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { withSymptoms } from '../../../support/degraded.ts'
 import { ReplicatingCluster } from '../../../support/replicating-cluster.ts'
 
@@ -93,6 +94,36 @@ describe('a slow broker', () => {
     for (let i = 0; i < 60; i++) store.pass(1_000).receives('liveness', store.state.history.liveness)
     expect([store.state.judgement.hasMetadata, cluster.named, alerts(cluster)]).toEqual([false, { 2: 'slow' }, true])
     expect(conditionOf(store.state, 'broker_degraded', 1)?.holds).toBeUndefined()
+  })
+
+  it('explains why its offsets have not been read yet', () => {
+    const { store } = slowOn([2]).run(2)
+    for (let i = 0; i < 6; i++) {
+      const fact = offsets(store.state.history.topology ?? topology(), store.pass(1_000).now.mono)
+      fact.answeredBy.fill(-1, 2, 4)
+      store.receives('liveness', store.state.history.liveness).receives('offsets', fact)
+    }
+    expect(headlineOf(store.state)).toEqual({
+      level: 'unknown',
+      summary: 'Not known yet whether writes succeed: broker 2 responds slowly (up to 2.6 s for a request).',
+      advice: 'Check the load (CPU, disk, garbage collection) and the network of broker 2.',
+    })
+  })
+
+  it.each([
+    ['offsets', 40_000],
+    ['configs', 5_000],
+  ] as const)('has as long for a request for %s as its responses to those need', (subject, noticedAt) => {
+    const address = textOf(2)
+    const facts = {
+      ...liveness({ 2: up() }),
+      slow: new Map([[address, { offsetsMs: 11_000 }]]),
+      unanswered: new Map([[address, [{ subject, since: 0 }]]]),
+    }
+    expect([noticedAt - 1, noticedAt].map((now) => judgeUnanswered(facts, address, now)?.isNoticed)).toEqual([
+      false,
+      true,
+    ])
   })
 
   it('gets no advice to stop it while its probes are slow', () => {
