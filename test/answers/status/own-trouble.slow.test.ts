@@ -152,20 +152,17 @@ describe('one host', () => {
 describe('a broker whose probes hang', () => {
   const hung = { probes: { 1: down('hung') } }
 
-  it('is only slow to reach while its followers copy new records', () => {
-    const scene = new Scene().run(70, hung)
-    expect([scene.steps, [...scene.fired]]).toEqual([['check_network cannot_connect'], ['KafkaHaCannotConnect']])
-    expect(outcome(scene, 'broker=2')).toMatch(/^unknown/)
-    expect(scene.run(10).status.failovers).toEqual([])
-  })
-
-  it('alerts if no record arrives, although it keeps its session', () => {
-    expect(new Scene().run(34, { ...hung, isIdle: true }).fired).toContain('KafkaPartitionLeadersUnreachable')
-  })
-
-  it('alerts once records stop arriving', () => {
-    const scene = new Scene().run(40, hung).run(50, { ...hung, isIdle: true })
-    expect(scene.fired).toContain('KafkaPartitionLeadersUnreachable')
+  it.each([
+    ['while records arrive through another listener', false],
+    ['if no record arrives', true],
+  ])('pages %s, although it keeps its session', (_, isIdle) => {
+    const scene = new Scene().run(34, { ...hung, isIdle })
+    expect([scene.status.level, [...scene.fired]]).toEqual([
+      'critical',
+      expect.arrayContaining(['KafkaPartitionLeadersUnreachable']),
+    ])
+    expect(outcome(scene, 'broker=2')).not.toMatch(/^yes/)
+    expect(kinds(scene.run(10))[0]?.[0]).toBe('outage')
   })
 })
 

@@ -165,10 +165,10 @@ export function receivesRecords(verdict: BrokerVerdict | undefined): boolean {
   return verdict?.state === 'unknown' && verdict.receivesRecords === true
 }
 
-/** Whether a broker is known to run, and only the exporter is known to fail on it. A full listener meets clients too. */
+/** Whether a broker is known to run, and only the exporter is known to fail on it. A hang would meet clients too. */
 export function runsUnseen(verdict: BrokerVerdict | undefined): boolean {
   const failure = unseenFailureOf(verdict)
-  return failure !== undefined && failure.isOnlyAtConnect !== true
+  return failure !== undefined && failure.reason !== 'hung'
 }
 
 /** The verdict of the probes alone, for the series that say whether a broker responds to this exporter. */

@@ -31,8 +31,6 @@ import type { DegradationHistory } from './degraded.ts'
 /** An unbroken time in which a broker's probes fail in one way, and the cluster shows no fault of that broker. */
 interface Silence {
   readonly isPortClosed: boolean
-  /** A probe hung on an established connection. Only new records from clients refute that. */
-  readonly isHang?: true
   /** `mono` ms. */
   readonly since: number
   /** The broker's last fetch of the metadata log, as first read in this time. It is on the quorum leader's clock. */
@@ -42,7 +40,7 @@ interface Silence {
   /** When a broker first read from an unwatched ZooKeeper in this time (`mono` ms). */
   readonly firstZookeeperReadAt?: number | undefined
   readonly isProvenAlive: boolean
-  /** Once it is proven alive, or during a hang: the followers' last log end offsets, and when they last grew (`mono` ms). */
+  /** Once it is proven alive: the followers' last log end offsets, and when they last grew (`mono` ms). */
   readonly followerEnds?: ReplicaEnds | undefined
   readonly appendedAt?: number | undefined
 }
@@ -91,8 +89,6 @@ const expirySlackMs = 6_000
 const isrHoldsForMs = 15_000
 /** For how long a new record shows that clients reach its leader. */
 const appendHoldsForMs = 60_000
-/** Three polls of the followers at the calm pace. An overloaded broker may yet stop altogether. */
-const hangRefutedForMs = 15_000
 
 export function judgeUnseen(facts: Facts): { readonly brokers: BrokerVerdicts; readonly unseen: UnseenHistory } {
   const { probed, before, now } = facts
@@ -105,11 +101,11 @@ export function judgeUnseen(facts: Facts): { readonly brokers: BrokerVerdicts; r
     const failure = failureOf(facts, id)
     if (failure === undefined || isThrottled(failure)) continue
     if (verdict.state === 'unknown' && failure.isExporterSide !== true) continue
-    const silence = silenceAfter(facts, id, failure, verdict)
+    const silence = mayBeOnlyOurs(failure, verdict) ? nextSilence(facts, id, isPortClosed(failure.reason)) : undefined
     if (silence !== undefined) silences.set(id, silence)
     const isAlive = isRejection(failure) ? !isDropped(facts, id) : silence?.isProvenAlive === true
     // Without an older connection, a full listener cannot be distinguished from a hang. Only the common part is claimed.
-    const mayBeFull = silence !== undefined && failure.isOnlyAtConnect === true && !hasEverResponded(facts, id)
+    const mayBeFull = silence !== undefined && failure.reason === 'hung' && !hasEverResponded(facts, id)
     const receivesRecords = now.mono - (silence?.appendedAt ?? -Infinity) < appendHoldsForMs
     if (isAlive || mayBeFull)
       brokers.set(id, { state: 'unknown', unseen: failure, ...(receivesRecords && { receivesRecords }) })
@@ -162,22 +158,10 @@ function hasEverResponded({ liveness }: Facts, id: number): boolean {
 }
 
 /** Heartbeats excuse no invalid certificate, and no request that hangs: deadlocked request threads do not stop them. */
-function silenceAfter(facts: Facts, id: number, failure: Failure, verdict: BrokerVerdict): Silence | undefined {
-  if (failure.reason === 'protocol' || isRejection(failure) || isOutOfValidity(failure)) return undefined
-  if (failure.reason !== 'hung') return nextSilence(facts, id, isPortClosed(failure.reason))
-  if (verdict.state !== 'down' || verdict.startingSince !== undefined) return undefined
-  return failure.isOnlyAtConnect === true ? nextSilence(facts, id, false) : nextHang(facts, id)
-}
-
-/** A broker whose followers keep copying new records from it is handling requests, so the exporter's path is slow. */
-function nextHang(facts: Facts, id: number): Silence | undefined {
-  const { view, before, now } = facts
-  if (!isMember(facts, id) || !isReplicating(facts, id)) return undefined
-  const last = before.unseen.silences.get(id)
-  if (last?.isHang !== true)
-    return { isPortClosed: false, isHang: true, since: now.mono, firstFetchMs: undefined, isProvenAlive: false }
-  const next = (view.replicas?.at.mono ?? -Infinity) > last.since ? withAppends(facts, id, last) : last
-  return { ...next, isProvenAlive: now.mono - (next.appendedAt ?? -Infinity) < hangRefutedForMs }
+function mayBeOnlyOurs(failure: Failure, verdict: BrokerVerdict): boolean {
+  if (failure.reason !== 'hung')
+    return failure.reason !== 'protocol' && !isRejection(failure) && !isOutOfValidity(failure)
+  return failure.isOnlyAtConnect === true && verdict.state === 'down' && verdict.startingSince === undefined
 }
 
 /** Whether other brokers respond, and none of them lists this one. */
@@ -194,7 +178,7 @@ function nextSilence(facts: Facts, id: number, isClosed: boolean): Silence | und
   const hasQuorum = judgeQuorums(before.quorums, view, liveness, now.mono).get(coordinator)?.available
   if (hasQuorum === false || before.quorums.lost.has(coordinator)) return undefined
   const known = before.unseen.silences.get(id)
-  const last = known?.isPortClosed === isClosed && known.isHang !== true ? known : undefined
+  const last = known?.isPortClosed === isClosed ? known : undefined
   if (last?.isProvenAlive === true) return withAppends(facts, id, last)
   const first = { isPortClosed: isClosed, since: now.mono, firstFetchMs: undefined, isProvenAlive: false }
   if (last === undefined) return first

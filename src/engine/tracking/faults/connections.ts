@@ -15,7 +15,7 @@ function isOfListener({ state }: Broker, failure: Failure): boolean {
   if (isRejection(failure)) return false
   return state === 'up'
     ? failure.reason !== 'closed' && failure.reason !== 'no_route'
-    : failure.isOnlyAtConnect === true || failure.reason === 'tls'
+    : failure.reason === 'hung' || failure.reason === 'tls'
 }
 
 function readings({ view, judgement }: Measured, ofListener: boolean): readonly Reading[] {
@@ -49,8 +49,6 @@ export function mayRejectClients({ judgement: { brokers } }: Situation, id: numb
   const failure = connectionFailureOf(brokers.get(id))
   if (failure === undefined || failure.isExporterSide === true || failure.sign === 'own_certificate') return false
   const accepts = (broker: Broker): boolean => broker.state === 'up' && broker.newConnectionFailure === undefined
-  // An overloaded broker still takes some records, and must not be given more partitions.
-  if (failure.reason === 'hung') return true
   return failure.reason === 'tls' || (failure.reason === 'auth' && [...brokers.values()].some(accepts))
 }
 

@@ -9,7 +9,6 @@ import { allKinds, faultKinds } from './kinds.ts'
 import type { Evidence, GateSituation, Objection, Question } from '../../questions/what-if/objections.ts'
 import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
-import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
 import { lifeOf } from '../../questions/servers/exits.ts'
 
 /** The open faults of one kind. */
@@ -87,9 +86,8 @@ function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): 
 /** Whether a remaining broker may have to take over a partition from the stopping servers, or to vote in their place. */
 function reliesOn({ situation, stop, running }: Question, id: number): boolean {
   const { partitions, brokers } = situation.judgement
-  // The premise `replicas` does not count on a broker that does not respond. But Kafka may elect one that is overloaded.
-  const mayBeElected = brokers.get(id)?.state === 'up' || unseenFailureOf(brokers.get(id))?.reason === 'hung'
-  if (stop.brokers.has(id) || !mayBeElected) return false
+  // The premise `replicas` does not count on a broker that does not respond.
+  if (stop.brokers.has(id) || brokers.get(id)?.state !== 'up') return false
   if (stop.controllers.size > 0 && mayVote(situation, id)) return true
   if (partitions === undefined || partitions.service.replication === 'shared') return running.size > 0
   return [...running].some((stopping) => isrPeers(partitions).get(stopping)?.has(id) === true)
