@@ -348,7 +348,7 @@ export class Draft {
   #followOverlap(sample: Sample): Refuted | undefined {
     const overlap = this.#overlap
     if (overlap === undefined) return undefined
-    this.#confirmation = overlap.judge(this.#facts.losses, sample)
+    this.#confirmation = overlap.judge(this.#facts.losses)
     if (this.#confirmation !== 'probable') this.#overlap = undefined
     if (this.#confirmation !== 'refuted') return undefined
     this.addNote(overlapNote)

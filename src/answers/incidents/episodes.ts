@@ -39,9 +39,7 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     isInMaintenance(loss, maintenance, state) ? { ...loss, isInTurn: true } : loss
   const updated = before.map((loss): Loss => {
     const member = members.get(serverKey(loss))
-    // The verdict on a ZooKeeper server that is back can still change with that on the brokers.
-    const hasNewVerdict = member?.overAt === loss.overAt && member?.confirmation !== loss.confirmation
-    if (loss.overAt !== undefined) return hasNewVerdict ? { ...loss, confirmation: member?.confirmation } : loss
+    if (loss.overAt !== undefined) return withLateVerdict(loss, member)
     if (member !== undefined && isSameLoss(loss, member)) {
       const { lostAt, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
       // The stop may only have been presumed clean.
@@ -60,6 +58,14 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     (member) => isStillLost(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
   return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
+}
+
+/** The verdict on a server that is back can still change, with that on the brokers or with the quorum's response. */
+function withLateVerdict(loss: Loss, member: LostMember | undefined): Loss {
+  const isFollowed = member !== undefined && member.overAt === loss.overAt
+  if (!isFollowed) return loss.confirmation === 'improbable' ? { ...loss, confirmation: 'refuted' } : loss
+  const { confirmation, cause } = member
+  return confirmation === loss.confirmation ? loss : { ...loss, confirmation, cause }
 }
 
 /** A host that fails after its server has exited, or long after it went silent, did not cause that loss. */

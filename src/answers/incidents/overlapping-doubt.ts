@@ -52,6 +52,7 @@ export class OverlappingDoubt {
       : sample.groups && limitedTo(sample.groups, this.#groupsBefore)
     const counts = {
       ...sample.counts,
+      all_brokers_down: 0,
       unwritable: unwritable.count,
       unreadable: unreadable.count,
       stalled_groups: groups?.size ?? 0,
@@ -62,12 +63,8 @@ export class OverlappingDoubt {
     for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)
   }
 
-  /**
-   * A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. Without a
-   * quorum or any broker, Kafka cannot react to a failure and its silence proves nothing, so the failure is confirmed.
-   */
-  judge(losses: readonly Loss[], sample: Sample): Exclude<Confirmation, 'improbable'> {
-    if (sample.counts.quorum_lost > 0 || sample.counts.all_brokers_down > 0) return 'confirmed'
+  /** A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. */
+  judge(losses: readonly Loss[]): Exclude<Confirmation, 'improbable'> {
     const confirmation = confirmationOf(this.#doubt, losses)
     return confirmation === 'improbable' ? 'probable' : confirmation
   }

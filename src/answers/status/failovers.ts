@@ -173,9 +173,16 @@ function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>):
   return `${records(lost)} of ${list(topics.map(({ topic }) => truncate(topic, 60)))} ${lost === 1 ? 'was' : 'were'} lost`
 }
 
+function unconfirmedText({ totalSilence }: Failover): string {
+  const isUnknown = totalSilence !== undefined && totalSilence.outcome !== 'same_epoch'
+  return isUnknown
+    ? 'Not confirmed: it is unknown whether Kafka served meanwhile'
+    : 'Not confirmed by the other servers'
+}
+
 /** `mayLast`: writes still fail. A newer failover takes over the count, so the time is then a lower bound. */
 function costText(failover: Failover, mayLast: boolean): string {
-  if (isUnconfirmedFailover(failover)) return 'Not confirmed by the other servers, so no impact is counted'
+  if (isUnconfirmedFailover(failover)) return `${unconfirmedText(failover)}, so no impact is counted`
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
   const earlier =

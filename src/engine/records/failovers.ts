@@ -74,6 +74,8 @@ export interface LostMember {
   readonly confirmation?: Confirmation | undefined
   /** The other servers have contradicted the loss at some time. */
   readonly wasAlive?: boolean | undefined
+  /** The metrics have not counted this loss, because it is not confirmed. */
+  readonly isUncounted?: boolean | undefined
   /** How many partitions the broker led, and in how many ISRs it was, before the loss. */
   readonly leadersBefore?: number | undefined
   readonly inSyncBefore?: number | undefined
@@ -99,8 +101,22 @@ export interface Failover {
   readonly hasGap?: boolean | undefined
   /** A loss in this failover was confirmed. The members keep only their last loss. */
   readonly isConfirmed?: boolean | undefined
+  /** The last time during the failover in which no server at all responded. */
+  readonly totalSilence?: TotalSilence | undefined
   /** Absent if no data loss was detected. */
   readonly dataLoss?: FailoverDataLoss | undefined
+}
+
+export const silenceOutcomes = ['new_epoch', 'same_epoch', 'unknown'] as const
+
+/** A time in which no server at all responded. See tracking/failovers/total-silence.ts. */
+export interface TotalSilence {
+  /** The quorum's last epoch before the silence. */
+  readonly epoch?: number | undefined
+  /** When no server was last seen to respond, in Unix ms. */
+  readonly until: number
+  /** What the quorum reported afterwards. Absent while its response is awaited. */
+  readonly outcome?: (typeof silenceOutcomes)[number] | undefined
 }
 
 /** Committed records that were found to be gone during a failover, or right after it. */

@@ -6,7 +6,14 @@ import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { Section } from './file.ts'
 import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
-import type { Failover, FailoverCost, FailoverDataLoss, FailureRun } from '../../engine/records/failovers.ts'
+import {
+  silenceOutcomes,
+  type Failover,
+  type FailoverCost,
+  type FailoverDataLoss,
+  type FailureRun,
+  type TotalSilence,
+} from '../../engine/records/failovers.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { savedMember } from './lost-server.ts'
 import { encodeReason } from './start-reasons.ts'
@@ -28,6 +35,11 @@ const record = objectOf<Failover>({
   earlierImpactMs: amount.optional(),
   hasGap: z.boolean().optional(),
   isConfirmed: z.boolean().optional(),
+  totalSilence: objectOf<TotalSilence>({
+    epoch: z.number().optional(),
+    until: time,
+    outcome: z.enum(silenceOutcomes).optional().catch('unknown'),
+  }).optional(),
   dataLoss: objectOf<FailoverDataLoss>({
     at: time,
     records: amount,

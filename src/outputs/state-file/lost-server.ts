@@ -45,6 +45,7 @@ const member: Shape<LostMember> = {
   hadNoQuorum: flag,
   confirmation: z.enum(confirmations).optional().catch(undefined),
   wasAlive: flag,
+  isUncounted: flag,
   leadersBefore: amount.optional(),
   inSyncBefore: amount.optional(),
 }

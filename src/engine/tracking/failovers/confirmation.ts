@@ -7,17 +7,22 @@
  * - If Kafka has not reacted by 30 s, the failure is `improbable`, and the impact is hidden.
  * - If it responds at 50 s and Kafka never reacted, the failure is `refuted`.
  *
- * A failure is `unwitnessed` while no broker responds. It is `one_sided` if only the exporter's own host confirms it, while no other host responds.
+ * A failure is `unwitnessed` while no broker responds. If no other server responds either, the verdict afterwards waits for
+ * the quorum (total-silence.ts). A failure is `one_sided` if only the exporter's own host confirms it, while no other host
+ * responds.
  */
 import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
+import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import { isMetadataCurrent } from '../../history.ts'
 import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
 import { isContradicted, silenceOf } from '../../questions/servers/silence.ts'
-import type { Confirmation, Failover, LostMember } from '../../records/failovers.ts'
+import type { Confirmation, Failover, LostMember, TotalSilence } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
+import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import { writeStates } from '../../subjects/partitions/health.ts'
 import { isQuorumLost } from './departure.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
+import { causeByProbe } from './server-loss.ts'
 
 /**
  * An ordinary failure is confirmed within this time. It is a margin over the 18 to 25.5 s that failovers took on real
@@ -25,7 +30,8 @@ import { isQuorumStillLost } from './recovery-proofs.ts'
  */
 const confirmedWithinMs = 30_000
 
-const isFinal = ({ confirmation }: LostMember): boolean => confirmation === 'confirmed' || confirmation === 'refuted'
+export const isFinal = ({ confirmation }: LostMember): boolean =>
+  confirmation === 'confirmed' || confirmation === 'refuted'
 
 export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
 
@@ -40,6 +46,19 @@ export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failov
   return isConfirmed !== true && dataLoss === undefined && members.every(isDoubted)
 }
 
+/** Whether a loss has to wait for a verdict, or has been refuted, so that the metrics must not count it. */
+export function isInDoubt(member: LostMember, members: readonly LostMember[]): boolean {
+  if (isDoubted(member) || member.confirmation === 'unwitnessed') return true
+  const isUndecided = ({ confirmation, hasEnded }: LostMember): boolean => confirmation === 'probable' && !hasEnded
+  // Nothing may ever confirm the loss of a quorum's server, so it waits only for the brokers that were lost with it.
+  return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
+}
+
+/** Whether a total silence ended so recently that the quorum and the other servers may still be about to respond. */
+export function isWithinQuorumWait({ until }: TotalSilence, { at }: Situation): boolean {
+  return at.wall - until < confirmedWithinMs
+}
+
 /** For a loss that is no longer followed: its server is lost again, or its failover was dropped as a false alarm. */
 export function lastConfirmationOf(member: LostMember): Confirmation | undefined {
   const { kind, confirmation, hasEnded, wasAlive } = member
@@ -50,13 +69,17 @@ export function lastConfirmationOf(member: LostMember): Confirmation | undefined
 }
 
 export function withConfirmations(record: Failover, situation: Situation): readonly LostMember[] {
-  const { members, quorumLostMs } = record
+  const { members, quorumLostMs, totalSilence } = record
   const judged = members.map((member): LostMember => {
     if (isFinal(member)) return member
+    const byQuorum = totalSilence && afterTotalSilence(member, members, totalSilence, situation)
+    if (byQuorum !== undefined) return byQuorum
     if (member.kind !== 'broker') return { ...member, confirmation: ofQuorumServer(member, record, situation) }
     const next = isContradicted(situation, member) ? { ...member, wasAlive: true } : member
     return { ...next, confirmation: ofBroker(next, members, situation) }
   })
+  if (totalSilence !== undefined && totalSilence.outcome === undefined && isWithinQuorumWait(totalSilence, situation))
+    return judged
   const brokers = judged.filter(({ kind }) => kind === 'broker')
   // Without a quorum, Kafka cannot react to every failure, so one that is confirmed stands for the others.
   if (quorumLostMs > 0 && brokers.some(({ confirmation }) => confirmation === 'confirmed'))
@@ -65,6 +88,31 @@ export function withConfirmations(record: Failover, situation: Situation): reado
     )
   const isOpen = (broker: LostMember): boolean => isDoubted(broker) || broker.confirmation === 'unwitnessed'
   return brokers.length > 0 && brokers.every(isOpen) ? withDoubtOf(brokers, judged) : judged
+}
+
+/**
+ * Judges a server that was lost in a total silence. Returns undefined if the usual rules decide. They do so after the
+ * same epoch, and refute the loss unless Kafka shows that this very server has failed.
+ */
+function afterTotalSilence(
+  member: LostMember,
+  members: readonly LostMember[],
+  silence: TotalSilence,
+  situation: Situation,
+): LostMember | undefined {
+  if (member.hasEnded || member.lostAt > silence.until) return undefined
+  if (silence.outcome === 'new_epoch') {
+    const cause = member.cause === 'unknown' && !member.isFoundLost ? causeByProbe(member) : member.cause
+    return { ...member, cause, confirmation: 'confirmed' }
+  }
+  if (silence.outcome !== undefined || member.reason !== undefined || member.givenUpAt !== undefined) return undefined
+  if (member.kind === 'broker' && (hasLeftAnIsr(member, situation) || hasKeptHanging(member, situation)))
+    return undefined
+  if (!isStillLost(member)) return { ...member, confirmation: 'improbable' }
+  if (!isWithinQuorumWait(silence, situation)) return undefined
+  const brokers = members.filter(({ kind }) => kind === 'broker')
+  const areBrokersBack = brokers.length > 0 && !brokers.some(isStillLost)
+  return { ...member, confirmation: areBrokersBack ? 'improbable' : 'unwitnessed' }
 }
 
 /** A server without a witness shares the verdict on the brokers that fell silent with it. */
@@ -108,8 +156,7 @@ function ofBroker(member: LostMember, members: readonly LostMember[], situation:
   )
   if (isNoticedByKafka(member, suspects, situation)) return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed'
   const isLate = situation.at.wall - lostAt >= confirmedWithinMs
-  // Kafka does not notice a short pause. The process accepted connections, so the network to it worked.
-  if (lastReason === 'hung' && !wasAlive) return isBack || isLate ? 'confirmed' : 'probable'
+  if (lastReason === 'hung' && !wasAlive && !isBack) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable'
   const hasExited = member.hasEnded && !wasAlive
   if (isBackInMetadata) return hasExited && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted'
   if (hasExited) return 'probable'
@@ -118,6 +165,14 @@ function ofBroker(member: LostMember, members: readonly LostMember[], situation:
   // Without a quorum no session expires, so a failure stays unconfirmed for as long as it lasts.
   const isTooEarly = !isLate || isQuorumStillLost(situation, situation.history.coordinator ?? 'zookeeper')
   return isTooEarly && !wasAlive ? 'probable' : 'improbable'
+}
+
+/**
+ * Whether a broker has accepted connections and answered nothing for as long as a client waits. Kafka does not notice a
+ * hung listener. A shorter hang needs Kafka's confirmation like any silence, because an overload begins in the same way.
+ */
+function hasKeptHanging({ id, lostAt, backAt }: LostMember, { judgement, at }: Situation): boolean {
+  return backAt === undefined && downReasonOf(judgement, Number(id)) === 'hung' && at.wall - lostAt >= maxResponseMs
 }
 
 /** Brokers that have gained partitions were on the side that kept the quorum. */
@@ -140,19 +195,22 @@ function hasKeptLeadership({ id, neededAt }: LostMember, { judgement }: Situatio
 }
 
 function isNoticedByKafka(member: LostMember, suspects: readonly number[], situation: Situation): boolean {
-  const { replication, degradation, awaited } = situation.judgement
+  const { degradation, awaited } = situation.judgement
   const id = Number(member.id)
-  const { inSync = Infinity, replicas = 0 } = replication?.perBroker.get(id) ?? {}
   const degraded = degradation?.brokers.get(id)
-  const hasLeftAnIsr = inSync < Math.min(replicas, member.inSyncBefore ?? Infinity)
   return (
-    hasLeftAnIsr ||
+    hasLeftAnIsr(member, situation) ||
     awaited?.has(id) === true ||
     // Only the exporter has seen a broker's slow responses.
     (degraded !== undefined && degraded.times === undefined) ||
     hasCostQuorum(member, situation) ||
     stallsWrites(id, suspects, situation)
   )
+}
+
+function hasLeftAnIsr({ id, inSyncBefore = Infinity }: LostMember, { judgement }: Situation): boolean {
+  const { inSync = Infinity, replicas = 0 } = judgement.replication?.perBroker.get(Number(id)) ?? {}
+  return inSync < Math.min(replicas, inSyncBefore)
 }
 
 /** Closed ports alone make a quorum look lost. Silent hosts do so only if a responding server has no quorum. */

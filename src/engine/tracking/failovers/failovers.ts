@@ -27,9 +27,10 @@ import {
   sourceOfKind,
   withCauseOfProcess,
 } from './server-loss.ts'
-import { isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { isInDoubt, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
+import { nextTotalSilence } from './total-silence.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
 import {
   lossCauses,
@@ -38,6 +39,7 @@ import {
   type FailoverCost,
   type Failover,
   type FailoverDataLoss,
+  type TotalSilence,
 } from '../../records/failovers.ts'
 
 const kinds = ['broker', 'zookeeper', 'controller'] as const satisfies readonly Server['kind'][]
@@ -238,6 +240,7 @@ const shiftFailover = fieldsOf<Failover>({
   quorumElectedAt: time,
   controllerElectedAt: time,
   dataLoss: fieldsOf<FailoverDataLoss>({ at: time, records: fixed, topics: fixed }),
+  totalSilence: fieldsOf<TotalSilence>({ epoch: fixed, until: time }),
   quorumLostMs: fixed,
   coordinatorLoadMs: fixed,
   cost: fixed,
@@ -333,7 +336,12 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const known = record.members.map((member) => followMember(member, servers.get(serverKey(member)), current))
   const voters = current.history.quorums.kraft?.voters ?? []
   const caused = known.map((member) => withCauseOfProcess(member, known, voters))
-  const members = withConfirmations({ ...record, members: caused }, current)
+  const totalSilence = nextTotalSilence({ ...record, members: caused }, current)
+  // A quorum that has kept its epoch only seemed to be lost.
+  const hasKeptQuorum = totalSilence?.outcome === 'same_epoch' && record.totalSilence?.outcome === undefined
+  const quorumLostMs = hasKeptQuorum && record.quorumElectedAt === undefined ? 0 : record.quorumLostMs
+  const judged = withConfirmations({ ...record, members: caused, totalSilence, quorumLostMs }, current)
+  const members = withUncounted(judged, record.members)
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
@@ -341,20 +349,34 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   // seen that the quorum is still lost.
   const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
   const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
-  const awaitsQuorum = record.quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
-  const isOver = !isLoading && !awaitsQuorum && members.every(({ overAt }) => overAt !== undefined)
+  const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
+  const awaitsEpoch = totalSilence !== undefined && totalSilence.outcome === undefined
+  const isOver = !isLoading && !awaitsQuorum && !awaitsEpoch && members.every(({ overAt }) => overAt !== undefined)
   const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
   return {
     ...record,
     members,
     ...(members.some(({ confirmation }) => confirmation === 'confirmed') && { isConfirmed: true }),
-    quorumLostMs: record.quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
+    ...(totalSilence && { totalSilence }),
+    quorumLostMs: quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
     ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
     quorumElectedAt: record.quorumElectedAt ?? electedSince(record.from, current),
     controllerElectedAt: record.controllerElectedAt ?? (controllerChanged ? current.at.wall : undefined),
     until: isOver ? current.at.wall : undefined,
   }
 }
+
+/** A counter cannot take a loss back, so a loss is counted only once it is out of doubt, and then stays counted. */
+function withUncounted(members: readonly LostMember[], before: readonly LostMember[]): readonly LostMember[] {
+  return members.map((member, i) => {
+    const isUncounted = !isCounted(before[i] ?? member) && isInDoubt(member, members)
+    return isUncounted === (member.isUncounted === true) ? member : { ...member, isUncounted: isUncounted || undefined }
+  })
+}
+
+const isSettled = ({ cause, overAt }: LostMember): boolean => cause !== 'unknown' || overAt !== undefined
+
+const isCounted = (member: LostMember): boolean => isSettled(member) && member.isUncounted !== true
 
 /** Attributes what the ledger has gained since the last attribution. */
 function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
@@ -475,8 +497,9 @@ function electedSince(
  * Whether a finished failover record was a false alarm. That is the case if no server exited or lost its session, and
  * the servers were unresponsive only briefly or only to the exporter.
  */
-function isBlip({ from, until, members, dataLoss }: Failover): boolean {
+function isBlip({ from, until, members, dataLoss, totalSilence }: Failover): boolean {
   return (
+    totalSilence?.outcome !== 'new_epoch' &&
     until !== undefined &&
     dataLoss === undefined &&
     members.every(
@@ -520,8 +543,8 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
 
 function earlierOccurrence(records: readonly Failover[], last: Failover): Failover | undefined {
   if (last.members.some(({ cause }) => cause === 'unknown')) return undefined
-  const isInDoubt = last.members.some(({ kind, confirmation }) => kind === 'broker' && confirmation !== 'confirmed')
-  if (isInDoubt || isUnconfirmedFailover(last)) return undefined
+  const isUndecided = last.members.some(({ kind, confirmation }) => kind === 'broker' && confirmation !== 'confirmed')
+  if (isUndecided || isUnconfirmedFailover(last)) return undefined
   const withinMs = last.members.every(({ cause }) => cause === 'clean_stop') ? repeatedStopMs : crashLoopMs
   const signatureOf = ({ members }: Failover): string =>
     members
@@ -567,22 +590,23 @@ const phaseBounds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 900, 3
 export function changedLosses(
   before: readonly Failover[],
   now: readonly Failover[],
+  only: (member: LostMember) => boolean = () => true,
 ): { readonly settled: readonly LostMember[]; readonly over: readonly LostMember[] } {
   const lossOf = ({ kind, id, lostAt }: LostMember): string => `${kind} ${id} ${lostAt}`
   const newly = (holds: (member: LostMember) => boolean): readonly LostMember[] => {
     const matching = (all: readonly Failover[]): readonly LostMember[] =>
-      all.flatMap(({ members }) => members.filter(holds))
+      all.flatMap(({ members }) => members.filter((member) => holds(member) && only(member)))
     const known = new Set(matching(before).map(lossOf))
     return matching(now).filter((member) => !known.has(lossOf(member)))
   }
   return {
-    settled: newly(({ cause, overAt }) => cause !== 'unknown' || overAt !== undefined),
+    settled: newly(isSettled),
     over: newly(({ overAt }) => overAt !== undefined),
   }
 }
 
 function nextTallies({ records: before, tallies }: FailoverHistory, records: readonly Failover[]): Tallies {
-  const { settled, over } = changedLosses(before, records)
+  const { settled, over } = changedLosses(before, records, isCounted)
   if (settled.length === 0 && over.length === 0) return tallies
   const losses = tallies.losses.map((loss) => {
     return { ...loss, count: loss.count + settled.filter((member) => isSameClass(member, loss)).length }

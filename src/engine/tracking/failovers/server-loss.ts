@@ -229,7 +229,7 @@ function hasStayedUnresponsive(member: LostMember, situation: Situation): boolea
 }
 
 /** The cause that the last failed probe suggests, for a server that did not stop cleanly. */
-function causeByProbe({ hasEnded: hasExited, lastReason }: LostMember): LossCause {
+export function causeByProbe({ hasEnded: hasExited, lastReason }: LostMember): LossCause {
   if (hasExited) return 'crash'
   if (lastReason === 'hung') return 'hung'
   return lastReason === 'timeout' || lastReason === 'no_route' ? 'unreachable' : 'unknown'

@@ -1,0 +1,158 @@
+/** Servers stop responding and return. Failovers, reports, availability and counters must give the same verdict. */
+import { describe, expect, it } from 'vitest'
+import { IncidentRecorder } from '../../../../src/answers/incidents/recorder.ts'
+import { failoversOf } from '../../../../src/answers/status/failovers.ts'
+import type { FailureReason } from '../../../../src/model/helpers/result.ts'
+import * as voters from '../../../../testbed/scenes/coordinators.ts'
+import { down, liveness } from '../../../../testbed/scenes/facts.ts'
+import { running, type Restarts } from '../../../support/restarts.ts'
+
+const all = [1, 2, 3]
+const setups = ['ZooKeeper', 'controllers', 'KRaft through a broker'] as const
+
+interface Look {
+  /** The brokers that respond. */
+  readonly brokers?: readonly number[]
+  /** The quorum's epoch. Without one, the quorum does not respond. */
+  readonly epoch?: number | undefined
+  /** The quorum's source delivers no fact at all. */
+  readonly isQuorumUnread?: boolean
+  readonly reason?: FailureReason
+  readonly unlisted?: readonly number[]
+}
+
+class Scene {
+  readonly #setup: (typeof setups)[number]
+  readonly #cluster: Restarts
+  readonly #recorder = new IncidentRecorder()
+
+  constructor(setup: (typeof setups)[number]) {
+    this.#setup = setup
+    this.#cluster = running(setup === 'ZooKeeper' ? 'zookeeper' : 'kraft')
+    this.#cluster.store.subscribe((after, before) => this.#recorder.observe(after, before))
+    this.run(10, { epoch: 5 })
+  }
+
+  run(
+    seconds: number,
+    { brokers = all, epoch, reason = 'timeout', unlisted = [], isQuorumUnread = false }: Look,
+  ): this {
+    const silent = Object.fromEntries(all.filter((id) => !brokers.includes(id)).map((id) => [id, reason]))
+    for (let second = 0; second < seconds; second++) {
+      if (brokers.length > 0) this.#cluster.poll(999, { silent, unlisted })
+      else
+        this.#cluster.pass(1_000).receives('liveness', liveness({ 1: down(reason), 2: down(reason), 3: down(reason) }))
+      if (isQuorumUnread) continue
+      this.#pollQuorum(this.#setup === 'KRaft through a broker' && brokers.length === 0 ? undefined : epoch, reason)
+    }
+    return this
+  }
+
+  get costText(): string | undefined {
+    return failoversOf(this.#cluster.state.failovers.records)[0]?.costText
+  }
+
+  get verdicts() {
+    const { records, tallies } = this.#cluster.state.failovers
+    const counted = tallies.losses.filter(({ kind }) => kind === 'broker')
+    return {
+      hasFailoverImpact: failoversOf(records).some(({ cost }) => cost.unwritableMs > 0),
+      hasOutageReport: this.#recorder.incidents().some(({ kind }) => kind === 'outage'),
+      hasDowntime: (this.#recorder.availability.report()?.topics[0]?.unwritableMs ?? 0) > 0,
+      countedBrokers: counted.reduce((sum, { count }) => sum + count, 0),
+      isOpen: records.some(({ until }) => until === undefined),
+    }
+  }
+
+  #pollQuorum(epoch: number | undefined, reason: FailureReason): void {
+    const { dead, described, ensemble, follows, kraftQuorum, leads, notLeader, replica } = voters
+    if (this.#setup === 'ZooKeeper') {
+      const servers =
+        epoch === undefined ? all.map(() => dead(reason)) : [follows(epoch), follows(epoch), leads(undefined, epoch)]
+      this.#cluster.receives('zookeeper', ensemble(...servers))
+      return
+    }
+    const leader =
+      epoch === undefined
+        ? voters.silent(0, reason)
+        : described(
+            all.map((id) => replica(100 + id, 100, 0)),
+            epoch,
+          )
+    const follower = epoch === undefined ? leader : notLeader
+    const isDirect = this.#setup === 'controllers'
+    this.#cluster.receives('quorum', isDirect ? kraftQuorum([leader, follower, follower]) : kraftQuorum([], leader))
+  }
+}
+
+const outage = { hasFailoverImpact: true, hasOutageReport: true, hasDowntime: true, countedBrokers: 3, isOpen: false }
+const noOutage = {
+  hasFailoverImpact: false,
+  hasOutageReport: false,
+  hasDowntime: false,
+  countedBrokers: 0,
+  isOpen: false,
+}
+
+describe.each(setups)('%s', (setup) => {
+  const afterSilence = (): Scene => new Scene(setup).run(60, { brokers: [] })
+
+  describe.each<[string, (epoch: number) => Look]>([
+    ['one broker', () => ({ brokers: [1] })],
+    ['all brokers', () => ({})],
+    ['the quorum', (epoch) => ({ brokers: [], epoch })],
+    ['the quorum and one broker', (epoch) => ({ brokers: [1], epoch })],
+  ])('after a total silence, with a first response from %s', (_, first) => {
+    it('confirms the outage by a new epoch', () => {
+      expect(afterSilence().run(4, first(6)).run(10, { epoch: 6 }).verdicts).toEqual(outage)
+    })
+
+    it('refutes the outage by the same epoch', () => {
+      expect(afterSilence().run(4, first(5)).run(10, { epoch: 5 }).verdicts).toEqual(noOutage)
+    })
+  })
+
+  it('counts nothing while the quorum does not respond', () => {
+    const scene = afterSilence().run(20, {})
+    expect(scene.verdicts).toEqual({ ...noOutage, isOpen: true })
+    scene.run(20, {})
+    expect(scene.verdicts).toEqual({ ...noOutage, isOpen: true })
+    expect(scene.costText).toContain('it is unknown whether Kafka served')
+    expect(scene.run(10, { epoch: 6 }).verdicts).toEqual(outage)
+  })
+
+  it('still counts a broker that Kafka has dropped, although the epoch is the same', () => {
+    const scene = afterSilence()
+      .run(10, { brokers: [1, 3], unlisted: [2], epoch: 5 })
+      .run(10, { epoch: 5 })
+    expect(scene.verdicts.countedBrokers).toBe(1)
+  })
+
+  it.each([
+    ['one broker', { brokers: [1, 3], epoch: 5 }],
+    ['all brokers', { brokers: [], epoch: 5 }],
+    ['all servers', { brokers: [] }],
+  ])('reports no outage if %s responded only after 20 s, and Kafka lost none', (_, look) => {
+    const scene = new Scene(setup).run(20, { ...look, reason: 'hung' })
+    expect(scene.run(2, { ...look, brokers: [1], reason: 'hung' }).run(10, { epoch: 5 }).verdicts).toEqual(noOutage)
+  })
+
+  it.each([
+    ['outlasts the timeout of clients', 35, []],
+    ['costs the broker its session', 2, [2]],
+  ])('reports an outage if a hang %s', (_, seconds, unlisted) => {
+    const hang = { brokers: [1, 3], epoch: 5, reason: 'hung' } as const
+    const scene = new Scene(setup)
+      .run(18, hang)
+      .run(seconds, { ...hang, unlisted })
+      .run(10, { epoch: 5 })
+    expect(scene.verdicts).toEqual({ ...outage, countedBrokers: 1 })
+  })
+})
+
+it('stops waiting for a quorum that cannot be read any more', () => {
+  const scene = new Scene('KRaft through a broker')
+    .run(60, { brokers: [], isQuorumUnread: true })
+    .run(35, { isQuorumUnread: true })
+  expect([scene.verdicts, scene.costText]).toEqual([noOutage, undefined])
+})
