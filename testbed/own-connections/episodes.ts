@@ -1,7 +1,7 @@
 /** Draws the faults of an exporter's own connections, for the real trial and for the simulator. */
 import type { Prng } from '../helpers/prng.ts'
 
-/** A `slow` response arrives before the probes' deadline, and a `late` one after it. */
+/** A `slow` response arrives before the probes' deadline, and a `late` one after it. Both count. */
 export const faults = ['dropped', 'reset', 'refused', 'slow', 'late'] as const
 /** A `voter` is a ZooKeeper server or a controller, and `quorum` is all of them. A `host` has one server of each kind. */
 export const targets = ['broker', 'voter', 'host', 'quorum', 'sidecar'] as const

@@ -4,11 +4,15 @@
  * 1. No critical alert about Kafka fires, and no step kills, stops or restarts a server.
  * 2. No impact remains in the status, a failover or a report.
  * 3. The status is OK again within 30 s, unless the gate still waits to repeat an unanswered request.
+ *
+ * A connection to a broker that hangs for good cannot be distinguished from a hung listener. It may therefore page for
+ * that broker's roles, lead to a step for that broker, and leave an impact.
  */
 import type { FailoverStatus } from '../../src/answers/status/failovers.ts'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import { repeatPauseMs } from '../../src/collect/kafka/gate/schedule.ts'
 import { alertRules, severityOf, type AlertSubject } from '../../src/engine/tracking/faults/alerts.ts'
+import { maxResponseMs } from '../../src/model/facts/response-times.ts'
 import type { IncidentJson } from '../../src/outputs/report/json.ts'
 import { isSameVerdict } from '../demo/watched.ts'
 
@@ -18,6 +22,12 @@ const MAX_RECOVERY_MS = repeatPauseMs(1) + OK_WITHIN_MS
 /** The status must stay OK for this long, which also lets the reports catch up. */
 const STEADY_MS = 8_000
 const DISRUPTIVE_ACTIONS = new Set(['stop', 'kill', 'restart'])
+/** What a hung broker pages for: as a leader, as an in-sync follower, and as the controller. */
+const PAGES_OF_A_HANG = new Set([
+  'KafkaPartitionLeadersUnreachable',
+  'KafkaAcksAllWritesStalled',
+  'KafkaControllerUnableToAct',
+])
 /** The JSON has no key for this. If the wording changes, the trial fails instead of excusing more. */
 const UNANSWERED = /has not answered a request|request of the canary is unanswered/
 
@@ -53,6 +63,12 @@ export class EpisodeJudge {
   #repairedAt = Infinity
   #okSince: number | undefined
   #now = 0
+  readonly #hungBroker: number | undefined
+
+  /** `hungBroker`: the broker whose connections are accepted, and never answered in this episode. */
+  constructor(hungBroker?: number) {
+    this.#hungBroker = hungBroker
+  }
 
   get findings(): readonly string[] {
     return [...this.#findings.values()]
@@ -79,11 +95,15 @@ export class EpisodeJudge {
     this.#inherited = (this.#inherited ?? names).filter((name) => names.includes(name))
     for (const alert of firing) {
       const isAboutKafka = alertRules[alert.name].component !== 'exporter'
+      if (this.#hungBroker !== undefined && PAGES_OF_A_HANG.has(alert.name)) continue
       if (isAboutKafka && severityOf(alert) === 'critical' && !this.#inherited.includes(nameOf(alert)))
         this.#find(alert.name, `the critical alert ${nameOf(alert)} fired at ${seconds(at)}`)
     }
-    for (const { action, text } of status.nextSteps)
-      if (DISRUPTIVE_ACTIONS.has(action)) this.#find(action, `a step at ${seconds(at)} says: ${text}`)
+    for (const { action, text, kind, targets } of status.nextSteps) {
+      const isForHungBroker = kind === 'broker' && targets.join() === String(this.#hungBroker)
+      if (DISRUPTIVE_ACTIONS.has(action) && !isForHungBroker)
+        this.#find(action, `a step at ${seconds(at)} says: ${text}`)
+    }
 
     if (at < this.#repairedAt) return
     this.#okSince = status.level === 'ok' ? (this.#okSince ?? at) : undefined
@@ -101,8 +121,9 @@ export class EpisodeJudge {
     this.timeline.push(
       this.#okSince === undefined ? 'never OK again' : `OK ${seconds(recoveryMs)} after the repair${remark}`,
     )
+    const mayKeepImpact = this.#hungBroker !== undefined && this.#repairedAt >= maxResponseMs
     for (const impact of impactsIn(history)) {
-      if (!earlier.has(impact)) this.#find(impact, impact)
+      if (!earlier.has(impact) && !mayKeepImpact) this.#find(impact, impact)
       earlier.add(impact)
     }
   }

@@ -1,4 +1,4 @@
-/** Plays one episode in the simulator, on a stepped clock. The model has no sidecars, and no delay below a deadline. */
+/** Plays one episode in the simulator, on a stepped clock. The model has no sidecars, and no delays: a `late` connection hangs for good. */
 import { incidentListJson } from '../../src/outputs/report/json.ts'
 import { Prng } from '../helpers/prng.ts'
 import { createCluster, stepMs, type LinkFailure } from '../simulator/kafka/cluster.ts'
@@ -48,7 +48,8 @@ export async function simulate(setup: Setup, episode: Episode): Promise<EpisodeJ
     }
     while (cluster.now < exactMs) await pass()
 
-    const [judge, from] = [new EpisodeJudge(), cluster.now]
+    const hungBroker = failure === 'hung' ? serversOf(episode).brokers[0] : undefined
+    const [judge, from] = [new EpisodeJudge(hungBroker), cluster.now]
     const sample = async (until?: number): Promise<void> => {
       await pass(until)
       exporter.atOneInstant(() =>
