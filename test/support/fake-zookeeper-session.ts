@@ -97,6 +97,8 @@ export class FakeZookeeper {
   readonly clients = new Set<Client>()
   /** Stops responding, like a process after SIGSTOP. */
   silent = false
+  /** Handles each request this much later, like an overloaded server. */
+  delayMs = 0
   /** Closes every connection without a response, like a server without a quorum. */
   notServing = false
   /** Grants sessions but closes them at the first request, like a server that requires SASL. */
@@ -180,7 +182,8 @@ export class FakeZookeeper {
     socket.on('data', (chunk: Buffer) => {
       const frames = framer.push(chunk)
       if (!frames.ok) socket.destroy()
-      else for (const frame of frames.value) this.#take(client, frame)
+      else if (this.delayMs === 0) for (const frame of frames.value) this.#take(client, frame)
+      else for (const frame of frames.value) setTimeout(() => this.#take(client, frame), this.delayMs)
     })
   }
 

@@ -293,7 +293,7 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
         ? watchQuorum(phrases)
         : 'List each server in --zookeeper.server, and allow mntr.',
   }),
-  voter_silent: (phrases) => ({ text: `another server of ${phrases.quorum} has just stopped responding` }),
+  voter_silent: (phrases) => ({ text: `another server of ${phrases.quorum} has just stopped responding, or is slow` }),
   voters_unconfirmed: () => assumptionTexts.quorum_idle,
   weights_unknown: () => ({
     text: "a ZooKeeper server is already down, and the ensemble's groups and weights cannot be read",

@@ -156,7 +156,7 @@ export class Connection extends RequestConnection {
       if (isLate) events.securedLate?.()
     }
     const connectMs = slowTls?.deadlineMs(target, deadlineMs) ?? deadlineMs
-    const socket = await openSocket(target, options.tls, connectMs, slowTls && secured)
+    const socket = await openSocket(target, options.tls, connectMs, { onSecured: slowTls && secured })
     if (!socket.ok && socket.failure.reason === 'refused') options.logins?.forgetOverdue(target)
     return socket.ok
       ? success(new Connection(socket.value, target, options, events))

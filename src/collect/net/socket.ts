@@ -34,7 +34,7 @@ export async function openSocket(
   target: Address,
   secure: tls.ConnectionOptions | undefined,
   deadlineMs: number,
-  onSecured?: OnSecured,
+  { handshakeMs = deadlineMs, accepted, onSecured }: SlowHandshake = {},
 ): Promise<Result<net.Socket>> {
   const until = unblockedNow() + deadlineMs
   const { host, port } = target
@@ -44,9 +44,18 @@ export async function openSocket(
   const socket = await connectToAny(addresses.value, port, until)
   if (!socket.ok) return socket.failure.reason === 'timeout' ? timedOut('timeout', 'no connection', deadlineMs) : socket
   prefer(host, socket.value.remoteAddress ?? '')
+  accepted?.()
   if (secure === undefined) return socket
-  const secured = await secureSocket(socket.value, host, secure, until, onSecured)
-  return secured ?? timedOut('hung', 'no TLS handshake', deadlineMs)
+  const secured = await secureSocket(socket.value, host, secure, until - deadlineMs + handshakeMs, onSecured)
+  return secured ?? timedOut('hung', 'no TLS handshake', handshakeMs)
+}
+
+/** The operating system accepts a connection at once, even if the server is too busy for a prompt TLS handshake. */
+interface SlowHandshake {
+  /** The deadline for everything including the TLS handshake. `deadlineMs` then applies only until it is accepted. */
+  readonly handshakeMs?: number
+  readonly accepted?: (() => void) | undefined
+  readonly onSecured?: OnSecured | undefined
 }
 
 function timedOut(reason: 'timeout' | 'hung', what: string, deadlineMs: number): Result<never> {

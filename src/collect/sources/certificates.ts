@@ -7,8 +7,10 @@ import { addressText, parseAddressText, type Address } from '../../model/helpers
 import { endOf, type CertificateHolder, type Certificates, type ChainReading } from '../../model/facts/certificates.ts'
 import type { Clock, Instant } from '../../model/time/instant.ts'
 import { success, type FailureReason, type Result } from '../../model/helpers/result.ts'
+import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import type { View } from '../../model/view.ts'
 import { ownChain, presentedChain, type PresentedChain } from '../net/certificate-chain.ts'
+import { deadline } from '../net/deadline.ts'
 import type { Counters, Pace, Poll, Source } from './source.ts'
 
 type TlsOptions = ConnectionOptions['tls']
@@ -60,6 +62,8 @@ export class CertificatesSource implements Source<Certificates> {
   readonly pace: Pace
   readonly #setup: CertificatesSetup
   readonly #attempts = new Map<string, Attempt>()
+  /** The targets with a handshake under way. It outlives its poll, so that a slow server is read and delays no other. */
+  readonly #underWay = new Set<string>()
   #last: Certificates = []
 
   constructor(setup: CertificatesSetup) {
@@ -82,7 +86,7 @@ export class CertificatesSource implements Source<Certificates> {
     // What does not fit into this poll comes first in the next.
     const work = async (): Promise<void> => {
       for (let next = queue.shift(); next && clock().mono - now.mono < this.#stepMs; next = queue.shift())
-        await this.#attempt(next)
+        await deadline(this.#attempt(next), 2 * this.#stepMs)
     }
     await Promise.all(queue.slice(0, maxConcurrent).map(work))
     const readings = this.#readings(targets)
@@ -90,7 +94,7 @@ export class CertificatesSource implements Source<Certificates> {
     return isSame ? this.#last : (this.#last = readings)
   }
 
-  /** The time for each of three steps: a target's wait in the queue, its wait for a permit, and its handshake. */
+  /** The time for each of three steps: a target's wait in the queue, its wait for a permit, and the poll's wait for its handshake. */
   get #stepMs(): number {
     return this.pace.deadlineMs * 0.3
   }
@@ -123,13 +127,19 @@ export class CertificatesSource implements Source<Certificates> {
     const { clock, counters } = this.#setup
     const { kind, member, address = '', failure } = target
     const [at, circumstances] = [clock(), circumstancesOf(target)]
-    const result = silent.has(failure) ? undefined : await this.#read(target)
+    const key = keyOf(target)
+    let result: Result<PresentedChain> | undefined
+    if (!silent.has(failure)) {
+      if (this.#underWay.has(key)) return
+      this.#underWay.add(key)
+      result = await this.#read(target).finally(() => this.#underWay.delete(key))
+    }
     if (result?.ok === false) counters.failed(address, result.failure)
-    const last = this.#attempts.get(keyOf(target))?.reading
+    const last = this.#attempts.get(key)?.reading
     const reading = result?.ok
       ? { kind, member, ...result.value, readAt: clock().wall, isCurrent: true }
       : last && { ...last, isCurrent: false }
-    this.#attempts.set(keyOf(target), { at, circumstances, reading })
+    this.#attempts.set(key, { at, circumstances, reading })
   }
 
   async #read({ kind, address, tls }: Target): Promise<Result<PresentedChain>> {
@@ -139,7 +149,7 @@ export class CertificatesSource implements Source<Certificates> {
     const permit = kind === 'broker' ? await connection.limiter?.acquire(server, this.#stepMs) : undefined
     if (permit?.ok === false) return permit
     counters.sent('handshake')
-    return read(server, tls, this.#stepMs).finally(() => permit?.value.used())
+    return read(server, tls, maxResponseDeadlineMs).finally(() => permit?.value.used())
   }
 
   /** A bootstrap server is listed only while it presents a certificate of its own, as a load balancer may. */

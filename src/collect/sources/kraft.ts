@@ -13,7 +13,7 @@ import { answerOfFailure } from '../kafka/describe-quorum.ts'
 import { Prober } from '../kafka/prober.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
 import type { KraftQuorum, QuorumAnswer, QuorumDescription } from '../../model/facts/kraft.ts'
-import { responseDeadlineMs, slowResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
+import { responseDeadlineMs, slowResponseMs, stretchedNoticeMs } from '../../model/facts/response-times.ts'
 import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
@@ -380,8 +380,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const { since, isForeign: wasForeign } = this.#unconfirmed.get(text) ?? { since: now, isForeign: false }
     const hasWaited = now - since >= confirmMs
     // The descriptions of slow servers differ in age, and so for longer after an election.
-    const isForeign =
-      wasForeign || (byBrokers !== undefined && now - since >= stretchedDeadlineMs(confirmMs, responseMs))
+    const isForeign = wasForeign || (byBrokers !== undefined && now - since >= stretchedNoticeMs(confirmMs, responseMs))
     this.#unconfirmed.set(text, { since, isForeign })
     if (isForeign) return 'foreign'
     return hasWaited ? 'trusted' : 'undecided'

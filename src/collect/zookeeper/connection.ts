@@ -6,10 +6,12 @@ import type net from 'node:net'
 import type tls from 'node:tls'
 import type { Address } from '../../model/helpers/address.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import { Framer } from '../net/framer.ts'
 import { Reader } from '../net/reader.ts'
 import { RequestConnection } from '../net/request-connection.ts'
+import { ResponseTime } from '../net/response-time.ts'
 import { openSocket } from '../net/socket.ts'
 import {
   bareFrame,
@@ -65,6 +67,9 @@ export class SessionConnection extends RequestConnection {
   /** Started when the server grants the session, and stopped when the connection closes. */
   #heartbeat: NodeJS.Timeout | undefined
   #pingedAt = -Infinity
+  /** When each unanswered ping behind the oldest was sent. All pings have one xid, so only the oldest is in `pending`. */
+  readonly #laterPings: number[] = []
+  readonly #responseTime = new ResponseTime()
 
   private constructor(socket: net.Socket, events: ConnectionEvents) {
     super(socket, new Framer('a ZooKeeper server', maxConnectResponseBytes))
@@ -78,14 +83,21 @@ export class SessionConnection extends RequestConnection {
     events: ConnectionEvents,
     deadlineMs: number,
   ): Promise<Result<{ readonly connection: SessionConnection; readonly grant: Grant } | undefined>> {
-    const until = unblockedNow() + deadlineMs
+    const startedAt = unblockedNow()
+    const until = startedAt + deadlineMs
     const socket = await openSocket(target, setup.tls, deadlineMs)
     if (!socket.ok) return socket
     const connection = new SessionConnection(socket.value, events)
     const granted = await connection.#handshake(setup, Math.max(1, until - unblockedNow()))
+    connection.#responseTime.note(unblockedNow() - startedAt)
     if (granted.ok && granted.value !== undefined) return success({ connection, grant: granted.value })
     connection.destroy()
     return granted.ok ? success(undefined) : granted
+  }
+
+  /** The longest of the last three replies, in ms. */
+  get responseMs(): number {
+    return this.#responseTime.ms
   }
 
   /** Whether any data has arrived after `moment` (`performance.now`). */
@@ -94,13 +106,13 @@ export class SessionConnection extends RequestConnection {
   }
 
   /**
-   * Sends one read, and returns undefined if the znode does not exist. Fails with `hung` at the deadline, or with the
-   * close reason if the connection closes.
+   * Sends one read, and returns undefined if the znode does not exist. Fails with `hung` at the deadline, which
+   * stretches for a slow server, or with the close reason if the connection closes.
    */
   async request<T>(query: Query<T>, deadlineMs: number): Promise<Result<T | undefined>> {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }
     this.#events.sent(query.op)
-    const reply = await this.exchange(`${query.op} ${query.path}`, deadlineMs, (xid) => [queryFrame(query, xid)])
+    const reply = await this.#timed(`${query.op} ${query.path}`, deadlineMs, (xid) => [queryFrame(query, xid)])
     if (!reply.ok) return reply
     const body = new Reader(reply.value)
     const { errorCode } = readHeader(body)
@@ -114,7 +126,7 @@ export class SessionConnection extends RequestConnection {
   /** Sends one length-prefixed SASL token, and returns the server's length-prefixed token. Rejects on failure. */
   async sasl(message: Buffer, deadlineMs: number): Promise<Buffer> {
     this.#events.sent('sasl')
-    const reply = await this.exchange('SASL authentication', deadlineMs, (xid) => [saslFrame(message, xid)])
+    const reply = await this.#timed('SASL authentication', deadlineMs, (xid) => [saslFrame(message, xid)])
     if (!reply.ok) throw new Error(reply.failure.detail)
     return reply.value.subarray(replyHeaderBytes)
   }
@@ -133,6 +145,18 @@ export class SessionConnection extends RequestConnection {
       await deadline(closed, deadlineMs)
     }
     this.socket.destroy()
+  }
+
+  /** A reply after the deadline is measured too, so that the next request waits long enough. */
+  async #timed(what: string, usualMs: number, request: (xid: number) => readonly Buffer[]): Promise<Result<Buffer>> {
+    const [sentAt, deadlineMs] = [unblockedNow(), responseDeadlineMs(usualMs, this.responseMs)]
+    const reply = this.exchange(what, Infinity, request).then((result) => {
+      if (result.ok) this.#responseTime.note(unblockedNow() - sentAt)
+      return result
+    })
+    return (
+      (await deadline(reply, deadlineMs)) ?? failed('hung', `no answer to ${what} within ${Math.round(deadlineMs)} ms`)
+    )
   }
 
   async #handshake(setup: ConnectionSetup, deadlineMs: number): Promise<Result<Grant | undefined>> {
@@ -177,27 +201,38 @@ export class SessionConnection extends RequestConnection {
     } else {
       const request = this.settle(xid, frame)
       if (request !== undefined) this.#events.answered(request.sentAt, zxid)
+      const nextPingAt = xid === pingXid ? this.#laterPings.shift() : undefined
+      if (nextPingAt !== undefined) this.#awaitPing(nextPingAt)
     }
   }
 
   /**
    * Sends pings at intervals of one third of the session timeout. Closes the connection if no data has arrived for two
-   * thirds of the timeout.
+   * thirds of the timeout. A slow server gets more time, and pings before it has answered the last, or the session
+   * would expire.
    */
   #checkHeartbeat(timeoutMs: number): void {
     const now = performance.now()
     const silentMs = now - this.receivedAt
     const [oldest] = this.pending.values()
-    if (silentMs > (timeoutMs * 2) / 3) {
+    if (silentMs > responseDeadlineMs((timeoutMs * 2) / 3, this.responseMs)) {
       this.close({ reason: 'hung', detail: `silent for ${Math.round(silentMs)} ms` })
-    } else if (oldest !== undefined && now - oldest.sentAt > timeoutMs) {
+    } else if (oldest !== undefined && now - oldest.sentAt > responseDeadlineMs(timeoutMs, this.responseMs)) {
       this.close({ reason: 'hung', detail: `${oldest.what} is never answered` })
-    } else if (now - this.#pingedAt >= timeoutMs / 3 - 2 && !this.pending.has(pingXid)) {
+    } else if (
+      now - this.#pingedAt >= timeoutMs / 3 - 2 &&
+      (this.responseMs > slowResponseMs || !this.pending.has(pingXid))
+    ) {
       this.#pingedAt = now
-      this.pending.set(pingXid, { what: 'ping', sentAt: now, isExpired: false, settle: () => undefined })
+      if (this.pending.has(pingXid)) this.#laterPings.push(now)
+      else this.#awaitPing(now)
       this.#events.sent('ping')
       this.socket.write(bareFrame('ping', pingXid))
     }
+  }
+
+  #awaitPing(sentAt: number): void {
+    this.pending.set(pingXid, { what: 'ping', sentAt, isExpired: false, settle: () => undefined })
   }
 
   protected closeHint(): string {

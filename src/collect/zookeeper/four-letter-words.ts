@@ -30,7 +30,7 @@ export interface WordRequest {
   readonly tls: tls.ConnectionOptions | undefined
   /** Covers connecting, the TLS handshake and the whole response. */
   readonly deadlineMs: number
-  /** An optional shorter timeout for connecting. */
+  /** An optional shorter timeout for connecting, without the TLS handshake. */
   readonly connectMs?: number
   /** Called when the server has accepted the connection. */
   readonly connected?: () => void
@@ -52,7 +52,10 @@ export async function sendWord(request: WordRequest): Promise<Result<string>> {
   const until = unblockedNow() + deadlineMs
   const isAborted = (): boolean => signal?.aborted === true
   if (isAborted()) return cancelled()
-  const opening = openSocket(address, request.tls, Math.min(connectMs, deadlineMs))
+  const opening = openSocket(address, request.tls, Math.min(connectMs, deadlineMs), {
+    handshakeMs: deadlineMs,
+    accepted: connected,
+  })
   // The extra 10 ms let `openSocket` time out first, which gives a more specific reason.
   const opened = await deadline(opening, deadlineMs + 10, signal)
   if (opened === undefined) {
@@ -60,7 +63,6 @@ export async function sendWord(request: WordRequest): Promise<Result<string>> {
     return cancelled()
   }
   if (!opened.ok) return blameOwnCertificate(opened, request.tls)
-  connected?.()
   const socket = opened.value
   const chunks: Buffer[] = []
   let length = 0

@@ -11,7 +11,7 @@ import { openSocket } from '../net/socket.ts'
 export interface IdleConnectionSetup {
   readonly address: Address
   readonly tls: tls.ConnectionOptions | undefined
-  readonly connectMs: number
+  readonly connectMs: () => number
   /** Called when the connection has closed and reconnecting fails, which means that the server is down. */
   readonly lost: () => void
   /**
@@ -46,7 +46,7 @@ export function idleConnection(setup: IdleConnectionSetup): IdleConnection {
   async function open(failed: () => void, opened = (): void => undefined): Promise<void> {
     isOpening = true
     sent()
-    const result = await openSocket(address, tls, connectMs)
+    const result = await openSocket(address, tls, connectMs())
     isOpening = false
     if (isClosed) {
       if (result.ok) result.value.destroy()

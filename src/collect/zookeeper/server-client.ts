@@ -1,12 +1,15 @@
 /**
  * Sends requests to one ZooKeeper server, as four-letter commands or through its AdminServer. Records the commands that
- * the server refuses, and the time of the server's last response.
+ * the server refuses, the time of its last response, and its response time.
  */
 import type tls from 'node:tls'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { failed, type Failure, type Result } from '../../model/helpers/result.ts'
+import { maxResponseDeadlineMs, responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
+import { deadline, unblockedNow } from '../net/deadline.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
+import { ResponseTime } from '../net/response-time.ts'
 import { sendAdminCommand, type AdminRequest, type AdminCommand } from './admin-server.ts'
 import { sendWord, replyKind, type WordRequest, type FourLetterWord } from './four-letter-words.ts'
 import type { NumbersOptions } from './server-report.ts'
@@ -18,10 +21,15 @@ export interface ClientSetup extends NumbersOptions {
   readonly tls: tls.ConnectionOptions | undefined
   readonly clock: Clock
   readonly counters: RequestCounters
-  /**
-   * Returns three timeouts: for a whole four-letter-word request, for connecting only, and for an AdminServer request.
-   */
-  readonly limits: () => { readonly wordMs: number; readonly connectMs: number; readonly adminMs: number }
+  readonly limits: () => {
+    /** How long a command may be unanswered until it is repeated on a new connection, in case it was lost. */
+    readonly repeatMs: number
+    readonly connectMs: number
+    /** How long the caller waits for a prompt AdminServer. */
+    readonly adminMs: number
+  }
+  /** Called when the AdminServer responds after its caller has stopped waiting. */
+  readonly late?: () => void
   readonly signal: AbortSignal
   readonly ask?: ((asking: WordRequest) => Promise<Result<string>>) | undefined
   readonly askAdmin?: ((asking: AdminRequest) => Promise<Result<string>>) | undefined
@@ -36,6 +44,9 @@ const skipAdminAfterTimeoutMs = 10_000
  */
 const retryRefusedWordMs = 300_000
 
+/** The most connections that one command holds at a hung server. */
+const maxAttempts = 4
+
 export class ServerClient {
   readonly setup: ClientSetup
   /** Four-letter word -> when the server refused it or sent an unusable response, in monotonic ms. */
@@ -49,6 +60,10 @@ export class ServerClient {
   /** Whether the server has executed a four-letter word in this poll. */
   #hasExecutedWord = true
   #adminTimedOutAt = -Infinity
+  readonly #wordTime = new ResponseTime()
+  readonly #adminTime = new ResponseTime()
+  /** The AdminServer's commands that are under way. */
+  readonly #adminReplies = new Map<AdminCommand, Promise<Result<string>>>()
 
   constructor(setup: ClientSetup) {
     this.setup = setup
@@ -61,6 +76,11 @@ export class ServerClient {
   beginPoll(): void {
     this.isAccepted = false
     this.#hasExecutedWord = false
+  }
+
+  /** The longest of the last three responses to four-letter words, or from the AdminServer, in ms. */
+  get responseMs(): number {
+    return Math.max(this.#wordTime.ms, this.#adminTime.ms)
   }
 
   /** Whether to send this four-letter word. False if the server has refused it recently. */
@@ -84,11 +104,12 @@ export class ServerClient {
   }
 
   async word(word: FourLetterWord): Promise<Result<string>> {
-    const { address, tls, counters, limits, signal, ask = sendWord } = this.setup
-    counters.sent(word)
+    const { address, tls, counters, limits, ask = sendWord } = this.setup
     const connected = (): void => void (this.isAccepted = true)
-    const { wordMs: deadlineMs, connectMs } = limits()
-    const reply = await ask({ address, word, tls, deadlineMs, connectMs, connected, signal })
+    const reply = await this.#exchange(this.#wordTime, (deadlineMs, signal) => {
+      counters.sent(word)
+      return ask({ address, word, tls, deadlineMs, connectMs: limits().connectMs, connected, signal })
+    })
     if (reply.ok) {
       this.answeredAt = performance.now()
       if (replyKind(word, reply.value) === 'refused') {
@@ -110,16 +131,70 @@ export class ServerClient {
    * Sends an AdminServer command and counts a failure. Returns undefined if this server has no AdminServer configured.
    */
   async admin(command: AdminCommand): Promise<Result<string> | undefined> {
-    const { adminServer: server, tls, counters, limits, clock, signal, askAdmin = sendAdminCommand } = this.setup
+    const { adminServer: server, counters, limits, clock } = this.setup
     if (server === undefined) return undefined
     const hasTimedOutRecently = clock().mono - this.#adminTimedOutAt < skipAdminAfterTimeoutMs
     if (this.#hasExecutedWord && hasTimedOutRecently)
       return failed('hung', `${server} is skipped after a recent timeout`)
-    counters.sent(`/commands/${command}`)
-    const reply = await askAdmin({ server, command, tls, deadlineMs: limits().adminMs, signal })
+    const pending = this.#adminReplies.get(command) ?? this.#sendAdmin(server, command)
+    const { adminMs } = limits()
+    // The usual wait is shorter than the time from which a server counts as slow.
+    const usualMs = this.#adminTime.ms > adminMs / 2 ? Math.max(adminMs, 2 * slowResponseMs) : adminMs
+    const waitMs = responseDeadlineMs(usualMs, this.#adminTime.ms)
+    const inTime = await deadline(pending, waitMs)
+    if (inTime === undefined) void pending.then(({ ok }) => ok && this.#adminRespondedLate())
+    const reply = inTime ?? failed('hung', `${server}/commands/${command}: no answer within ${Math.round(waitMs)} ms`)
     if (reply.ok || reply.failure.reason === 'protocol') this.answeredAt = performance.now()
     else if (reply.failure.reason === 'hung') this.#adminTimedOutAt = clock().mono
     if (!reply.ok) counters.failed(server, reply.failure)
     return reply
+  }
+
+  #sendAdmin(server: string, command: AdminCommand): Promise<Result<string>> {
+    const { tls, counters, askAdmin = sendAdminCommand } = this.setup
+    const reply = this.#exchange(this.#adminTime, (deadlineMs, signal) => {
+      counters.sent(`/commands/${command}`)
+      return askAdmin({ server, command, tls, deadlineMs, signal })
+    }).finally(() => this.#adminReplies.delete(command))
+    this.#adminReplies.set(command, reply)
+    return reply
+  }
+
+  #adminRespondedLate(): void {
+    this.#adminTimedOutAt = -Infinity
+    this.setup.late?.()
+  }
+
+  /**
+   * Waits for a command's response as long as a slow server may need. A lost request looks like a slow one, so the command
+   * is repeated while the earlier attempts keep waiting. The first outcome ends all attempts.
+   */
+  async #exchange(
+    time: ResponseTime,
+    send: (deadlineMs: number, signal: AbortSignal) => Promise<Result<string>>,
+  ): Promise<Result<string>> {
+    const ended = new AbortController()
+    const end = (): void => ended.abort()
+    if (this.setup.signal.aborted) end()
+    this.setup.signal.addEventListener('abort', end)
+    const repeatMs = responseDeadlineMs(this.setup.limits().repeatMs, time.ms)
+    const totalMs = Math.max(repeatMs, Math.min(maxAttempts * repeatMs, maxResponseDeadlineMs))
+    const attempts: Promise<{ readonly reply: Result<string>; readonly tookMs: number }>[] = []
+    try {
+      for (let leftMs = totalMs; ; leftMs -= repeatMs) {
+        const sentAt = unblockedNow()
+        attempts.push(send(leftMs, ended.signal).then((reply) => ({ reply, tookMs: unblockedNow() - sentAt })))
+        const first = Promise.race(attempts)
+        const outcome = await (leftMs > repeatMs ? deadline(first, repeatMs) : first)
+        if (outcome === undefined) continue
+        const { reply, tookMs } = outcome
+        if (reply.ok) time.note(tookMs)
+        else if (reply.failure.reason === 'refused') time.forget()
+        return reply
+      }
+    } finally {
+      this.setup.signal.removeEventListener('abort', end)
+      end()
+    }
   }
 }

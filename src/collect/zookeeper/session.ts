@@ -9,6 +9,7 @@ import { authenticate, kerberosNotAccepted, type KerberosAuthenticator } from '.
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { failed } from '../../model/helpers/result.ts'
+import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import { sessionText } from '../../model/facts/sessions.ts'
 import { deadline } from '../net/deadline.ts'
 import type { RequestCounters } from '../net/network-failure.ts'
@@ -32,6 +33,8 @@ export interface SessionSetup {
   readonly fired: (path: string) => void
   /** Called after every connect or reconnect. All earlier watches are lost at that point. */
   readonly connected: () => void
+  /** Whether other commands show that the server (`host:port`) serves clients. Such a server is worth a long wait. */
+  readonly isServing?: (server: string) => boolean
   /** Shuffles the servers and adds jitter to the backoff. Tests pass a replacement for `Math.random`. */
   readonly random?: () => number
 }
@@ -175,7 +178,7 @@ export class Session {
           closed()
         },
       },
-      Math.min(initialConnectTimeoutMs * 2 ** rounds, Math.max(initialConnectTimeoutMs, timeoutMs / 2)),
+      this.#connectMs(server, rounds),
     )
     if (!opened.ok) {
       if (!this.#isClosed) counters.failed(server, opened.failure)
@@ -202,6 +205,13 @@ export class Session {
       this.connected = undefined
     }
     return performance.now() - openedAt >= minConnectionAgeMs ? 'settled' : 'failed'
+  }
+
+  /** The first round is always short, so that a prompt server is preferred to a slow one. */
+  #connectMs(server: string, rounds: number): number {
+    const { isServing, timeoutMs } = this.#setup
+    if (rounds > 0 && isServing?.(server) === true) return maxResponseDeadlineMs
+    return Math.min(initialConnectTimeoutMs * 2 ** rounds, Math.max(initialConnectTimeoutMs, timeoutMs / 2))
   }
 
   get #isClosed(): boolean {

@@ -42,6 +42,14 @@ export function stretchedDeadlineMs(usualMs: number, responseMs: number): number
   return usualMs + extraMs(responseMs)
 }
 
+/**
+ * How long it may take until the next response shows a change, if requests follow each other outside of polls. It leaves
+ * time for a new connection and its request.
+ */
+export function stretchedNoticeMs(usualMs: number, responseMs = 0): number {
+  return usualMs + 3 * responseDeadlineMs(0, responseMs)
+}
+
 /** The maximum age of a reading. Its age counts from the start of its poll, so it has to last through two polls. */
 export function stretchedMaxAgeMs(usualMs: number, responseMs: number): number {
   return usualMs + 2 * extraMs(responseMs)

@@ -2,14 +2,29 @@
  * ZooKeeper sessions, as the source `sessions` reads them with the four-letter words `dump` and `cons`.
  */
 import type { Instant } from '../time/instant.ts'
+import { stretchedNoticeMs } from './response-times.ts'
 
 /** The result of a `dump` is valid for this long. */
-export const sessionMaxAgeMs = 15_000
+const usualSessionMaxAgeMs = 15_000
 /**
  * The output of `cons` is valid for this long. The exporter sends `cons` once a minute, and also whenever clients may
  * have moved to another ZooKeeper server.
  */
-export const connectionMaxAgeMs = 75_000
+const usualConnectionMaxAgeMs = 75_000
+
+interface Reading {
+  /** The server's response time. Absent unless it is slow. */
+  readonly slowMs?: number | undefined
+}
+
+/** How long a session counts as seen, given the newest readings that list sessions. */
+export function sessionMaxAgeMs(...readings: readonly (Reading | undefined)[]): number {
+  return stretchedNoticeMs(usualSessionMaxAgeMs, Math.max(0, ...readings.map((reading) => reading?.slowMs ?? 0)))
+}
+
+export function connectionMaxAgeMs(reading: Reading | undefined): number {
+  return stretchedNoticeMs(usualConnectionMaxAgeMs, reading?.slowMs)
+}
 
 /** The longest session timeout that servers grant by default: 20 ticks of 3 s. */
 export const maxDefaultTimeoutMs = 60_000
@@ -40,7 +55,7 @@ export interface Sessions {
   readonly missingWords?: readonly string[]
 }
 
-export interface SessionDump {
+export interface SessionDump extends Reading {
   /** When the request was sent. */
   readonly at: Instant
   /** The `host:port` of the server that responded. */
@@ -59,7 +74,7 @@ export interface ListedSession {
   readonly broker: number | undefined
 }
 
-export interface ConnectedSessions {
+export interface ConnectedSessions extends Reading {
   readonly at: Instant
   /** Session -> negotiated timeout in ms, or undefined if the server did not report one. */
   readonly timeouts: ReadonlyMap<string, number | undefined>

@@ -6,6 +6,8 @@ import type { ControllerEpoch, MigrationZnode } from './migration.ts'
 
 /** A field is undefined if its znode has not been read yet, or if an ACL denies reading it. */
 export interface Znodes {
+  /** The response time of the session's server. Absent unless it is slow. */
+  readonly slowMs?: number
   /** The server that the session is connected to, `host:port`. */
   readonly server: string
   /**

@@ -29,6 +29,8 @@ export interface EnsembleServer {
   readonly failure?: Failure | undefined
   /** When the server first missed a poll (`mono` ms). Its `state` changes only with the second. */
   readonly silentSince?: number
+  /** The server's response time. Absent unless it is slow, in which case its other values are up to that old. */
+  readonly slowMs?: number
   /** The version as the server reports it, such as `3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c`. */
   readonly version?: string | undefined
   /** The server's `myid`, from `conf` or the AdminServer. */

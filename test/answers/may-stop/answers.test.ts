@@ -469,6 +469,12 @@ describe('ZooKeeper', () => {
     expect(outcome(poll({ ...dead(), silentSince: store.now.mono - 15_000 }), 'zookeeper=zk3')).toBe('yes')
   })
 
+  it('does not count on a slow server, whose hang would show late', () => {
+    const store = watching({ ...follows(), slowMs: 5_000 }, leads(2), follows())
+    expect(answerTo(store, 'zookeeper=zk3')?.answer).toBe('unknown')
+    expect(outcome(store, 'zookeeper=zk1')).toBe('yes')
+  })
+
   it('says that the election ports are not checked, for the leader alone', () => {
     const store = watching(follows(), leads(2), follows())
     const leader = answerTo(store, 'zookeeper=zk2')

@@ -1,5 +1,5 @@
 /** The source with the engine behind it, on an injected clock and with simulated handshakes. */
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
@@ -13,7 +13,9 @@ import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
 import { risksOf } from '../../../src/engine/questions/risks/risks.ts'
 import { certificatesOf } from '../../../src/engine/questions/servers/certificates.ts'
 import { noServers } from '../../../src/engine/questions/what-if/processes.ts'
+import { emptyView } from '../../../src/model/view.ts'
 import { dayMs } from '../../support/certificates.ts'
+import { after } from '../../support/polls.ts'
 import { pollOf, TestCounters } from '../../support/counters.ts'
 import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { startedAt } from '../../../testbed/scenes/state.ts'
@@ -205,4 +207,35 @@ it('names the certificate', async () => {
       ),
   )
   await expect(lines.join('')).toMatchFileSnapshot('__snapshots__/certificates.txt')
+})
+
+describe('a slow handshake', () => {
+  afterEach(() => void vi.useRealTimers())
+
+  it('counts in a later poll, is not repeated meanwhile, and does not hold back the other servers', async () => {
+    vi.useFakeTimers()
+    const hosts: string[] = []
+    const source = new CertificatesSource({
+      connection: { tls: {} },
+      zookeeperTls: undefined,
+      bootstrapServers: [],
+      controllers: ['prompt', 'slow'].map((host) => ({ host, port: 9093 })),
+      zookeeperServers: [],
+      clock: () => ({ mono: performance.now(), wall: startedAt.wall }),
+      counters: new TestCounters(),
+      pace: sources.certificates.pace,
+      read: ({ host }, _, deadlineMs) => {
+        hosts.push(host)
+        expect(deadlineMs).toBeGreaterThan(20_000)
+        return after(host === 'slow' ? 20_000 : 0, success({ chain: [fresh], isRejected: false }))
+      },
+    })
+    const counts: number[] = []
+    for (let poll = 0; poll < 4; poll++) {
+      void source.observe(pollOf(emptyView)).then(({ length }) => counts.push(length))
+      await vi.advanceTimersByTimeAsync(8_000)
+    }
+    expect(counts).toEqual([1, 1, 1, 2])
+    expect(hosts).toEqual(['prompt', 'slow'])
+  })
 })

@@ -125,7 +125,12 @@ describe('a server whose whitelist refuses mntr and conf', () => {
     expect([watched.alerts, requests.length]).toEqual([0, 1])
     watched.now = 60_000
     expect((await watched.polled(server))?.state).toBe('leader')
-    expect([watched.alerts, requests.length]).toEqual([0, 2])
+    // The exporter waits again, for the request that is still under way.
+    expect([watched.alerts, requests.length]).toEqual([0, 1])
+    expect(watched.counters.failures).toEqual([
+      [url, 'hung'],
+      [url, 'hung'],
+    ])
   })
 
   it('and every other word is reported from its AdminServer alone', async () => {

@@ -142,7 +142,7 @@ export function sessions(cluster: Cluster, at: number, last: Sessions | undefine
   if (quorumLeader === undefined) return undefined
   if (cluster.setup.allowsOnlySrvr === true) return { dump: undefined, servers: new Map() }
   if (voters[quorumLeader - 1]?.hidden !== undefined) {
-    const isFresh = last?.dump !== undefined && instantAt(at).mono - last.dump.at.mono <= sessionMaxAgeMs
+    const isFresh = last?.dump !== undefined && instantAt(at).mono - last.dump.at.mono <= sessionMaxAgeMs()
     return { dump: isFresh ? last.dump : undefined, servers: new Map() }
   }
   const server = voterAddress(cluster, quorumLeader)

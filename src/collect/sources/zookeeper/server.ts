@@ -4,6 +4,7 @@
  */
 import type tls from 'node:tls'
 import type { EnsembleServer, Membership } from '../../../model/facts/zookeeper.ts'
+import { responseDeadlineMs, slowResponseMs } from '../../../model/facts/response-times.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
 import { deadline } from '../../net/deadline.ts'
@@ -18,13 +19,13 @@ import { addOtherWord, queryConf, queryOptionalWord, queryState, type StateRespo
 
 /** How long to wait for one server, and how often to read its details (membership and `ruok`). */
 export interface Timeouts {
-  /** How long one poll waits. After two polls without a response, the server is `hung` or `unreachable`. */
+  /** How long one poll waits. After two polls with an overdue response, the server is `hung` or `unreachable`. */
   readonly pollMs: number
   /** How long to wait for a connection to be accepted. */
   readonly connectMs: number
   /**
-   * How long to wait for the response to a four-letter command. The timeout is longer than a poll, so that the exporter
-   * does not open a new connection in every poll. That matters because a hung server accepts only 51 connections.
+   * How long a command may be unanswered until it is repeated. It is longer than a poll, so that the exporter does not
+   * open a new connection in every poll. That matters because a hung server accepts only 51 connections.
    */
   readonly hungMs: number
   /** How often to read the membership and `ruok`. Neither is needed to determine the server's state. */
@@ -68,6 +69,8 @@ export class ServerWatch {
   readonly #idleConnection: IdleConnection
   readonly #closed = new AbortController()
   #polling: Promise<void> | undefined
+  /** When `#polling` began, on the clock of `performance.now`. */
+  #pollingSince = 0
   #isPollOpen = false
   /** The server's state at the end of the last poll. */
   #stateOfLastPoll: EnsembleServer['state'] | undefined
@@ -99,12 +102,16 @@ export class ServerWatch {
       adminServer,
       signal: this.#closed.signal,
       // A poll must have time for two AdminServer requests in a row.
-      limits: () => ({ wordMs: timeouts.hungMs, connectMs: timeouts.connectMs, adminMs: timeouts.pollMs / 3 }),
+      limits: () => ({ repeatMs: timeouts.hungMs, connectMs: timeouts.connectMs, adminMs: timeouts.pollMs / 3 }),
+      late: () => {
+        this.#areDetailsDue = true
+        trigger()
+      },
     })
     this.#idleConnection = idleConnection({
       address,
       tls,
-      connectMs: timeouts.pollMs,
+      connectMs: () => responseDeadlineMs(timeouts.pollMs, this.#client.responseMs),
       lost: alert,
       closedEarly: trigger,
       sent: () => counters.sent('connect'),
@@ -113,8 +120,8 @@ export class ServerWatch {
 
   /**
    * Sends a request, unless the last poll's request is still pending. Resolves on the response or at the poll's
-   * timeout. A server that is known to be unresponsive gets a tenth of the timeout, so that it does not delay the
-   * others.
+   * timeout. A server that is known to be unresponsive or slow gets a tenth of the timeout, so that it does not
+   * delay the others.
    */
   async poll(options: PollOptions): Promise<void> {
     const { pollMs } = this.#setup.timeouts
@@ -122,12 +129,20 @@ export class ServerWatch {
     this.#polling ??= this.#runPoll(options)
     this.#isPollOpen = true
     const answered = this.#polling.then(() => true)
-    const isDone = await deadline(answered, this.#isSilent ? pollMs / 10 : pollMs)
+    const isDone = await deadline(answered, this.#isSilent || this.slowMs !== undefined ? pollMs / 10 : pollMs)
     this.#isPollOpen = false
     this.#stateOfLastPoll = this.state?.state
+    if (isDone !== undefined || this.#closed.signal.aborted) return
+    const { answeredAt, responseMs } = this.#client
+    const waitedMs = performance.now() - Math.max(answeredAt, this.#pollingSince)
     // A server that responded to some of the requests is slow, not unresponsive.
-    if (isDone === undefined && !this.#closed.signal.aborted && this.#client.answeredAt < since)
-      this.#recordMissedPoll()
+    if (answeredAt < since && waitedMs >= responseDeadlineMs(0, responseMs)) this.#recordMissedPoll()
+  }
+
+  /** The server's response time, if it is slow and not down. */
+  get slowMs(): number | undefined {
+    const { responseMs } = this.#client
+    return responseMs > slowResponseMs && this.state?.failure === undefined ? responseMs : undefined
   }
 
   close(): void {
@@ -161,6 +176,7 @@ export class ServerWatch {
 
   async #runPoll(options: PollOptions): Promise<void> {
     this.#client.beginPoll()
+    this.#pollingSince = performance.now()
     this.#isCutOff = false
     try {
       await this.#readState(options)
@@ -170,7 +186,13 @@ export class ServerWatch {
     } finally {
       this.#polling = undefined
     }
-    // The state changed after the poll had ended, as when a hung server resumes, so trigger a new poll.
+    this.#reportLateChange()
+    // The next poll reports a slow server's response. After an overload, these polls bring its response time down at once.
+    if (this.slowMs !== undefined) this.#setup.trigger()
+  }
+
+  /** Triggers a new poll if the state has changed after the last one ended, as when a hung server resumes. */
+  #reportLateChange(): void {
     if (!this.#isPollOpen && this.state?.state !== this.#stateOfLastPoll) this.#setup.alert()
   }
 
@@ -194,12 +216,21 @@ export class ServerWatch {
     if (response.kind === 'not_serving') {
       this.state = withoutReport('not_serving', undefined, details)
     } else {
-      const report = await this.#completeReport(response, before, options)
+      const completing = this.#completeReport(response, before, options)
+      // The second command only adds details, so a slow server's new state does not wait for it.
+      const isUrgent = this.#client.responseMs > slowResponseMs && before?.state !== response.report.state
+      if (isUrgent && (await deadline(completing, this.#setup.timeouts.pollMs / 10)) === undefined) {
+        this.state = { ...response.report, ...details, failure: undefined }
+        this.#reportLateChange()
+      }
+      const report = await completing
       if (this.#isAnswerOutdated) return
       this.state = { ...report, ...details, failure: undefined }
     }
     this.#areDetailsDue ||= before?.state !== this.state.state
-    if (this.#shouldReadDetails(this.state)) await this.#readDetails(this.state)
+    if (!this.#shouldReadDetails(this.state)) return
+    if (this.slowMs !== undefined) this.#reportLateChange()
+    await this.#readDetails(this.state)
   }
 
   #recordUnknownState(): void {

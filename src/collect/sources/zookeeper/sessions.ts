@@ -2,6 +2,7 @@
  * The source `sessions`: for each ZooKeeper session, its expiry time, its broker, and the server that it is connected
  * to. The source reads the leader's `dump` and every server's `cons`, or the equivalent AdminServer commands. Servers
  * log every command, so a poll sends only the commands that are due. Earlier results are kept with their timestamps.
+ * A command outlives its poll, and a late response triggers the poll that reports it.
  */
 import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
@@ -19,6 +20,8 @@ import {
   timeoutOf,
 } from '../../../model/facts/sessions.ts'
 import type { View } from '../../../model/view.ts'
+import { maxResponseDeadlineMs, slowResponseMs } from '../../../model/facts/response-times.ts'
+import { deadline } from '../../net/deadline.ts'
 import { requestMarginMs, type EnsembleSetup, type Poll, type Pace, type Source } from '../source.ts'
 import { adminServerOf } from '../../zookeeper/admin-server.ts'
 import { type ElapsedClock, parseConnections, readAdminDump } from '../../zookeeper/admin-dump.ts'
@@ -26,6 +29,7 @@ import { parseCons, parseDump, readDump, type TimeoutOf } from '../../zookeeper/
 import { replyKind, type FourLetterWord } from '../../zookeeper/four-letter-words.ts'
 import { ServerClient, type ClientSetup } from '../../zookeeper/server-client.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
+import { usualTimeouts } from './server.ts'
 
 interface CommandOutput {
   readonly by: 'word' | 'admin'
@@ -72,6 +76,8 @@ export class SessionsSource implements Source<Sessions> {
   readonly #closed = new AbortController()
   /** `host:port` -> what earlier dumps from its AdminServer have revealed about the server's clock. */
   readonly #clocks = new Map<string, ElapsedClock>()
+  /** The commands that are under way, as `word host:port`. A server gets no second one of a kind. */
+  readonly #underWay = new Set<string>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: SessionsSetup) {
@@ -121,7 +127,9 @@ export class SessionsSource implements Source<Sessions> {
     const isOld = now - this.#dump.at + slackMs >= nextDumpMs(view, this.#known)
     if (leader === undefined || (!isOld && fingerprint === this.#dump.fingerprint)) return []
     this.#dump = { ...this.#dump, at: now, fingerprint }
-    return this.#servers.includes(leader.server) ? [this.#readLeaderDump(leader, view)] : []
+    return this.#servers.includes(leader.server)
+      ? [this.#inPoll('dump', leader.server, () => this.#readLeaderDump(leader, view))]
+      : []
   }
 
   #readConnectionsIfDue(view: View, fingerprint: string, now: number): readonly Promise<boolean>[] {
@@ -140,19 +148,45 @@ export class SessionsSource implements Source<Sessions> {
     this.#known = { ...this.#known, isPartial }
     const pauseMs = isRepeat ? Math.min(calmConnectionsMs, last.pauseMs * 2) : unsettledMs
     this.#connections = { at: now, fingerprint, pauseMs }
-    return [...timeoutReads, ...serving.map((server) => this.#readConnections(server))]
+    return [
+      ...timeoutReads,
+      ...serving.map((server) => this.#inPoll('cons', server, () => this.#readConnections(server))),
+    ]
+  }
+
+  /** Starts a read unless one is under way. Resolves with whether it has succeeded in time for this poll. */
+  async #inPoll(word: keyof typeof commands, server: string, read: () => Promise<boolean>): Promise<boolean> {
+    const key = `${word} ${server}`
+    if (this.#underWay.has(key)) return false
+    this.#underWay.add(key)
+    const reading = read().finally(() => this.#underWay.delete(key))
+    const inTime = await deadline(reading, this.pace.deadlineMs - requestMarginMs)
+    if (inTime === undefined)
+      void reading.then(
+        (isRead) => isRead && this.#options.trigger(),
+        () => undefined,
+      )
+    return inTime ?? false
+  }
+
+  #slownessOf(server: string): Pick<SessionDump, 'slowMs'> {
+    const { responseMs } = this.#clientOf(server)
+    return responseMs > slowResponseMs ? { slowMs: responseMs } : {}
   }
 
   #clientOf(server: string): ServerClient {
     const known = this.#clients.get(server)
     if (known !== undefined) return known
     const address = parseAddressText(server)
-    const ms = this.pace.deadlineMs - requestMarginMs
     const client = new ServerClient({
       ...this.#options,
       address,
       adminServer: adminServerOf(address, this.#servers.map(parseAddressText), this.#options.adminServers),
-      limits: () => ({ wordMs: ms, connectMs: ms, adminMs: ms }),
+      limits: () => ({
+        repeatMs: usualTimeouts.hungMs,
+        connectMs: this.pace.deadlineMs - 2 * requestMarginMs,
+        adminMs: maxResponseDeadlineMs,
+      }),
       signal: this.#closed.signal,
       perNamespace: false,
     })
@@ -190,8 +224,9 @@ export class SessionsSource implements Source<Sessions> {
       return false
     }
     const { sessions, errorMs } = read.value
-    const dump: SessionDump = { at, server, epoch, sessions, errorMs }
-    this.#known = { ...this.#known, dump }
+    const dump: SessionDump = { at, server, epoch, sessions, errorMs, ...this.#slownessOf(server) }
+    // A former leader may respond after its successor.
+    if (at.mono >= (this.#known.dump?.at.mono ?? -Infinity)) this.#known = { ...this.#known, dump }
     return true
   }
 
@@ -231,7 +266,7 @@ export class SessionsSource implements Source<Sessions> {
       this.#clientOf(server).failed(parsed.failure)
       return false
     }
-    const reported: ConnectedSessions = { at, timeouts: parsed.value }
+    const reported: ConnectedSessions = { at, timeouts: parsed.value, ...this.#slownessOf(server) }
     this.#known = { ...this.#known, servers: new Map([...this.#known.servers, [server, reported]]) }
     return true
   }
@@ -247,7 +282,7 @@ export class SessionsSource implements Source<Sessions> {
       const state = view.zookeeper?.value.servers.get(server)?.state
       return state === 'follower' || state === 'observer'
     })
-    return follower === undefined ? [] : [this.#readFollowerDump(follower)]
+    return follower === undefined ? [] : [this.#inPoll('dump', follower, () => this.#readFollowerDump(follower))]
   }
 
   async #readFollowerDump(server: string): Promise<boolean> {
@@ -270,8 +305,8 @@ export class SessionsSource implements Source<Sessions> {
     const { dump, servers } = this.#known
     this.#known = {
       ...this.#known,
-      dump: dump !== undefined && now - dump.at.mono <= sessionMaxAgeMs ? dump : undefined,
-      servers: new Map([...servers].filter(([, { at }]) => now - at.mono <= connectionMaxAgeMs)),
+      dump: dump !== undefined && now - dump.at.mono <= sessionMaxAgeMs(dump) ? dump : undefined,
+      servers: new Map([...servers].filter(([, listed]) => now - listed.at.mono <= connectionMaxAgeMs(listed))),
     }
   }
 }

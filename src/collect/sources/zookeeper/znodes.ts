@@ -7,6 +7,8 @@ import type { KerberosAuthenticator } from '../../net/gssapi.ts'
 import type { Reader } from '../../net/reader.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
 import { probeResponsesOf, type Liveness } from '../../../model/facts/liveness.ts'
+import { responseDeadlineMs, slowResponseMs } from '../../../model/facts/response-times.ts'
+import { canHoldSessions, type Ensemble } from '../../../model/facts/zookeeper.ts'
 import type { WrongChroot, Znodes } from '../../../model/facts/znodes.ts'
 import {
   requestMarginMs,
@@ -17,6 +19,7 @@ import {
   type Pace,
   type Source,
 } from '../source.ts'
+import { TimeBudget } from '../time-budget.ts'
 import { IsrReader } from '../../zookeeper/isr-reader.ts'
 import { exists, getChildren } from '../../zookeeper/protocol.ts'
 import { Session, type ConnectedServer } from '../../zookeeper/session.ts'
@@ -56,6 +59,8 @@ export class ZnodesSource implements Source<Znodes> {
   /** The connection that holds the watches. */
   #connected: ConnectedServer | undefined
   #connections = 0
+  /** The servers' states at the last poll. */
+  #ensemble: Ensemble | undefined
 
   constructor(options: ZnodesSetup) {
     this.#options = options
@@ -66,7 +71,21 @@ export class ZnodesSource implements Source<Znodes> {
     // timeout, an unresponsive server is noticed after 6 s. That leaves 3 s to reach another server before the session
     // expires.
     const timeoutMs = exporterSessionTimeoutMs
-    this.#session = new Session({ servers, tls, kerberos, timeoutMs, clock, counters, fired, connected: alert })
+    const isServing = (server: string): boolean => {
+      const state = this.#ensemble?.servers.get(server)?.state
+      return state !== undefined && canHoldSessions(state)
+    }
+    this.#session = new Session({
+      servers,
+      tls,
+      kerberos,
+      timeoutMs,
+      clock,
+      counters,
+      fired,
+      isServing,
+      connected: alert,
+    })
     this.#nodes = kafkaNodes(options.chroot, counters, () => this.#brokersClusterId ?? '')
     this.#readOrder = Object.values(this.#nodes)
     this.#isrs = new IsrReader(options.chroot, clock)
@@ -74,16 +93,20 @@ export class ZnodesSource implements Source<Znodes> {
 
   async observe({ view }: Pick<Poll, 'view'>): Promise<Znodes | undefined> {
     this.#brokersClusterId = view.topology?.value.clusterId ?? this.#brokersClusterId ?? view.lastTopology?.clusterId
-    const until = performance.now() + this.pace.deadlineMs - requestMarginMs
-    const remainingMs = (): number => Math.max(1, until - performance.now())
-    const connected = await this.#session.ready(remainingMs())
+    this.#ensemble = view.zookeeper?.value
+    const budget = new TimeBudget(this.#options, 1, requestMarginMs)
+    const connected = await this.#session.ready(budget.requestMs)
     if (connected === undefined) return undefined
     if (connected !== this.#connected) {
       for (const node of this.#readOrder) node.expire()
       this.#connections++
     }
     this.#connected = connected
-    const ask: SendQuery = (query) => connected.connection.request(query, remainingMs())
+    const { connection } = connected
+    const ask: SendQuery = (query) => {
+      this.#options.counters.waitsFor?.(connection.responseMs)
+      return connection.request(query, budget.requestMs)
+    }
     let reads = 0
     for (const node of this.#readOrder) {
       if (!node.isDue(this.#options.clock().mono) || !this.#isNeeded(node)) continue
@@ -91,7 +114,11 @@ export class ZnodesSource implements Source<Znodes> {
       reads++
     }
     if (reads === 0 && !(await this.#isAnswering(connected, ask))) return undefined
-    await this.#readIsrs(view.liveness?.value, ask, () => remainingMs() > this.pace.deadlineMs / 2)
+    const hasTime = (): boolean =>
+      budget.leftMs > this.pace.deadlineMs / 2 + responseDeadlineMs(0, connection.responseMs)
+    await this.#readIsrs(view.liveness?.value, ask, hasTime)
+    // After an overload, the extra polls bring the response time down at once.
+    if (connection.responseMs > slowResponseMs) this.#options.trigger()
     return this.#session.connected === connected ? this.#fact(connected) : undefined
   }
 
@@ -99,12 +126,13 @@ export class ZnodesSource implements Source<Znodes> {
     void this.#session.close()
   }
 
-  #fact({ server, timeoutMs }: ConnectedServer): Znodes {
+  #fact({ server, timeoutMs, connection: { responseMs } }: ConnectedServer): Znodes {
     const wrongChroot = this.#checkChroot()
     const isChrootRight = wrongChroot === undefined
     return {
       server,
       connection: this.#connections,
+      ...(responseMs > slowResponseMs && { slowMs: responseMs }),
       brokers: isChrootRight ? this.#nodes.brokers.value : undefined,
       controller: isChrootRight ? this.#nodes.controller.value : undefined,
       controllerEpoch: isChrootRight ? this.#nodes.controllerEpoch.value : undefined,

@@ -108,7 +108,7 @@ export class ZooKeeperSource implements Source<Ensemble> {
     const whyUnknown = new Map<string, Failure>()
     const memberships = this.#memberships()
     const given = [...this.#watches.keys()]
-    for (const [name, { state, silentSince, whyUnknown: why }] of this.#watches) {
+    for (const [name, { state, silentSince, slowMs, whyUnknown: why }] of this.#watches) {
       if (given.length === 1 && state !== undefined && this.#shared.isServing(state, this.#options.clock().mono)) {
         return {
           addresses: given,
@@ -118,7 +118,12 @@ export class ZooKeeperSource implements Source<Ensemble> {
           whyUnknown: new Map([[name, severalServers]]),
         }
       }
-      if (state !== undefined) servers.set(name, silentSince === undefined ? state : { ...state, silentSince })
+      if (state !== undefined)
+        servers.set(name, {
+          ...state,
+          ...(silentSince !== undefined && { silentSince }),
+          ...(slowMs !== undefined && { slowMs }),
+        })
       else if (why !== undefined) whyUnknown.set(name, why)
     }
     const missingWords = [...new Set([...this.#watches.values()].flatMap((watch) => watch.missingWords))]

@@ -22,7 +22,7 @@ export function connectedSessions({ view, at }: Situation): ReadonlyMap<string, 
   if (sessions === undefined || sessions.isPartial === true) return new Map()
   const current = [...sessions.servers].filter(
     ([server, reported]) =>
-      at.mono - reported.at.mono <= connectionMaxAgeMs &&
+      at.mono - reported.at.mono <= connectionMaxAgeMs(reported) &&
       canHoldSessions(view.zookeeper?.value.servers.get(server)?.state),
   )
   return new Map(current.map(([server, { timeouts }]) => [server, timeouts.size]))

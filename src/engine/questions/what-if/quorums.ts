@@ -390,7 +390,10 @@ function zookeeperMajority({ situation, stop, held }: Question): Evidence | unde
 /** The leader drops a follower after `syncLimit`, which is 10 s in the usual settings, and is polled every 2 s. */
 const syncedForMs = 12_000
 
-/** How many other ZooKeeper servers have just stopped responding, while the leader still counts them as synced. */
+/**
+ * How many other ZooKeeper servers have just stopped responding, while the leader still counts them as synced. A slow
+ * server counts too, because its hang would show only late.
+ */
 function unnoticedHangs(
   { view, at }: Situation,
   verdict: QuorumVerdict | undefined,
@@ -398,10 +401,11 @@ function unnoticedHangs(
 ): number {
   const servers = [...(view.zookeeper?.value.servers ?? [])]
   const responding = servers.filter(
-    ([, { state, silentSince }]) => votingStates.includes(state) && silentSince === undefined,
+    ([, { state, silentSince, slowMs }]) => votingStates.includes(state) && (silentSince ?? slowMs) === undefined,
   )
   const recent = servers.filter(
-    ([address, { silentSince = -Infinity }]) => at.mono - silentSince < syncedForMs && !stopping.includes(address),
+    ([address, { silentSince = -Infinity, slowMs }]) =>
+      (slowMs !== undefined || at.mono - silentSince < syncedForMs) && !stopping.includes(address),
   )
   return Math.max(0, Math.min(recent.length, (verdict?.servingVoters ?? 0) - responding.length))
 }

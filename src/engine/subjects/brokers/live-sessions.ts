@@ -26,8 +26,9 @@ export type LiveSessions = ReadonlyMap<number, LiveSession>
 
 /** The sessions that were seen recently and have not gone missing since. */
 export function liveSessions(history: SessionHistory, view: View, brokers: BrokerVerdicts, now: Instant): LiveSessions {
+  const maxAgeMs = sessionMaxAgeMs(view.sessions?.value.dump, view.znodes?.value)
   const live = [...history.brokers].filter(
-    ([, { missingSince, seenAt }]) => missingSince === undefined && now.mono - seenAt.mono <= sessionMaxAgeMs,
+    ([, { missingSince, seenAt }]) => missingSince === undefined && now.mono - seenAt.mono <= maxAgeMs,
   )
   const shown = live.map(([broker, known]): [number, LiveSession] => {
     const { session, timeoutMs } = known
@@ -40,7 +41,9 @@ export function liveSessions(history: SessionHistory, view: View, brokers: Broke
 
 function serverOf({ session }: BrokerSession, { sessions, zookeeper }: View, now: Instant): string | undefined {
   const connection = sessions && connectionOf(session, sessions.value)
-  if (connection === undefined || now.mono - connection.at.mono > connectionMaxAgeMs) return undefined
+  if (connection === undefined) return undefined
+  if (now.mono - connection.at.mono > connectionMaxAgeMs(sessions?.value.servers.get(connection.server)))
+    return undefined
   const state = zookeeper?.value.servers.get(connection.server)?.state
   return canHoldSessions(state) ? connection.server : undefined
 }
@@ -65,7 +68,7 @@ function expiryOf(
   const answeredAt = history.responseTimes.get(broker)?.answeredWall ?? Number.NaN
   const canEstimate = brokers.get(broker)?.state === 'down' && timeoutMs !== undefined && !Number.isNaN(answeredAt)
   const { announced } = known
-  if (announced !== undefined && now.mono - announced.at.mono <= sessionMaxAgeMs) {
+  if (announced !== undefined && now.mono - announced.at.mono <= sessionMaxAgeMs(view.sessions?.value.dump)) {
     if (leader.epoch !== undefined && announced.epoch !== undefined && announced.epoch < leader.epoch) return undefined
     // A broker that responded after the dump may have renewed its session since, so the dump's time can be far too early.
     const isOutdated = canEstimate && announced.at.wall < answeredAt && !isNotRenewed(known)

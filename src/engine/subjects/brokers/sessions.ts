@@ -171,9 +171,9 @@ function wasReplacedWithoutGap(known: BrokerSession, { session, connection }: Zn
  * Whether a missing registration proves that the broker's session has ended. If the broker still responds, the session
  * may be alive and only its znode deleted. In that case, wait for the next `dump`, which lists the live sessions.
  */
-function isEndCertain(known: BrokerSession, missingMs: number, isBrokerAlive: boolean, { session }: Znodes): boolean {
-  if (isBrokerAlive) return missingMs >= sessionMaxAgeMs
-  return known.exporterSession === session.id || missingMs >= confirmedMs
+function isEndCertain(known: BrokerSession, missingMs: number, isBrokerAlive: boolean, znodes: Znodes): boolean {
+  if (isBrokerAlive) return missingMs >= sessionMaxAgeMs(znodes)
+  return known.exporterSession === znodes.session.id || missingMs >= confirmedMs
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
 import type { KraftQuorum, QuorumDescription } from '../../../model/facts/kraft.ts'
-import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
+import { stretchedNoticeMs } from '../../../model/facts/response-times.ts'
 import {
   countMoving,
   hasFetchTimes,
@@ -87,8 +87,8 @@ const catchUpMs = 30_000
 const brokerSilenceMs = 30_000
 
 /** How long an ordinary election may seem to take. A slow controller reports late that it has won. */
-function electionMs({ controllerResponseMs = 0 }: KraftQuorum): number {
-  return stretchedDeadlineMs(maxElectionMs, controllerResponseMs)
+function electionMs({ controllerResponseMs }: KraftQuorum): number {
+  return stretchedNoticeMs(maxElectionMs, controllerResponseMs)
 }
 
 /** `isNeeded` is true if Kafka cannot work without this quorum. */
@@ -366,12 +366,12 @@ function isLostWithoutLeader(
 
 /** Whether DescribeQuorum has been failing for too long through a running broker. A broker that is down is ignored. */
 function isBrokerWaitingTooLong({ undescribedSince }: KraftMemory, quorum: KraftQuorum, now: number): boolean {
-  const { broker, brokerResponseMs = 0 } = quorum
+  const { broker, brokerResponseMs } = quorum
   const waits =
     broker?.kind === 'not_leader' || (broker?.kind === 'silent' && ['timeout', 'hung'].includes(broker.reason))
   if (!waits) return false
   const first = broker.kind === 'silent' ? Math.min(broker.since, undescribedSince ?? now) : undescribedSince
-  return first !== undefined && now - first >= stretchedDeadlineMs(brokerSilenceMs, brokerResponseMs)
+  return first !== undefined && now - first >= stretchedNoticeMs(brokerSilenceMs, brokerResponseMs)
 }
 
 function tooFewLive(memory: KraftMemory, quorum: KraftQuorum, majority: number, now: number): boolean {

@@ -2,7 +2,7 @@
  * Decides whether the cluster runs on ZooKeeper, on KRaft or is migrating, and therefore which quorum Kafka needs in
  * order to fail over. Also holds the state of both quorums, and passes new facts to zookeeper.ts and kraft.ts.
  */
-import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
+import { stretchedNoticeMs } from '../../../model/facts/response-times.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
 import { probeResponsesOf, modeOf, respondingAddresses, type Liveness } from '../../../model/facts/liveness.ts'
@@ -206,7 +206,7 @@ export function kraftControllerUp(
   if (quorum === undefined) return undefined
   // If DescribeQuorum goes only through brokers, tolerate a brief failure: the forwarding broker may be at fault.
   const isThroughBrokers = kraft.answered.size === 0 && kraft.voters !== undefined
-  const graceMs = stretchedDeadlineMs(brokerGraceMs, quorum.brokerResponseMs ?? 0)
+  const graceMs = stretchedNoticeMs(brokerGraceMs, quorum.brokerResponseMs)
   return isThroughBrokers && kraft.undescribedSince !== undefined && now - kraft.undescribedSince < graceMs
 }
 

@@ -89,7 +89,13 @@ export function tallyOf(
   }
   const all = votersOf(voters, addresses, stateOf)
   const followers = all.filter(({ state }) => state === 'follows').length
-  const synced = leader && syncedVoters(leader.server)
+  const reported = leader && syncedVoters(leader.server)
+  // A slow leader's count may be older than the exit of a follower.
+  const exited = all.filter(
+    ({ state, address = '' }) => state === 'dead' && ensemble.servers.get(address)?.failure?.reason === 'refused',
+  )
+  const mayFollow = leader?.server.slowMs === undefined ? Infinity : all.length - exited.length - 1
+  const synced = reported === undefined ? undefined : Math.min(reported, mayFollow)
   const counted = 1 + (synced ?? followers)
   const led = leader && (voters.count === undefined ? counted : Math.min(voters.count, counted))
   const weighted = voters.weighted && { voters: voters.weighted, states: statesById(all, voters.ids) }

@@ -2,6 +2,7 @@
  * Decides whether a ZooKeeper ensemble has a quorum, which server leads it, and how many more servers may fail.
  * zookeeper-voters.ts determines the voters, and zookeeper-tally.ts their states.
  */
+import { stretchedNoticeMs } from '../../../model/facts/response-times.ts'
 import type { Znodes } from '../../../model/facts/znodes.ts'
 import { isUnheard, type Ensemble } from '../../../model/facts/zookeeper.ts'
 import {
@@ -58,7 +59,7 @@ export function nextZookeeper(
   const tally = tallyOf(voters, ensemble, before?.newest, now)
   const { leader, claims, isServing } = tally
   const servedSince = since(isServing && !isLed(tally), before?.servedSince, now)
-  const nonServing = hasLasted(servedSince, servedMs, now) ? nonServingLeader(tally) : undefined
+  const nonServing = hasLasted(servedSince, stretchedFor(ensemble, servedMs), now) ? nonServingLeader(tally) : undefined
   const following = nonServing === undefined ? undefined : { leader: nonServing, epoch: undefined, at: now }
   const leadership =
     leader === undefined || tally.tooFewFollow
@@ -94,9 +95,9 @@ export function judgeZookeeper(
   const isBrokerWaiting = hasLasted(witnesses.configs?.unansweredSince, brokerWaitMs, now)
   const tally = tallyOf(voters, ensemble, memory.newest, now, isBrokerWaiting)
   const isProvenByBroker = isServingBrokers(witnesses, memory.unheardSince, now)
-  const mustBeLed = voters.count !== undefined && hasLasted(memory.servedSince, servedMs, now)
+  const mustBeLed = voters.count !== undefined && hasLasted(memory.servedSince, stretchedFor(ensemble, servedMs), now)
   const unseen = isProvenByBroker ? ensemble.addresses : unseenVoters(tally, ensemble, witnesses.cutHosts, mustBeLed)
-  const available = isProvenByBroker || isAvailable(tally, memory, now)
+  const available = isProvenByBroker || isAvailable(tally, memory, ensemble, now)
   const leader = available === false || tally.tooFewFollow ? undefined : tally.leader
   const nonServing = available === true && leader === undefined ? nonServingLeader(tally) : undefined
   const name = (address: string): string => String(voters.ids.get(address) ?? address)
@@ -172,10 +173,10 @@ const brokerWaitMs = 20_000
  * - A broker is waiting for the missing servers too.
  * - The servers themselves report that they are not serving.
  */
-function isAvailable(tally: Tally, memory: ZookeeperMemory, now: number): boolean | undefined {
+function isAvailable(tally: Tally, memory: ZookeeperMemory, ensemble: Ensemble, now: number): boolean | undefined {
   const { isServing, tooFewFollow } = tally
   const { voters, leaderlessSince, servedSince } = memory
-  if (isLed(tally) || hasLasted(servedSince, servedMs, now)) return true
+  if (isLed(tally) || hasLasted(servedSince, stretchedFor(ensemble, servedMs), now)) return true
   if (voters.count === undefined) return isServing || undefined
   // If two servers are configured and the ensemble has not reported its size, assume that there is a third server,
   // because ensembles of two are not used in practice.
@@ -185,11 +186,16 @@ function isAvailable(tally: Tally, memory: ZookeeperMemory, now: number): boolea
   if (!isPair && marginOfThose(tally, (state) => !isGone(state)) < 0) return false
   // With weighted groups, the quorum is lost if all servers are gone, even if it is unknown which has which weight.
   if (tally.weighted !== undefined && tally.voters.every(({ state }) => isGone(state))) return false
-  if (hasLasted(leaderlessSince, maxElectionMs, now)) return false
+  if (hasLasted(leaderlessSince, stretchedFor(ensemble, maxElectionMs), now)) return false
   // A server can serve only as part of a majority. So if a server is serving, assume that the voters missing from
   // `--zookeeper.server` make up the rest of that majority.
   const hasUnseen = tally.voters.some(({ address }) => address === undefined)
   return isServing && !tooFewFollow && hasUnseen ? true : undefined
+}
+
+/** A slow server reports late that it has begun or stopped serving, so a state must last longer to prove anything. */
+function stretchedFor({ servers }: Ensemble, usualMs: number): number {
+  return stretchedNoticeMs(usualMs, Math.max(0, ...[...servers.values()].map(({ slowMs = 0 }) => slowMs)))
 }
 
 function isLed({ ledMargin }: Tally): boolean {
@@ -273,15 +279,16 @@ const counterMask = 0xffff_ffffn
 
 /**
  * How many transactions each member is behind the leader. Members that are not serving are omitted, because their zxid
- * belongs to an older epoch.
+ * belongs to an older epoch. So are slow members, whose zxid was not read at the same time as the leader's.
  */
 function lags(leader: Claim, { servers }: Ensemble, name: (address: string) => string): ReadonlyMap<string, number> {
   const newest = leader.server.zxid
   const lag = new Map<string, number>()
-  if (newest === undefined) return lag
+  if (newest === undefined || leader.server.slowMs !== undefined) return lag
   for (const [address, server] of servers) {
     const { zxid, state } = server
     const takesPart = address === leader.address || state === 'follower' || state === 'observer'
+    if (server.slowMs !== undefined) continue
     if (!takesPart || zxid === undefined || epochOfServer(server) !== epochOfServer(leader.server)) continue
     // Report a negative lag as 0. A follower can appear to be ahead if it was polled after the leader.
     lag.set(name(address), Math.max(0, Number((newest & counterMask) - (zxid & counterMask))))

@@ -517,3 +517,17 @@ it.each([
     .verdict()
   expect([verdict.servingVoters, verdict.failureMargin]).toEqual([0, undefined])
 })
+
+describe('slow servers', () => {
+  it('have one description of too few fetches count once, however often it is reported', () => {
+    const first = { ...through(justElected), describedAt: 900 }
+    const watch = polled(first).sees(first, 20_000)
+    expect(watch.verdict().available).toBeUndefined()
+    expect(watch.sees({ ...through(justElected), describedAt: 21_900 }).verdict().available).toBe(false)
+  })
+
+  it('get more time to report the winner of an election', () => {
+    const watch = polled(healthyDirect, { ...direct(notLeader, notLeader, notLeader), controllerResponseMs: 2_500 })
+    expect([34_000, 35_000].map((ms) => watch.verdict(ms).available)).toEqual([undefined, false])
+  })
+})
