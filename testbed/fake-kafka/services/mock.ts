@@ -69,7 +69,7 @@ export class ServiceMock {
   }
 
   takePartitionOffline(): void {
-    this.#offlineAt = this.#end
+    this.#offlineAt = this.end
     const count = { last_replica: 1, no_leader: 0, refusal: 0, majority: this.#brokers.size - 1 }[this.#service.outage]
     this.killBrokers(count)
   }
@@ -83,7 +83,7 @@ export class ServiceMock {
   }
 
   stopConsumers(): void {
-    this.#lastCommit = this.#end - lag
+    this.#lastCommit = this.end - lag
   }
 
   deleteGroup(): void {
@@ -101,7 +101,8 @@ export class ServiceMock {
     await Promise.all([...this.#brokers.values()].map((broker) => broker.stop()))
   }
 
-  get #end(): number {
+  /** The end offset of every partition that takes writes. */
+  get end(): number {
     return Math.floor((Date.now() - this.#firstRecordAt) / 1_000) * recordsPerSecond
   }
 
@@ -165,7 +166,7 @@ export class ServiceMock {
     if (api === 'DescribeLogDirs') return this.#logDirs(version)
     if (api === 'ListTransactions') return listTransactionsBody([])
     if (api === 'DescribeProducers') return describeProducersBody([])
-    if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, this.#end)
+    if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, this.end)
     if (api === 'CreateTopics') return createTopicBody(request, (...topic) => this.#create(...topic))
     if (api === 'Produce') {
       return produceBody(request, (topic, partition, time) => ({
@@ -176,7 +177,7 @@ export class ServiceMock {
     const batchAt = (offset: number, topic: string, partition: number) => {
       const steady = this.#firstRecordAt + (offset * 1_000) / recordsPerSecond
       const timestamp = this.#logs.get(topic)?.[partition]?.[offset] ?? steady
-      return { error: 0, offset, timestamp, isControl: false, end: this.#end }
+      return { error: 0, offset, timestamp, isControl: false, end: this.end }
     }
     return fetchBody(body, batchAt, version)
   }
@@ -223,7 +224,7 @@ export class ServiceMock {
     const refuses = this.#service.outage === 'refusal' && this.#isOffline(topic, partition)
     if (!serves || refuses || this.#hasLostMajority) return { offset: -1n, error: errorCodes.notLeaderOrFollower }
     if (this.#service.topics[topic]?.stuckOn === id) return { offset: 0n, leaderEpoch: epoch }
-    const end = (leader < 0 ? this.#offlineAt : this.#logs.get(topic)?.[partition]?.length) ?? this.#end
+    const end = (leader < 0 ? this.#offlineAt : this.#logs.get(topic)?.[partition]?.length) ?? this.end
     return { offset: timestamp === -2 ? 0n : BigInt(end), leaderEpoch: epoch }
   }
 
@@ -284,7 +285,7 @@ export class ServiceMock {
       return describeGroupsBody('classic', version, [described])
     }
     if (api !== 'OffsetFetch') return undefined
-    const offset = BigInt(this.#lastCommit ?? this.#end - lag)
+    const offset = BigInt(this.#lastCommit ?? this.end - lag)
     const topics = [{ topic: 'orders', partitions: partitions.map((partition) => ({ partition, offset })) }]
     const commits = requestedGroups(request).map((name) =>
       coordinates(name)

@@ -1,0 +1,110 @@
+/** The opposite faults of waiting for slow brokers: real failures show as soon as ever, and nothing else is called slow. */
+import { describe, expect, it } from 'vitest'
+import { slowCluster } from './slow-cluster.ts'
+
+const all = [1, 2, 3]
+
+describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
+  const situations = {
+    'beside a slow broker': async () => {
+      const cluster = await calm()
+      cluster.delay([3], () => 7_000)
+      await cluster.pass(60)
+      return cluster
+    },
+    'right after an overload': async () => {
+      const cluster = await calm()
+      cluster.delay(all, () => 2_500)
+      await cluster.pass(60)
+      cluster.delay(all, () => 0)
+      // The last late response, and three prompt probes.
+      await cluster.pass(6)
+      return cluster
+    },
+  }
+
+  async function calm(flags: readonly string[] = []) {
+    const cluster = await slowCluster(mode, flags)
+    cluster.start()
+    await cluster.pass(20)
+    return cluster
+  }
+
+  describe.each(Object.entries(situations))('%s', (_, prepare) => {
+    it('a kill and the new leader show within a second', async () => {
+      const cluster = await prepare()
+      cluster.mock.killBrokers(1)
+      const { down, leaders } = await cluster.after(1)
+      expect({ down, leaders }).toEqual({ down: [1], leaders: [2, 2, 3] })
+    })
+
+    it('a pause shows within 4 s', async () => {
+      const cluster = await prepare()
+      cluster.delay([1], () => Infinity)
+      expect((await cluster.after(4.1)).down).toEqual([1])
+    })
+
+    it('a write stall shows within 10 s, and pages', async () => {
+      const cluster = await prepare()
+      cluster.stallWrites(1)
+      expect((await cluster.after(10)).stalled).toBe(1)
+      await cluster.pass(45)
+      expect(cluster.alertNames()).toContain('KafkaAcksAllWritesStalled')
+    })
+  })
+
+  it('a write stall on an overloaded cluster pages', async () => {
+    const cluster = await calm()
+    cluster.delay(all, () => 2_500)
+    await cluster.pass(60)
+    cluster.stallWrites(1)
+    await cluster.pass(90)
+    expect(cluster.alertNames()).toContain('KafkaAcksAllWritesStalled')
+  })
+
+  it('a slow broker that stops responding is down within two of its deadlines', async () => {
+    const cluster = await calm()
+    cluster.delay([1], () => 2_500)
+    expect((await cluster.after(60)).down).toEqual([])
+    cluster.delay([1], () => Infinity)
+    expect((await cluster.after(24)).down).toEqual([1])
+  })
+
+  it('the offsets of prompt brokers stay fresh beside a slow one', async () => {
+    const cluster = await situations['beside a slow broker']()
+    for (let i = 0; i < 12; i++) {
+      const [first = 0, second = 0, third = 0] = (await cluster.after(5)).offsetAges
+      expect(Math.max(first, second)).toBeLessThanOrEqual(6)
+      expect(third).toBeLessThanOrEqual(15 + 8 * 7)
+    }
+  })
+
+  it.each([2.5, 7])('the canary writes to brokers that need %d s, and does not page', async (seconds) => {
+    const cluster = await calm(['--canary.topic=canary', '--canary.create-topic'])
+    cluster.delay(all, () => seconds * 1_000)
+    await cluster.pass(60)
+    const { written } = cluster.mock
+    await cluster.pass(120)
+    expect(cluster.mock.written - written).toBeGreaterThanOrEqual(9)
+    expect(cluster.alertNames()).toEqual(['KafkaBrokerDegraded'])
+  })
+
+  it('a link with 300 ms raises no alert', async () => {
+    const cluster = await slowCluster(mode)
+    cluster.delay(all, () => 300)
+    cluster.start()
+    await cluster.pass(120)
+    expect([cluster.alertNames(), cluster.view.status().level]).toEqual([[], 'ok'])
+  })
+
+  it.each([2, 8, 25])('one garbage collection of %d s raises no alert about slowness', async (seconds) => {
+    const cluster = await calm()
+    const endsAt = performance.now() + seconds * 1_000
+    cluster.delay([1], () => Math.max(0, endsAt - performance.now()))
+    await cluster.pass(seconds + 10)
+    expect(cluster.view.status().summary).not.toMatch(/slow/)
+    await cluster.pass(90)
+    expect(cluster.alertNames()).not.toContain('KafkaBrokerDegraded')
+    expect(cluster.view.status().level).toBe('ok')
+  })
+})
