@@ -6,7 +6,7 @@ import { slowestProbeMs } from '../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../model/facts/response-times.ts'
 import type { DataLoss } from '../model/records/data-loss.ts'
 import type { Instant } from '../model/time/instant.ts'
-import { probeResponsesOf, lacksCredentials } from '../model/facts/liveness.ts'
+import { awaitsFirstProbe, probeResponsesOf, lacksCredentials, type Liveness } from '../model/facts/liveness.ts'
 import type { Logs } from '../model/facts/logs.ts'
 import type { View } from '../model/view.ts'
 import { hasRealIsr, type Service } from '../model/facts/service.ts'
@@ -141,7 +141,7 @@ const firstReassignmentsMs = 11_000
 /** Computes the judgement. Runs after each new fact, and also without one because facts go stale over time. */
 export function judge(view: View, history: History, now: Instant): Judgement {
   const { liveness, brokers, topology } = history
-  const reachable = liveness && (probeResponsesOf(liveness).size > 0 || lacksCredentials(liveness))
+  const reachable = liveness && isReachable(liveness)
   const hasMetadata = view.topology !== undefined
   const hasIsr = hasRealIsr(view.service)
 
@@ -355,4 +355,10 @@ function configRisksOf(view: View, { topology, racks, quorums }: History): Judge
 function countersOf({ movements, controllerChanges, logs, canary }: History): Counters {
   const { totals, lostRecords, lostAt } = canary
   return { movements, controllerChanges: controllerChanges.count, logs, canary: { totals, lostRecords, lostAt } }
+}
+
+/** Undefined while the only broker that responds is too slow to have answered a probe yet. */
+function isReachable(liveness: Liveness): boolean | undefined {
+  if (probeResponsesOf(liveness).size > 0 || lacksCredentials(liveness)) return true
+  return awaitsFirstProbe(liveness) ? undefined : false
 }

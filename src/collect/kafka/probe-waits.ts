@@ -22,16 +22,24 @@ interface WaitEvents {
   readonly greetedLate: () => void
 }
 
+export interface WaitsSetup {
+  /** Applies separately to connecting and to each round trip. It stretches with the address's response time. */
+  readonly deadlineMs: number
+  /** The response time in ms to expect until the address has responded once, such as that of the other brokers. */
+  readonly expectedMs?: () => number
+  /** Called with the new response time in ms, as soon as a response has been measured. */
+  readonly measured?: (responseMs: number) => void
+}
+
 export class ProbeWaits {
   readonly #responseTime = new ResponseTime()
   /** Until when a quota keeps the broker from reading a connection (KIP-219), on the clock of `unblockedNow`. */
   readonly #mutedUntil = new WeakMap<Connection, number>()
-  readonly #usualDeadlineMs: number
-  readonly #measured: ((responseMs: number) => void) | undefined
+  readonly #setup: WaitsSetup
+  #hasResponded = false
 
-  constructor(usualDeadlineMs: number, measured?: (responseMs: number) => void) {
-    this.#usualDeadlineMs = usualDeadlineMs
-    this.#measured = measured
+  constructor(setup: WaitsSetup) {
+    this.#setup = setup
   }
 
   get responseMs(): number {
@@ -41,12 +49,13 @@ export class ProbeWaits {
   /** Call this when the server's process has exited, because the next process starts with the usual deadline. */
   forget(): void {
     this.#responseTime.forget()
-    this.#measured?.(0)
+    this.#setup.measured?.(0)
   }
 
   /** The deadline for one round trip. */
   get deadlineMs(): number {
-    return responseDeadlineMs(this.#usualDeadlineMs, this.responseMs)
+    const { deadlineMs, expectedMs } = this.#setup
+    return responseDeadlineMs(deadlineMs, this.#hasResponded ? this.responseMs : (expectedMs?.() ?? 0))
   }
 
   /** Takes over the waits for the connection's probe and handshake requests. */
@@ -81,12 +90,13 @@ export class ProbeWaits {
 
   #measure(connection: Connection, call: Call<unknown>, frame: Buffer, sentAt: number): void {
     const now = unblockedNow()
+    this.#hasResponded = true
     // A quota delays the next request, or before Kafka 2.0 the response itself.
     const throttleMs = throttleTimeMs(call, frame)
     const mutedMs = (this.#mutedUntil.get(connection) ?? sentAt) - sentAt
     this.#mutedUntil.set(connection, now + throttleMs)
     const tookMs = Math.max(0, now - sentAt - Math.max(throttleMs, mutedMs))
     if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
-    this.#measured?.(this.responseMs)
+    this.#setup.measured?.(this.responseMs)
   }
 }

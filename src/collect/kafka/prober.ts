@@ -19,7 +19,7 @@ import { probeAnonymously } from './anonymous-probe.ts'
 import { ConnectionTrial } from './connection-trial.ts'
 import { closedByExporter, Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
 import { ProbeRenewal } from './probe-renewal.ts'
-import { ProbeWaits } from './probe-waits.ts'
+import { ProbeWaits, type WaitsSetup } from './probe-waits.ts'
 import { unauthenticatedFrameLimit } from '../net/framer.ts'
 
 /** The latest response of an address, or the reason why it does not respond. */
@@ -32,15 +32,13 @@ export type ProbeState<V> =
     }
   | { readonly up: false; readonly failure: Failure; readonly since?: number | undefined }
 
-export interface ProberSetup<V> {
+export interface ProberSetup<V> extends WaitsSetup {
   readonly clock: Clock
   readonly connection: ConnectionOptions
   /** Sends one probe over an established connection. */
   readonly probe: (connection: Connection, deadlineMs: number) => Promise<Result<V>>
   /** Whether two probe responses are equivalent. */
   readonly same: (a: V, b: V) => boolean
-  /** Applies separately to connecting and to each round trip. It stretches with the address's response time. */
-  readonly deadlineMs: number
   /** Whether to check, while the probe's connection works, that a new one would work too. */
   readonly triesNewConnections?: boolean
   /** Called when the state of the address changes. */
@@ -54,8 +52,6 @@ export interface ProberSetup<V> {
   readonly alert: () => void
   readonly sent: (api: string) => void
   readonly failed: (failure: Failure) => void
-  /** Called with the new response time in ms, as soon as a response has been measured. */
-  readonly measured?: (responseMs: number) => void
   /** Replaces `Math.random` in tests. */
   readonly random?: () => number
 }
@@ -120,7 +116,7 @@ export class Prober<V> {
     this.#address = address
     this.#setup = setup
     this.#backoff = new Backoff(setup.random)
-    this.#waits = new ProbeWaits(setup.deadlineMs, setup.measured)
+    this.#waits = new ProbeWaits(setup)
     const open = () => Connection.open(address, this.#options(), this.#events(), this.#waits.deadlineMs)
     this.#renewal = new ProbeRenewal({ clock: setup.clock, open, backoff: this.#backoff, failed: setup.failed })
   }

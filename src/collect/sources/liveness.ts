@@ -225,6 +225,7 @@ export class LivenessSource implements Source<Liveness> {
         const notify = this.#onChange ?? trigger
         notify()
       },
+      expectedMs: () => Math.max(0, ...Array.from(this.#probers.values(), ({ responseMs }) => responseMs)),
       measured: (responseMs) => {
         if (gate !== undefined) gate.probeMs = responseMs
         counters.probed?.(text, responseMs)

@@ -182,6 +182,11 @@ export function lacksCredentials(liveness: Liveness | undefined): boolean {
   )
 }
 
+/** Whether a slow address has responded to the handshake of a new connection, and its first probe is still under way. */
+export function awaitsFirstProbe({ slow, targets }: Liveness): boolean {
+  return [...(slow?.keys() ?? [])].some((address) => !targets.has(address))
+}
+
 /** The cluster's metadata mode. Undefined if no broker responds. */
 export function modeOf(liveness: Liveness | undefined): 'zookeeper' | 'kraft' | undefined {
   const answers = [...probeResponsesOf(liveness).values()]

@@ -41,7 +41,8 @@ export function judgeController(
   }
   const weight = (id: number): number => (votes.get(id) ?? 0) + (id === reported ? 0.5 : 0)
   const [id = -1] = [...votes.keys()].sort((a, b) => weight(b) - weight(a) || a - b)
-  const state = brokers.get(id)?.state
+  // Before the first metadata, the controller's address is not known, so it has not been probed.
+  const state = id >= 0 && knownBrokers.size === 0 ? 'unknown' : brokers.get(id)?.state
   return { id, up: state === 'unknown' ? undefined : state === 'up', views: votes }
 }
 

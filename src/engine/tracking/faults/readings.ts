@@ -33,7 +33,7 @@ export function quorumLost({ judgement, isNeeded }: Measured): Readings {
 
 export function controllerDown({ view, judgement: { reachable, controller } }: Measured): Readings {
   // If no broker has ever responded, that none reports a controller says nothing about the controller.
-  const isNeverReached = reachable === false && view.knownBrokers.size === 0 && controller?.id === -1
+  const isNeverReached = reachable !== true && view.knownBrokers.size === 0 && controller?.id === -1
   return [{ holds: isNeverReached ? undefined : isNot(controller?.up) }]
 }
 

@@ -94,11 +94,11 @@ describe('judgeController', () => {
       [2, true, { 1: 1, 2: 1 }],
     ],
     [
-      'the bootstrap servers decide before any broker is known',
+      'the bootstrap servers decide before any broker is known, but cannot show that the controller is down',
       knownBrokersOf(),
       liveness({ 'seed:1': reports(3) }),
       undefined,
-      [3, false, { 3: 1 }],
+      [3, undefined, { 3: 1 }],
     ],
     [
       'a bootstrap server decides if no advertised address responds',
