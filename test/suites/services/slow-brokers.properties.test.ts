@@ -98,6 +98,7 @@ it.each(stories)('reads a slow cluster: %j', async (story) => {
   if (seconds <= 1) expect(cluster.alertNames()).toEqual([])
 
   cluster.delay(brokers, () => 0)
-  expect(Math.max(...(await cluster.after(120)).offsetAges)).toBeLessThanOrEqual(6)
+  await cluster.after(120)
+  expect((await cluster.after(6)).offsetAges).toEqual([0, 0, 0])
   expect(cluster.view.status().level, cluster.view.status().summary).toBe('ok')
 })

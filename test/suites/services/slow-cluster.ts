@@ -2,7 +2,6 @@
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
-import { recordsPerSecond } from '../../../testbed/fake-kafka/services/mock.ts'
 import { adminVersions, commonConfigs, kafka, type Service } from '../../../testbed/fake-kafka/services/service.ts'
 import { SlowResponses } from '../../../testbed/fake-kafka/slow-responses.ts'
 import { prepareWatch } from './watch.ts'
@@ -20,6 +19,8 @@ export async function slowCluster(mode: keyof typeof modes, flags: readonly stri
   const watched = await prepareWatch(modes[mode], flags)
   const { mock, view } = watched
   const brokers = [1, 2, 3].map((id) => new SlowResponses(mock.broker(id), () => mock.activity++))
+  /** For each partition, its last offset and when that was first seen. */
+  let seen: readonly { offset: number; at: number }[] = []
   return {
     ...watched,
     /** Sets the response times of these brokers. */
@@ -42,12 +43,13 @@ export async function slowCluster(mode: keyof typeof modes, flags: readonly stri
       const named = (family: string) => series.filter(({ name }) => name === family)
       const ofOrders = (family: string) =>
         named(family).flatMap(({ labels, value }) => (labels['topic'] === 'orders' ? value : []))
+      seen = ofOrders('kafka_topic_partition_current_offset').map((offset, i) =>
+        seen[i]?.offset === offset ? seen[i] : { offset, at: performance.now() },
+      )
       return {
         down: named('kafka_ha_broker_up').flatMap(({ labels, value }) => (value === 0 ? Number(labels['broker']) : [])),
-        /** The age in seconds of the offset of each partition that has one. Broker 1 leads the first. */
-        offsetAges: ofOrders('kafka_topic_partition_current_offset').map(
-          (offset) => (mock.end - offset) / recordsPerSecond,
-        ),
+        /** For each partition that has an offset, the seconds since it was first seen. Broker 1 leads the first. */
+        offsetAges: seen.map(({ at }) => (performance.now() - at) / 1_000),
         leaders: ofOrders('kafka_topic_partition_leader'),
         stalled: named('kafka_ha_stalled_partitions')[0]?.value,
         commits: named('kafka_consumergroup_current_offset').map(({ value }) => value),
