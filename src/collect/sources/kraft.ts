@@ -40,7 +40,7 @@ import type { ControllerMigration } from '../../model/facts/migration.ts'
  * controller's probe. A lost quorum must be detected within 8 s, so two failed probes and one poll interval at calm pace
  * have to fit into that time.
  */
-const waitShare = 2 / 3
+export const waitShare = 2 / 3
 
 interface QuorumSetup extends TimedBrokerSetup, Triggers {
   /** The addresses of `--kafka.controller`. If there are none, the quorum is queried through brokers only. */

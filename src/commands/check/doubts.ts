@@ -1,5 +1,5 @@
 /** The findings and the list "Not known" for what a check of a few seconds could not find out. */
-import { brokers, list } from '../../model/text/text.ts'
+import { brokers, capitalize, list } from '../../model/text/text.ts'
 import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
 import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../engine/tracking/faults/doubts.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
@@ -10,6 +10,7 @@ import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import type { Observation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
+import { slowClause } from '../../answers/advice/replication-clauses.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 
 export function isIncomplete({ late, isCutShort }: Observation): boolean {
@@ -33,6 +34,22 @@ function lateRequests({ state }: Observation): readonly TypedFinding[] {
     state,
     late.map((fault) => ({ ...fault, brokers: fault.brokers ?? [] })),
   )
+}
+
+/** The exporter shows a slow broker once that has lasted for 30 s. A check cannot wait for that. */
+function slowBrokers({ state }: Observation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
+  const isShown = (id: number): boolean =>
+    state.judgement.degradation?.brokers.has(id) === true && findings.some(({ kind }) => kind === 'broker_degraded')
+  const slow = [...state.judgement.brokers].flatMap(([id, { state: is, slowness }]) =>
+    is === 'up' && slowness !== undefined && !isShown(id) ? [{ id, times: slowness.times }] : [],
+  )
+  if (slow.length === 0) return []
+  const ids = slow.map(({ id }) => id).sort((a, b) => a - b)
+  const text = `${capitalize(slowClause({ ids, times: slow.map(({ times }) => times) }))}.`
+  const advice = state.judgement.service.isManaged
+    ? providerAdvice
+    : `Check the load of ${brokers(ids)}, and the network from this host.`
+  return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaBrokerDegraded' }]
 }
 
 function withRerunCaution(finding: TypedFinding, caution: string | undefined): TypedFinding {
@@ -68,6 +85,7 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
       .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
     ...(observation.isCutShort ? [] : missing),
     ...silentServers(observation),
+    ...slowBrokers(observation, findings),
   ])
 }
 
@@ -90,8 +108,9 @@ export function missingFacts(observation: Observation): TypedFinding {
     return unknown(text, 'KafkaHaBlind', grantAdvice('Describe and DescribeConfigs on all topics and on the cluster'))
   }
   const what = late.length === 0 ? 'its verdict was certain' : `it had read ${factsText(late)}`
+  const isSlow = [...state.judgement.brokers.values()].some(({ slowness }) => slowness !== undefined)
   return unknown(
-    `The check ran out of time before ${what}.`,
+    `The check ran out of time before ${what}.${isSlow ? ' Kafka responds slowly.' : ''}`,
     undefined,
     rerunCaution(observation) ?? 'Run it again with a longer --timeout, such as --timeout=5m.',
   )

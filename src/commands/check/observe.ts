@@ -8,6 +8,7 @@ import { clientFilesOf } from '../../config/command-config/java-tools.ts'
 import type { Config } from '../../config/config.ts'
 import { addressText } from '../../model/helpers/address.ts'
 import { systemClock as clock } from '../../model/time/instant.ts'
+import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { FactName } from '../../model/sources.ts'
 import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
 import { Store, type State } from '../../engine/store.ts'
@@ -37,8 +38,10 @@ const settleMs = 8_000
 const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
 const defaultTimeoutMs = 60_000
-/** The shortest silence of all bootstrap servers that counts as an outage. */
-const minSilenceMs = 6_000
+/** The shortest wait for a server's first response. A longer one would delay the news of a hang by as much. */
+const minSilenceMs = 7_500
+/** One pause makes a broker look slow until its next three probes, so a check watches it for that long. */
+const confirmSlowMs = 4_000
 /** A check needs more round trips than this, so a link that takes a larger part of --timeout for one is of no use. */
 const minRoundTrips = 5
 /** Closing matters only for the ZooKeeper session, which otherwise expires by itself. */
@@ -115,7 +118,9 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     zookeeperOfBrokers(state) !== undefined
 
   const startedAt = unblockedNow()
-  const hasPassed = (ms: number, since: number): boolean => unblockedNow() - since >= ms * paces.link.slowness
+  const stretched = (ms: number): number =>
+    Math.max(ms * paces.link.slowness, stretchedDeadlineMs(ms, longestResponseMs(store.state)))
+  const hasPassed = (ms: number, since: number): boolean => unblockedNow() - since >= stretched(ms)
   let arrival = { at: startedAt, late: Infinity, unreadTopics: Infinity }
   /** The news of an outage does not wait for late facts, which the outage itself may hold up. */
   const isWaitOver = (state: State, late: readonly FactName[]): boolean => {
@@ -149,7 +154,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       // The probes report unanswered requests, so their fact can be older than a late response.
       const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
       if (isOutdated) running.trigger('liveness')
-      isDone = !isOutdated && (hasAllFacts(state, progress) || isWaitOver(state, late))
+      isDone = !isOutdated && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
       if (isDone) break
       onWait(late)
       if (baseline === undefined || paces.elapsedMs < retryAfterMs) continue
@@ -169,7 +174,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     if (given.sources.groups && given.groups.limits.entries.length > 0) {
       // The groups are read after the verdict, so that they can neither change it nor delay the news of an outage.
       const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'
-      const readUntil = mayRead ? Math.min(until, performance.now() + maxIdleMs * paces.link.slowness) : 0
+      const readUntil = mayRead ? Math.min(until, performance.now() + stretched(maxIdleMs)) : 0
       const withGroups = { ...initial, sources: { ...initial.sources, configs: false, groups: true } }
       if (mayRead) await deadline(running.reconfigure(withGroups), closeMs)
       for (const text of await limitWarnings(store, readUntil))
@@ -190,6 +195,16 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
   } finally {
     await deadline(running.stop(), closeMs)
   }
+}
+
+function longestResponseMs({ sources }: State): number {
+  return Math.max(0, ...(sources.get('liveness')?.responseTimes?.values() ?? []))
+}
+
+function isNewlySlow({ judgement, at }: State): boolean {
+  return [...judgement.brokers.values()].some(
+    ({ slowness }) => slowness !== undefined && at.mono - slowness.since < confirmSlowMs,
+  )
 }
 
 async function limitWarnings(store: Store, until: number): Promise<readonly string[]> {

@@ -1,14 +1,13 @@
 /**
- * Fits the deadlines of a check to the link. The exporter's deadlines suit a cluster nearby, but a check is often run
- * through a VPN or a tunnel, where they would make healthy brokers look hung.
+ * Fits the deadlines of a check to its short life. The exporter learns from a late response that a server is slow, but a
+ * check has no time for a failed first attempt. So its probes wait longer from the start, and its polls' deadlines begin
+ * with the measured link: a check is often run through a VPN or a tunnel. From there, both stretch as usual.
  */
 import type { Config } from '../../config/config.ts'
 import { sources, type FactName, type Pace } from '../../model/sources.ts'
 import { kafkaAccess } from '../../server/create-sources.ts'
+import { waitShare } from '../../collect/sources/kraft.ts'
 import { measureLink, type Link } from '../../collect/sources/link.ts'
-
-/** One broker may be much further away than the one that responded first. */
-const minProbeDeadlineMs = 5_000
 
 /** The paces of one check. A fact stays valid while the check waits for other facts. */
 export class Paces {
@@ -16,28 +15,32 @@ export class Paces {
   elapsedMs = 0
   readonly link: Link
   readonly #timeoutMs: number
+  /** The poll deadlines that let a probe wait for a slow server. */
+  readonly #probeMs: Partial<Record<FactName, number>>
 
   /** Waits at most `silenceMs` for a first response. `timeoutMs` is the time of the whole check. */
   static async measure(kafka: Config['kafka'], silenceMs: number, timeoutMs: number): Promise<Paces> {
     // Without authentication, so that a wrong password is not tried once more.
-    return new Paces(
-      await measureLink(kafka.servers, kafkaAccess({ ...kafka, sasl: undefined }), Math.min(silenceMs, timeoutMs)),
-      timeoutMs,
-    )
+    const access = kafkaAccess({ ...kafka, sasl: undefined })
+    const link = await measureLink(kafka.servers, access, Math.min(silenceMs, timeoutMs))
+    const quorum = kafka.controllers.length > 0 ? silenceMs / waitShare : 0
+    // A silent cluster has already had its time.
+    return new Paces(link, timeoutMs, link.isSilent ? {} : { liveness: silenceMs, quorum })
   }
 
-  private constructor(link: Link, timeoutMs: number) {
+  private constructor(link: Link, timeoutMs: number, probeMs: Partial<Record<FactName, number>>) {
     this.link = link
     this.#timeoutMs = timeoutMs
+    this.#probeMs = probeMs
   }
 
   of(name: FactName): Pace {
     const { pace } = sources[name]
     const { slowness, isSilent } = this.link
-    const minMs = name === 'liveness' && !isSilent ? minProbeDeadlineMs : 0
-    // A probe's deadline is for one round trip, and a poll's for several.
-    const factor = name === 'liveness' ? Math.max(1, slowness / 2) : slowness
-    const deadlineMs = (): number => Math.round(Math.max(pace.deadlineMs * factor, minMs, this.elapsedMs / 2))
+    // The topology comes from the bootstrap servers. If they are silent, its poll must not outlast their probes.
+    const isLikeProbe = name === 'liveness' || (name === 'topology' && isSilent)
+    const usualMs = isLikeProbe ? sources.liveness.pace.deadlineMs : pace.deadlineMs * slowness
+    const deadlineMs = (): number => Math.round(Math.max(usualMs, this.#probeMs[name] ?? 0, this.elapsedMs / 2))
     return {
       ...pace,
       maxAgeMs: Math.max(pace.maxAgeMs, this.#timeoutMs),

@@ -197,6 +197,32 @@ describe('the verdict', () => {
   })
 })
 
+describe('a slow cluster', () => {
+  it.each([
+    [2_500, 'every', 0, 3],
+    [2_500, 'every', 1, 2],
+    [7_000, 'every', 0, 3],
+    [7_000, 'every', 0, 1],
+    [7_000, 'every', 1, 2],
+    [7_000, 'Metadata', 0, 3],
+  ] as const)('that needs %i ms for %s request, from index %i to %i, is slow', async (ms, api, from, to) => {
+    const { server, brokers } = await fakeCluster({ topics: [topic('orders', [2, 3, 1])] })
+    for (const broker of brokers.slice(from, to)) broker.behaviours[api] = after(ms)
+    const { level, summary, findings } = await json(server)
+    expect(['warning', 'unknown']).toContain(level)
+    expect(summary).toContain('slowly')
+    const measured = /slowly \(up to (.*?) s for a request/.exec(findings.map(({ text }) => text).join())
+    expect(Math.abs(Number(measured?.[1]) * 1_000 - ms)).toBeLessThan(400)
+  })
+
+  it('is not what one pause shows', async () => {
+    const { server, brokers } = await fakeCluster()
+    for (const broker of brokers.slice(1, 2))
+      broker.behaviours.Metadata = (asked) => after(broker.count('Metadata') === 1 ? 2_000 : 0)(asked)
+    expect(await json(server)).toMatchObject({ level: 'ok' })
+  })
+})
+
 describe('late facts', () => {
   const strict = { topics: [topic('strict', [1, 2])] }
   const atRisk = { level: 'warning', late: [], risks: [{ risk: 'min_isr_equals_rf' }] }
@@ -211,10 +237,10 @@ describe('late facts', () => {
     const broker = await FakeBroker.start({ kraft: true })
     opened.push(broker)
     broker.metadata = { ...broker.metadata, topics: [topic('single', [1])], brokers: [{ id: 1, ...broker.address }] }
-    const { level, summary, quorums } = await json(`--kafka.server=${broker.text}`)
+    const { level, risks, quorums } = await json(`--kafka.server=${broker.text}`)
     expect(level).toBe('warning')
     broker.behaviours.every = after(1_500)
-    expect(await json(`--kafka.server=${broker.text}`)).toMatchObject({ level, summary, quorums, late: [] })
+    expect(await json(`--kafka.server=${broker.text}`)).toMatchObject({ level, risks, quorums, late: [] })
   })
 
   it('are waited for if only one broker is far away', async () => {
