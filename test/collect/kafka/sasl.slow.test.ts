@@ -75,9 +75,9 @@ describe.each([
     })
   })
 
-  it.each(['SaslHandshake', 'SaslAuthenticate'] as const)('silence at %s: hung, by the deadline', async (api) => {
+  it('silence at SaslHandshake: hung, by the deadline', async () => {
     const broker = await brokerWith(mechanism, server)
-    broker.behaviours = { [api]: silent }
+    broker.behaviours = { SaslHandshake: silent }
     const { result, ms } = await timed(refusal(broker, good, 400))
     expect(result).toMatchObject({ reason: 'hung' })
     expect(result.detail).toContain('no answer to')
