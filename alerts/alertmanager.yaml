@@ -9,7 +9,7 @@ route:
       receiver: chat
       group_by: [job, namespace, cluster, kafka_cluster, alertname]
       group_wait: 5s
-      # Outlasts Prometheus' resends of resolved alerts, which would notify again. A warning fires for at least 75 s.
+      # Outlasts Prometheus' resends of resolved alerts, which would notify again.
       group_interval: 75s
       repeat_interval: 12h
       routes:
@@ -20,18 +20,14 @@ route:
         - matchers: ['severity="critical"']
           receiver: page
           group_by: [job, namespace, cluster, kafka_cluster, alertname, consumergroup]
-          group_interval: 15s
+          # The third replica of an Alertmanager waits 30 s. With a shorter interval, it sends an alert again after its end.
+          group_interval: 45s
           repeat_interval: 4h
           routes:
             # The less urgent ones about Kafka share one.
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"']
               group_by: [job, namespace, cluster, kafka_cluster]
               group_interval: 80s
-        # Warnings about groups, topics and addresses can be many, so they share a message.
-        # Any other has its own, which comes at once, and which the resends of other alerts cannot repeat.
-        - matchers: ['consumergroup=""', 'topic=""', 'address=""']
-          group_by: [job, namespace, cluster, kafka_cluster, alertname, broker, log_dir, kind, problem, source, instance]
-          group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
       receiver: page

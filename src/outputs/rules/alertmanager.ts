@@ -36,7 +36,7 @@ route:
       receiver: chat
       group_by: [${labels}, alertname]
       group_wait: 5s
-      # Outlasts Prometheus' resends of resolved alerts, which would notify again. A warning fires for at least 75 s.
+      # Outlasts Prometheus' resends of resolved alerts, which would notify again.
       group_interval: ${outlastingResends(evaluationSeconds, 10)}
       repeat_interval: 12h
       routes:
@@ -47,18 +47,14 @@ route:
         - matchers: ['severity="critical"']
           receiver: page
           group_by: [${labels}, alertname, consumergroup]
-          group_interval: 15s
+          # The third replica of an Alertmanager waits 30 s. With a shorter interval, it sends an alert again after its end.
+          group_interval: 45s
           repeat_interval: 4h
           routes:
             # The less urgent ones about Kafka share one.
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"${withOwnIncident.join('|')}"']
               group_by: [${labels}]
               group_interval: ${outlastingResends(evaluationSeconds, 15)}
-        # Warnings about groups, topics and addresses can be many, so they share a message.
-        # Any other has its own, which comes at once, and which the resends of other alerts cannot repeat.
-        - matchers: ['consumergroup=""', 'topic=""', 'address=""']
-          group_by: [${labels}, alertname, broker, log_dir, kind, problem, source, instance]
-          group_interval: 15s
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
       receiver: page

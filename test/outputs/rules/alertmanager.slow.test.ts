@@ -63,12 +63,14 @@ it.each([[[]], [['--plain']]])('rules %j evaluates the warnings that share a mes
   expect(slow.flatMap(({ alert = '' }) => (shared.test(alert) ? alert : []))).toEqual([])
 })
 
-it('a warning fires for long enough to be in the next shared message', () => {
+it('a direct warning fires for long enough to be in the next shared message', () => {
   expect(Number.parseInt(ours?.group_interval ?? '') * 1_000).toBeLessThanOrEqual(resolveAfterMs)
 })
 
-it('a warning about a server that fails again waits at most 15 s', () => {
-  expect(ours?.routes?.at(-1)?.group_interval).toBe('15s')
+it("every interval of the example and of the manual outlasts the wait of Alertmanager's third replica", () => {
+  const texts = [stringify(shipped), textOfPage('alerts.md'), textOfPage('topics/rules.md')]
+  const intervals = texts.map((text) => [...text.matchAll(/group_?interval: (\w+)/gi)].map(([, wait]) => wait))
+  expect(intervals).toEqual([['75s', '45s', '80s'], ['80s', '45s'], ['75s']])
 })
 
 describe('amtool', () => {
@@ -236,44 +238,17 @@ describe.each([
     await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaQuorumNoFailureMargin'])
   })
 
-  it.concurrent("a second broker's warning does not repeat the first one's older steps", async ({ expect }) => {
-    const { fire, notified } = cluster()
-    await fire('KafkaBrokerDown broker=1')
-    await expect.poll(notified).toHaveLength(1)
-    await fire('KafkaBrokerDown broker=2')
-    await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaBrokerDown'])
-  })
-
   it.concurrent.for([
-    ['KafkaDiskFullSoon broker=1', 'log_dir'],
-    ['KafkaQuorumNoFailureMargin', 'kind'],
-    ['KafkaMigrationStuck', 'problem'],
+    ['KafkaBrokerDown', 'broker'],
+    ['KafkaHaRemoteLogsNotRead', 'address'],
+    ['KafkaHaSourceStale', 'source'],
     ['KafkaHaExporterDown', 'instance'],
-  ])('%s with another %s: each is sent once, and ends once despite resends', async ([name, label], { expect }) => {
-    const { fire, end, messages } = cluster()
-    const alerts = ['a', 'b', 'c'].map((value) => `${name} ${label}=${value}`)
-    const [first = '', second = '', last = ''] = alerts
-    const said = () => messages().map(({ firing, resolved }) => `${firing.length} firing, ${resolved.length} resolved`)
-    for (const [index, alert] of alerts.entries()) {
-      await fire(alert)
-      await expect.poll(said).toHaveLength(index + 1)
-    }
-    await end(first)
-    await expect.poll(said).toHaveLength(4)
-    await end(second)
-    await expect.poll(said).toHaveLength(5)
-    await end(first)
-    await end(last)
-    await expect.poll(() => messages().at(-1)?.resolved).toMatchObject([{ [label ?? '']: 'c' }])
-    expect(said()).toEqual([...alerts.map(() => '1 firing, 0 resolved'), ...alerts.map(() => '0 firing, 1 resolved')])
-  })
-
-  it.concurrent('warnings about many addresses share a message, and a later one is not missed', async ({ expect }) => {
+  ])('%s with several of %s shares a message, and a later one is not missed', async ([name, label], { expect }) => {
     const { fire, messages } = cluster()
     const counts = () => messages().map(({ firing }) => firing.length)
-    await fire(...['a', 'b', 'c'].map((address) => `KafkaHaRemoteLogsNotRead address=${address}`))
+    await fire(...['1', '2', '3'].map((value) => `${name} ${label}=${value}`))
     await expect.poll(counts).toEqual([3])
-    await fire('KafkaHaRemoteLogsNotRead address=d')
+    await fire(`${name} ${label}=4`)
     await expect.poll(counts).toEqual([3, 4])
   })
 
