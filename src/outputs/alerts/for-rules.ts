@@ -142,7 +142,7 @@ export class AlertsForRules {
     this.#restored = []
     this.#decisions = areProbesCurrent(state)
       ? nextDecisions(this.#decisions, state, this.#waits())
-      : { ...noDecisions, alerts: this.#decisions.alerts }
+      : { ...this.#decisions, known: noDecisions.known, unchecked: noDecisions.unchecked }
     this.#decided = state
     this.#deferrals = undefined
     this.held.take(this.#decisions, () => this.deferrals(state), state.at.mono)

@@ -48,6 +48,10 @@ class Exporter {
     return this.valueOf('state', labels)
   }
 
+  descriptionOf(alert: string): string | undefined {
+    return this.#forRules.texts(this.store.state).find(({ name }) => name === alert)?.brief.description
+  }
+
   /** One annotation of the only alert that fires. */
   annotation(name: string): string {
     return [...parseExposition(this.text).series.values()]
@@ -88,6 +92,30 @@ describe('a decision', () => {
     for (let i = 0; i < 10; i++) expect(both(exporter.pass(10, full))).toEqual([0, 0])
     expect(both(downFor(330).pass(90, short))).toEqual([0, 2])
     expect(both(downFor(285).pass(30, short))).toEqual([0, 1])
+  })
+
+  it('holds a page without steps while another page of the outage fires, for at most 75 s', () => {
+    const ledBy = (leader: number): Found => ({
+      minIsr: { orders: 2 },
+      topics: {
+        orders: [
+          { leader: 1, replicas: [1, 3], isr: [1] },
+          { leader, replicas: [2, 3] },
+        ],
+      },
+    })
+    const [outage, short] = [{ ...ledBy(2), ...dead, areDeadListed: true }, ledBy(3)]
+    const pages = ['KafkaPartitionLeadersUnreachable', 'KafkaPartitionsUnderMinIsr']
+    const both = (exporter: Exporter) => pages.map((each) => exporter.stateOf(each))
+    const repaired = () => new Exporter().pass(10).pass(70, outage).pass(20, short)
+    const exporter = repaired()
+    expect(both(exporter)).toEqual([2, 2])
+    expect(exporter.descriptionOf('KafkaPartitionLeadersUnreachable')).toBe(
+      'No longer seen: unreachable partition leaders. The alert resolves soon, unless the fault returns.',
+    )
+    expect(exporter.descriptionOf('KafkaPartitionsUnderMinIsr')).toContain('To do: ')
+    expect(both(exporter.pass(1, { minIsr: { orders: 2 } }))).toEqual([0, 0])
+    expect(both(repaired().pass(65, short))).toEqual([0, 2])
   })
 
   it('is absent while it is not known, and no subject counts as checked', () => {

@@ -1,6 +1,7 @@
 /**
  * The exporter's decision on each alert, for Prometheus' rules. It is that of a direct alert (alerts.ts), without what
  * belongs to delivery: no alert inhibits another, and a timed fault resolves as soon as its condition is false.
+ * consequences.ts and outage-pages.ts then align the ends of related alerts.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
@@ -18,6 +19,7 @@ import { faultKinds } from '../faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
 import { endingTogether, justEndedCauses } from './consequences.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
+import { withPagesEndingTogether } from './outage-pages.ts'
 import type { Watched } from '../../situation.ts'
 
 /** In the order of their values in `kafka_ha_alert_state`. */
@@ -37,12 +39,15 @@ export interface Decisions {
   readonly unchecked: ReadonlySet<AlertName>
   /** The faults of one alert can differ in their agreement, and are then decided separately. */
   readonly alerts: Readonly<Record<Agreement, readonly Alert[]>>
+  /** The keys of the pages that Prometheus holds in an outage's shared incident. Only outage-pages.ts reads them. */
+  readonly openPages: ReadonlySet<string>
 }
 
 export const noDecisions: Decisions = {
   known: [],
   unchecked: new Set(alertingKinds.map((kind) => faultKinds[kind].alert.name)),
   alerts: { any: [], all: [] },
+  openPages: new Set(),
 }
 
 /** `waits` is as for `nextAlerts`. */
@@ -72,7 +77,9 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
     }
     return alerts
   }
-  return endingTogether(before, { alerts: { any: decide('any'), all: decide('all') }, known, unchecked })
+  const decided = { any: decide('any'), all: decide('all') }
+  const { openPages } = before
+  return withPagesEndingTogether(endingTogether(before, { alerts: decided, known, unchecked, openPages }))
 }
 
 interface Candidate extends AlertSubject {

@@ -1,0 +1,61 @@
+/**
+ * Makes the pages of one outage end together in Prometheus. They share an incident, and Alertmanager sends its firing
+ * alerts again whenever one of them ends. Prometheus refreshes their texts only once a minute, so such an update would
+ * order the repair that has just been done.
+ */
+import { alertRules, isAboutGroup } from '../faults/alerts.ts'
+import type { Agreement } from '../faults/fault.ts'
+import { alertKeyOf, isFiring, type Alert } from './alerts.ts'
+import type { Decision, Decisions } from './decisions.ts'
+
+interface Page extends Alert {
+  readonly key: string
+}
+
+const keyOf = (alert: Alert | Decision, agreement: Agreement): string => `${agreement} ${alertKeyOf(alert)}`
+
+/** The critical alerts about Kafka's timed faults. An untimed fault's alert must linger, or it would flap. */
+function isOfOutage({ name }: Alert): boolean {
+  const { severity, component, forMs, isAboutDataLoss = false } = alertRules[name]
+  return severity === 'critical' && component !== 'exporter' && forMs === 0 && !isAboutDataLoss && !isAboutGroup(name)
+}
+
+/** They include those whose fault ended less than `resolveAfterMs` ago, which bounds the wait of a page. */
+function pagesOf({ alerts }: Decisions): readonly Page[] {
+  return (['any', 'all'] as const).flatMap((agreement) =>
+    alerts[agreement]
+      .filter((alert) => isFiring(alert) && isOfOutage(alert))
+      .map((alert) => ({ ...alert, key: keyOf(alert, agreement) })),
+  )
+}
+
+/** An urgent alert has an incident of its own. It ends with its fault, so that a relapse pages again. */
+const sharesIncident = ({ name }: Page): boolean => alertRules[name].isUrgent !== true
+
+/**
+ * Changes only the decision on a page that shares the incident, and whose fault is known to be over:
+ * 1. If the page has ended, it stays so.
+ * 2. It keeps firing while the fault of another such page holds or is unknown.
+ * 3. It does not linger if the fault of another alert of the outage has just ended too.
+ */
+export function withPagesEndingTogether(next: Decisions): Decisions {
+  const pages = pagesOf(next)
+  if (pages.length + next.openPages.size === 0) return next
+  const shared = new Map(pages.filter(sharesIncident).map((page) => [page.key, page]))
+  const open = new Set([...next.openPages].filter((key) => shared.has(key)))
+  for (const decision of next.known) {
+    const key = keyOf(decision, decision.agreement)
+    if (decision.state === 'firing' && shared.get(key)?.holds === true) open.add(key)
+  }
+  const isOutageOn = [...open].some((key) => shared.get(key)?.holds !== false)
+
+  const known = next.known.map((decision): Decision => {
+    const key = keyOf(decision, decision.agreement)
+    if (shared.get(key)?.holds !== false) return decision
+    const endsWithOthers = pages.some(({ name, holds }) => holds === false && name !== decision.name)
+    const fires = open.has(key) && (isOutageOn || (decision.state === 'firing' && !endsWithOthers))
+    if (!fires) open.delete(key)
+    return { ...decision, state: fires ? 'firing' : 'inactive' }
+  })
+  return { ...next, known, openPages: open }
+}
