@@ -15,13 +15,13 @@ export interface Scraped {
   /** Further scrape jobs, as in prometheus.yml. */
   readonly jobs?: readonly object[] | undefined
   readonly ruleFile: string
-  /** `host:port`; undefined: alerts are evaluated and sent nowhere. */
-  readonly alertmanager: string | undefined
+  /** `host:port` of each replica. Without any, alerts are evaluated and sent nowhere. */
+  readonly alertmanagers: readonly string[]
   /** The scrape and evaluation interval. */
   readonly every?: `${number}s`
 }
 
-export function prometheusConfig({ exporters, jobs = [], ruleFile, alertmanager, every = EVERY }: Scraped): string {
+export function prometheusConfig({ exporters, jobs = [], ruleFile, alertmanagers, every = EVERY }: Scraped): string {
   const timeout = `${Math.min(10, Number.parseInt(every))}s`
   const ofExporters =
     exporters.length === 0 ? [] : [{ job_name: 'kafka-ha', ...LIMITS, static_configs: [{ targets: exporters }] }]
@@ -29,9 +29,9 @@ export function prometheusConfig({ exporters, jobs = [], ruleFile, alertmanager,
     global: { scrape_interval: every, scrape_timeout: timeout, evaluation_interval: every },
     rule_files: [ruleFile],
     scrape_configs: [...ofExporters, ...jobs],
-    ...(alertmanager === undefined
+    ...(alertmanagers.length === 0
       ? {}
-      : { alerting: { alertmanagers: [{ api_version: 'v2', static_configs: [{ targets: [alertmanager] }] }] } }),
+      : { alerting: { alertmanagers: [{ api_version: 'v2', static_configs: [{ targets: alertmanagers }] }] } }),
   })
 }
 

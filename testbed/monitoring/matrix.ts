@@ -47,7 +47,7 @@ Scenarios: ${outagesOf('zookeeper')
 npm run trial -- alerts [--beside DIR]... [--out DIR] STORY... | stories
 npm run trial -- alerts --judge DIR
 
-Plays an outage until seven minutes after its repair. Prints and judges the messages that PagerDuty, Slack and a webhook would
+Plays an outage until up to seven minutes after its repair. Prints and judges the messages that PagerDuty, Slack and a webhook would
 show, by each route: the recommended rules, the same with a stock Alertmanager, the full rules,
 the direct webhook, and direct alerts. Needs no root.
 

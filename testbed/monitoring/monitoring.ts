@@ -3,12 +3,14 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../helpers/ports.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import { ServerProcess } from '../servers/server-process.ts'
 import { alertmanagerConfig, prometheusConfig } from './configuration.ts'
 import { findPrograms, type Programs } from './programs.ts'
 
 const RULES = fileURLToPath(new URL('../../alerts/kafka-ha.rules.yaml', import.meta.url))
 const ANSWER_DEADLINE_MS = 2_000
+const GOSSIP_DEADLINE_MS = 60_000
 
 export interface Monitoring {
   /** `http://127.0.0.1:port`. */
@@ -32,6 +34,8 @@ export interface MonitoringOptions {
   readonly webhook?: string
   /** Alertmanager's whole configuration. Default: the shipped routes, with `webhook` as each receiver. */
   readonly routing?: string
+  /** How many Alertmanagers run as one cluster. Default: 1. */
+  readonly replicas?: number | undefined
   /** The scrape and evaluation interval; default 1 s. */
   readonly every?: `${number}s`
   /** Default: the shipped rules. */
@@ -72,21 +76,56 @@ async function startServer({ name, program, directory, files, config, flags, por
   return server
 }
 
+interface Alertmanager {
+  /** `host:port` of the first replica. */
+  readonly address: string
+  readonly addresses: readonly string[]
+  readonly stop: () => Promise<void>
+}
+
 /**
  * Starts Alertmanager with the shipped routes. The receiver's name becomes the webhook's path. Undefined if it is not
  * installed.
  */
 export async function startAlertmanager(
-  { directory, files, webhook, routing, programs = findPrograms() }: Omit<MonitoringOptions, 'exporters'>,
+  { directory, files, webhook, routing, replicas = 1, programs = findPrograms() }: Omit<MonitoringOptions, 'exporters'>,
   name = 'alertmanager',
-): Promise<{ readonly address: string; readonly stop: () => Promise<void> } | undefined> {
-  if (programs.alertmanager === undefined) return undefined
-  const [port = 0] = await freePorts(1)
-  // An empty cluster address disables gossip and its port.
-  const flags = ['--storage.path=DATA', '--cluster.listen-address=']
+): Promise<Alertmanager | undefined> {
+  const program = programs.alertmanager
+  if (program === undefined) return undefined
+  const ports = await freePorts(replicas)
+  const peers = replicas === 1 ? [] : (await freePorts(replicas)).map((port) => `127.0.0.1:${port}`)
   const config = routing ?? alertmanagerConfig(webhook)
-  const server = await startServer({ name, program: programs.alertmanager, directory, files, config, flags, port })
-  return { address: `127.0.0.1:${port}`, stop: () => server.stop() }
+  const servers: ServerProcess[] = []
+  const stop = async (): Promise<void> => {
+    await Promise.all(servers.map((server) => server.stop()))
+  }
+  try {
+    for (const [index, port] of ports.entries()) {
+      const flags = [
+        '--storage.path=DATA',
+        // An empty cluster address disables gossip and its port.
+        `--cluster.listen-address=${peers[index] ?? ''}`,
+        ...peers.slice(0, index).map((peer) => `--cluster.peer=${peer}`),
+      ]
+      const own = index === 0 ? name : `${name}-${index + 1}`
+      servers.push(await startServer({ name: own, program, directory, files, config, flags, port }))
+    }
+    const addresses = ports.map((port) => `127.0.0.1:${port}`)
+    for (const address of replicas === 1 ? [] : addresses)
+      await waitUntil(`${address} to see its peers`, () => hasSettled(address, replicas), GOSSIP_DEADLINE_MS, 1_000)
+    return { address: addresses[0] ?? '', addresses, stop }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}
+
+/** Whether a replica has joined the whole cluster. Until then, each replica would send every notification. */
+async function hasSettled(address: string, replicas: number): Promise<boolean> {
+  const response = await fetch(`http://${address}/api/v2/status`, { signal: AbortSignal.timeout(GOSSIP_DEADLINE_MS) })
+  const { cluster } = (await response.json()) as { cluster: { status: string; peers?: readonly unknown[] } }
+  return cluster.status === 'ready' && cluster.peers?.length === replicas
 }
 
 /**
@@ -108,7 +147,7 @@ export async function startMonitoring(options: MonitoringOptions): Promise<Monit
         exporters,
         jobs,
         ruleFile,
-        alertmanager: alertmanager?.address,
+        alertmanagers: alertmanager?.addresses ?? [],
         ...(every && { every }),
       }),
       flags: ['--storage.tsdb.path=DATA', '--storage.tsdb.retention.time=6h'],

@@ -1,7 +1,7 @@
 /** The judge of delivered messages accepts a right transcript, and finds each fault that is planted in it. */
 import { describe, expect, it } from 'vitest'
 import type { Facts } from '../../../testbed/monitoring/transcripts/facts.ts'
-import { judge, judgeAdvice } from '../../../testbed/monitoring/transcripts/judge.ts'
+import { judge, judgeAdvice, withOutdatedOrders } from '../../../testbed/monitoring/transcripts/judge.ts'
 import { checkMessage, checkNews } from '../../../testbed/monitoring/transcripts/message-checks.ts'
 import { messageOf, type Labels, type Message } from '../../../testbed/monitoring/transcripts/message.ts'
 import type { NamedServer, PlayedAct, Route, Sample } from '../../../testbed/monitoring/transcripts/record.ts'
@@ -194,9 +194,20 @@ describe('a route through Alertmanager', () => {
     expect(transcriptOf(messages, facts, [])).toMatch(
       /## page.*kill kafka1.*opens incident 1.*compared.*opens incident 2.*after the step.*resolves incident 2.*resolves incident 1/s,
     )
-    expect(resultOf(messages, [])).toBe(
-      'messages 8, pager incidents 3 (words: 9, 35, 20), statements compared 9: right',
+    expect(resultOf(messages, facts, [])).toBe(
+      'messages 8, pager incidents 3 (words: 9, 35, 20), outdated orders 0, statements compared 9: right',
     )
+  })
+
+  it('may fire an alert again after a new fault', () => {
+    const early = { ...right.chatEnd, at: minute(9) }
+    const again = { ...right.chat, at: minute(11) }
+    expect(faultsWith({ early, again })).not.toContain('fires again')
+  })
+
+  it('counts a message that orders a repair which was done before it arrived', () => {
+    const [early, late] = [19.9, 20.1].map((at) => ({ ...right.page, at: minute(at) })) as [Message, Message]
+    expect(withOutdatedOrders([early, late, right.pageEnd], facts)).toEqual([late])
   })
 
   it('may drop an inhibited warning from its group', () => {
@@ -208,15 +219,15 @@ describe('a route through Alertmanager', () => {
   const joined = { ...right.quorum, dedupKey: offline.alertname, firing: [offline, quorum] }
   it.each<[string, Changes]>([
     ['no page for KafkaPartitionsLeaderless', { page: undefined }],
-    ['no page for KafkaPartitionsLeaderless', { page: { ...right.page, at: minute(7) } }],
+    ['no page for KafkaPartitionsLeaderless', { page: { ...right.page, at: minute(7.5) } }],
     ['no page for KafkaQuorumLost', { quorum: joined }],
     ['not begin with the fact of KafkaQuorumLost', { quorum: { ...joined, firstLine: right.page.firstLine } }],
-    ['after the fact of KafkaQuorumLost ended', { quorumEnd: { ...right.quorumEnd, at: minute(14.65) } }],
+    ['after the fact of KafkaQuorumLost ended', { quorumEnd: { ...right.quorumEnd, at: minute(15.15) } }],
     [
       'after the fact of KafkaQuorumLost ended',
       {
         quorum: { ...right.quorum, firing: [{ alertname: 'KafkaOutageWorsened' }] },
-        quorumEnd: { ...right.quorumEnd, at: minute(14.65) },
+        quorumEnd: { ...right.quorumEnd, at: minute(15.15) },
       },
     ],
     ['KafkaQuorumLost resolves while its fact holds', { quorumEnd: { ...right.quorumEnd, at: minute(11.5) } }],
@@ -224,6 +235,7 @@ describe('a route through Alertmanager', () => {
     ['fires without a cause', { chat: { ...right.chat, at: minute(4) } }],
     ['"as of" is 190 s old', { update: { ...right.page, at: minute(9) } }],
     ['fires anew', { late: { ...right.chat, at: minute(24) } }],
+    ['fires again after its end', { again: { ...right.quorum, at: minute(14.2) } }],
     ['never resolves for page', { pageEnd: undefined }],
     ['never resolves for chat', { chatEnd: undefined }],
     ['never resolves for chat', { chatEnd: { ...right.chatEnd, resolved: [], chatGroup: 'other' } }],

@@ -157,6 +157,7 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
       ...serversOf(route, files),
       exporters: [],
       jobs: [{ job_name: 'kafka-ha', static_configs: [target] }],
+      replicas: story.alertmanagers,
       every: '15s',
       ruleFile: files.rules,
     })
@@ -166,13 +167,15 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
     return monitoring.prometheusProcess
   }
   const plain = await plainFilesOf(options)
+  const withPrometheus = [
+    ['recommended', plain],
+    ['stranger', plain],
+    ['full', fullFilesOf(build)],
+  ] as const
+  const wanted = withPrometheus.filter(([route]) => story.routes?.includes(route) ?? true)
   return {
     page,
-    prometheuses: await Promise.all([
-      startRoute('recommended', plain),
-      startRoute('stranger', plain),
-      startRoute('full', fullFilesOf(build)),
-    ]),
+    prometheuses: await Promise.all(wanted.map(([route, files]) => startRoute(route, files))),
     async restartExporter() {
       await exporter.stop()
       exporter = await launch()

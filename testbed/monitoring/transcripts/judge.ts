@@ -2,7 +2,7 @@
 import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Unit } from '../../types.ts'
 import { nameOf } from '../alerts.ts'
-import { holds, isQuorumLost, isRepair, momentsBetween, type Facts } from './facts.ts'
+import { holds, isQuorumLost, isRepair, momentOf, momentsBetween, type Facts } from './facts.ts'
 import {
   checkMessage,
   checkNews,
@@ -12,7 +12,7 @@ import {
   STEPS,
   type Finding,
 } from './message-checks.ts'
-import { DIRECT, linksOf, openingsOf, proseOf, type Labels, type Message } from './message.ts'
+import { DIRECT, isShown, linksOf, openingsOf, proseOf, type Labels, type Message } from './message.ts'
 import type { Route } from './record.ts'
 import { SERVERS, unitsIn } from './servers.ts'
 import { statementsIn } from './statements.ts'
@@ -24,11 +24,11 @@ const NOTICED_MS = 30_000
 const RESENT_MS = 75_000
 /** The exporter keeps an alert firing for this long after its fact has ended. */
 const HELD_MS = 75_000
-/** The `group_interval` of an urgent alert's incident, and as much again for a busy machine. */
-const DELIVERED_MS = 30_000
+/** The `group_interval` of an urgent alert's incident, and 15 s for a busy machine. */
+const DELIVERED_MS = 60_000
 /** The longest that an urgent alert usually waits, including the expiry of a session. */
 const WAIT_S = 30
-/** The `group_interval` of warnings about consumer groups, which is the longest. */
+/** The longest `group_interval` of any release's example. */
 const GROUPED_MS = 135_000
 /** Covers the gap between two samples, and a time that is cut to the second. */
 const SAMPLED_MS = 5_000
@@ -200,6 +200,36 @@ function* lifeCycleFaults(receiver: string, messages: readonly Message[], facts:
   for (const name of open.keys()) yield { check: 'resolves', text: `${name} never resolves for ${receiver}` }
 }
 
+/** An alert that one receiver knows as resolved must not fire again, unless something was broken in between. */
+function* returnsAfterEnd(messages: readonly Message[], { acts }: Facts): Iterable<Finding> {
+  const firstFiredAt = new Map<string, number>()
+  const ended = new Set<string>()
+  for (const message of messages) {
+    for (const name of message.firing.map((labels) => nameOf({ labels }))) {
+      const since = firstFiredAt.get(name) ?? message.at
+      const hasNewFault = acts.some(
+        (played) => !isRepair(played) && since < played.beganAt && played.beganAt < message.at,
+      )
+      const hasReturned = ended.delete(name)
+      if (hasReturned && !hasNewFault) yield { check: 'resolves', text: `${name} fires again after its end`, message }
+      firstFiredAt.set(name, hasReturned ? message.at : since)
+    }
+    for (const labels of message.resolved) ended.add(nameOf({ labels }))
+  }
+}
+
+/**
+ * The messages that order the repair of a server that was running when they arrived. Prometheus' delays make some of
+ * them unavoidable, so they are counted, and are no findings.
+ */
+export function withOutdatedOrders(messages: readonly Message[], facts: Facts): readonly Message[] {
+  return messages.filter((message) => {
+    const now = momentOf({ at: message.at, partitions: [], lags: {} }, facts)
+    const orders = statementsIn(message).filter(({ text }) => /^(?:start|resume|bring back) /i.test(text))
+    return isShown(message) && orders.some((order) => !order.isTrueAt(now))
+  })
+}
+
 /**
  * Each team must get its own alerts and no others, with a link to the group's page. A critical group must open an
  * incident at some time during the outage, except at the webhook, which has no incidents.
@@ -236,7 +266,10 @@ export function judge(messages: readonly Message[], facts: Facts, route: Route, 
   const ofAlerts = [
     ...messages.flatMap((message) => [...untrueStatements(message, facts)]),
     ...unannouncedFaults(messages, facts),
-    ...[...byReceiver].flatMap(([receiver, own]) => [...lifeCycleFaults(receiver, own, facts)]),
+    ...[...byReceiver].flatMap(([receiver, own]) => [
+      ...lifeCycleFaults(receiver, own, facts),
+      ...returnsAfterEnd(own, facts),
+    ]),
   ]
   // A stranger has chosen the layout, the links and the routes, so only truth, arrival and resolution are judged.
   if (route === 'stranger') return ofAlerts

@@ -15,8 +15,8 @@ import { ROUTES, type PlayedAct, type Route, type Sample, type StoryRecord } fro
 import { downAfter, serversOf, unitOf } from './servers.ts'
 import { FOLLOW, type Act, type Story } from './stories.ts'
 
-/** An alert can outlast its fault by 2 minutes, and the stranger's `group_interval` is 5 minutes. */
-const AFTER_RECOVERY_MS = 7 * 60_000
+/** An alert can outlast its fault by 2 minutes. The stranger's `group_interval` is 5 minutes, and ours are under 2. */
+const afterRecoveryMs = (routes: readonly Route[]): number => (routes.includes('stranger') ? 7 : 4) * 60_000
 const RECOVERY_DEADLINE_MS = 180_000
 const SAMPLE_EVERY_MS = 2_000
 
@@ -140,6 +140,7 @@ async function startRoutes(directory: string): Promise<Readonly<Record<Route, Re
 /** Each build gets a subdirectory of `directory`, in which a file for each route grows while the story plays. */
 export async function playStory(story: Story, builds: readonly string[], directory: string): Promise<StoryRecord> {
   const { nodes = 3 } = story.cluster
+  const { routes = ROUTES } = story
   const brokerConfig = {
     'offsets.topic.replication.factor': `${nodes}`,
     'offsets.topic.num.partitions': '3',
@@ -168,11 +169,11 @@ export async function playStory(story: Story, builds: readonly string[], directo
     await playScript(story, stage)
     await waitUntil('all replicas to be in sync', () => isInSync(stage), RECOVERY_DEADLINE_MS, 2_000)
     const recoveredAt = Date.now()
-    await sleep(AFTER_RECOVERY_MS)
+    await sleep(afterRecoveryMs(routes))
     const watched = watchers.map(({ build, receivers }, index) => ({
       build,
       page: chains[index]?.page ?? '',
-      routes: ROUTES.map((route) => ({ route, received: receivers[route].received })),
+      routes: routes.map((route) => ({ route, received: receivers[route].received })),
     }))
     return {
       story: story.name,

@@ -1,6 +1,7 @@
 /** The outages whose messages are judged, with the facts that the judge needs. */
 import type { Group } from '../../demo/groups.ts'
 import type { ClusterOptions, Unit } from '../../types.ts'
+import type { Route } from './record.ts'
 
 /** The name that every message must give as the place. */
 export const CLUSTER_NAME = 'shop'
@@ -41,6 +42,10 @@ export interface Story {
   readonly owners: readonly Owner[]
   /** The target has a label `team`, and Alertmanager has kube-prometheus-stack's default inhibitions. */
   readonly isOnSharedStack?: true
+  /** Default: all. */
+  readonly routes?: readonly Route[]
+  /** How many Alertmanagers run as a cluster behind each Prometheus. Default: 1. */
+  readonly alertmanagers?: number
   /** A number is a pause in seconds. */
   readonly script: readonly (Act | typeof FOLLOW | number)[]
 }
@@ -123,6 +128,28 @@ export const STORIES: readonly Story[] = [
       { do: 'repair', group: 'checkout' },
       90,
       { do: 'start', units: ['kafka1'] },
+    ],
+  },
+  {
+    name: 'relapse',
+    cluster: { kafka: '4.4.0', mode: 'kraft', brokerConfig: { 'min.insync.replicas': '2' } },
+    orders: REPLICATED,
+    owners: [],
+    routes: ['recommended', 'full'],
+    alertmanagers: 3,
+    script: [
+      { do: 'kill', units: ['kafka1'], warns: 'KafkaBrokerDown' },
+      70,
+      { do: 'kill', units: ['kafka2'], pages: ['KafkaQuorumLost'] },
+      100,
+      { do: 'start', units: ['kafka2'] },
+      20,
+      { do: 'start', units: ['kafka1'] },
+      // Every incident has closed, and Prometheus still resends the resolved alerts.
+      150,
+      { do: 'kill', units: ['kafka1', 'kafka2'], pages: ['KafkaQuorumLost'] },
+      100,
+      { do: 'start', units: ['kafka1', 'kafka2'] },
     ],
   },
   {

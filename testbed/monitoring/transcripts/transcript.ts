@@ -1,6 +1,7 @@
 /** Prints each receiver's messages between the acts of the story, with the findings under them. */
 import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Facts } from './facts.ts'
+import { withOutdatedOrders } from './judge.ts'
 import type { Finding } from './message-checks.ts'
 import { isShown, openingsOf, proseOf, type Message } from './message.ts'
 import type { PlayedAct } from './record.ts'
@@ -42,12 +43,14 @@ export function transcriptOf(messages: readonly Message[], facts: Facts, finding
   ]
   const sections = [...groupBy(messages, ({ receiver }) => receiver)].map(([receiver, own]) => {
     const openings = openingsOf(own)
+    const outdated = withOutdatedOrders(own, facts)
     const entries = own.map((message) => ({
       at: message.at,
       lines: [
         headingOf(message, openings),
         ...(isShown(message) ? message.text.split('\n') : []),
         ...comparedIn(message),
+        ...(outdated.includes(message) ? ['(orders a repair that was already done)'] : []),
         ...findingsOf(message),
       ],
     }))
@@ -60,11 +63,12 @@ export function transcriptOf(messages: readonly Message[], facts: Facts, finding
   return [...sections, ...findingsOf(undefined)].join('\n')
 }
 
-export function resultOf(messages: readonly Message[], findings: readonly Finding[]): string {
+export function resultOf(messages: readonly Message[], facts: Facts, findings: readonly Finding[]): string {
   const counts = [...groupBy(findings, ({ check }) => check)].map(([check, own]) => `${check} ${own.length}`)
   const verdict = findings.length === 0 ? 'right' : `WRONG (${counts.join(', ')})`
   const pages = openingsOf(messages)
   const words = pages.length === 0 ? '' : ` (words: ${pages.map(wordsOf).join(', ')})`
   const statements = messages.flatMap(statementsIn).length
-  return `messages ${messages.length}, pager incidents ${pages.length}${words}, statements compared ${statements}: ${verdict}`
+  const outdated = withOutdatedOrders(messages, facts).length
+  return `messages ${messages.length}, pager incidents ${pages.length}${words}, outdated orders ${outdated}, statements compared ${statements}: ${verdict}`
 }

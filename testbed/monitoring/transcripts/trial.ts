@@ -49,7 +49,10 @@ function judgeStory(directory: string, story: Story): readonly Result[] {
       const transcript = `# ${title}\n\n${transcriptOf(messages, facts, findings)}\n`
       writeFileSync(join(directory, story.name, `transcript-${index + 1}-${route}.txt`), transcript)
       if (index === 0) console.log(transcript)
-      results.push({ line: `${title}: ${resultOf(messages, findings)}`, isFailure: index === 0 && findings.length > 0 })
+      results.push({
+        line: `${title}: ${resultOf(messages, facts, findings)}`,
+        isFailure: index === 0 && findings.length > 0,
+      })
     }
   }
   return results
