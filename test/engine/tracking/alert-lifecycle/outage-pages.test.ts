@@ -21,7 +21,7 @@ type Timelines = Partial<Record<AlertName, string>>
 function decided(timelines: Timelines): readonly string[] {
   const entries = Object.entries(timelines) as [AlertName, string][]
   let { openPages } = noDecisions
-  const results = entries.map(() => '')
+  const results = entries.map((): string[] => [])
   for (let step = 0; step < (entries[0]?.[1].length ?? 0); step++) {
     const now = entries.map(([name, line]) => ({ name, labels: {}, ...phases[line[step] as keyof typeof phases] }))
     const alerts = now.map((each) => ({ ...each, since: 0, startsAt: 0 }))
@@ -32,10 +32,10 @@ function decided(timelines: Timelines): readonly string[] {
     openPages = next.openPages
     for (const [index, [name]] of entries.entries()) {
       const state = next.known.find((decision) => decision.name === name)?.state
-      results[index] += state === undefined ? '?' : signs[state]
+      results[index]?.push(state === undefined ? '?' : signs[state])
     }
   }
-  return results
+  return results.map((line) => line.join(''))
 }
 
 const stall = 'KafkaAcksAllWritesStalled'
