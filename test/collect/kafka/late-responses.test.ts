@@ -6,6 +6,7 @@ import { Connection, type ConnectionOptions } from '../../../src/collect/kafka/c
 import { Logins } from '../../../src/collect/kafka/logins.ts'
 import { saslAuthenticator } from '../../../src/collect/kafka/sasl.ts'
 import { SlowSteps } from '../../../src/collect/kafka/slow-steps.ts'
+import { pause } from '../../../src/collect/net/deadline.ts'
 import { silent, slowLogins } from '../../../testbed/fake-kafka/behaviours.ts'
 import { answer, type ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
 import { plainServer, requireSasl, scramServer } from '../../../testbed/fake-kafka/sasl.ts'
@@ -135,9 +136,16 @@ describe('the response time leaves out', () => {
   it('a stall of the exporter', async () => {
     const { broker, watched } = await probed()
     await finished(watched.probed())
-    const now = performance.now.bind(performance)
+    const stall = (ms: number): void => {
+      const now = performance.now.bind(performance)
+      performance.now = () => now() + ms
+    }
+    // Test files share the record of the last stall, and each has its own clock. A first stall dates it by this clock.
+    const waiting = pause(1, new AbortController().signal)
+    stall(100)
+    await finished(waiting)
     broker.behaviours.Metadata = (request) => {
-      performance.now = () => now() + 5_000
+      stall(5_000)
       after(300)(request)
     }
     expect(await finished(watched.probed())).toBe('up')
