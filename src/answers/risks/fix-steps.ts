@@ -315,8 +315,7 @@ function risksOfTopics(
 
 function clientConfigSteps({ clientFiles }: State, steps: readonly LinkedStep[]): LinkedStep[] {
   const file = clientFiles?.ofTools
-  const isMissing = file !== undefined && file !== clientFiles?.ofExporter
-  if (!isMissing || steps.every(({ step }) => step.commands.length === 0)) return []
+  if (file === undefined || steps.every(({ step }) => step.commands.length === 0)) return []
   const text = `Put the TLS and SASL settings for Kafka's tools into ${file}, with a principal that may alter the cluster and its topics.`
   return [linked(text, [])]
 }

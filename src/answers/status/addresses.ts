@@ -61,7 +61,7 @@ const storeKeys: Readonly<Partial<Record<AccessCause, string>>> = {
 
 function storeHint(cause: AccessCause, files: ClientFiles | undefined): string {
   const keys = storeKeys[cause]
-  if (keys === undefined || files?.ofExporter === undefined || files.ofExporter !== files.ofTools) return ''
+  if (keys === undefined || files?.ofExporter === undefined || files.hasJavaKeys !== true) return ''
   return ` In ${files.ofExporter}, see ${keys}.`
 }
 

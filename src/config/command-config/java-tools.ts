@@ -1,4 +1,4 @@
-/** Decides which client.properties the printed commands hand to Kafka's tools, which ignore librdkafka's keys. */
+/** Decides which properties files the advice names, and whether the exporter's file has Java's keys or librdkafka's. */
 import type { ClientFiles } from '../../model/settings/client-files.ts'
 import type { KafkaConfig } from '../config.ts'
 import type { ClientProperties } from './client-properties.ts'
@@ -21,9 +21,8 @@ export function isForLibrdkafka(properties: ClientProperties): boolean {
   )
 }
 
+/** The exporter's principal may only describe, so Kafka would refuse a change that is sent with the exporter's file. */
 export function clientFilesOf({ commandConfig, toolsNeedOwnConfig, tls, sasl }: KafkaConfig): ClientFiles {
-  if (commandConfig !== undefined && !toolsNeedOwnConfig) return { ofExporter: commandConfig, ofTools: commandConfig }
-  // The exporter's own file is usually named client.properties.
-  const name = commandConfig === undefined ? 'client.properties' : 'java-client.properties'
-  return { ofExporter: commandConfig, ofTools: (tls ?? sasl) && name }
+  const hasJavaKeys = commandConfig !== undefined && !toolsNeedOwnConfig
+  return { ofExporter: commandConfig, hasJavaKeys, ofTools: (tls ?? sasl) && 'admin.properties' }
 }

@@ -2,7 +2,9 @@
 export interface ClientFiles {
   /** The exporter's --command-config. */
   readonly ofExporter: string | undefined
-  /** What Kafka's tools get. If it is not the exporter's file, the user has yet to write it. */
+  /** Whether all TLS and SASL settings are in the exporter's file, in the syntax of Kafka's Java clients. */
+  readonly hasJavaKeys?: boolean
+  /** The name by which commands refer to an administrator's file. Undefined without TLS and SASL. */
   readonly ofTools: string | undefined
   /** The exporter's --config.file, and the cluster's entry in it. Absent if an address is enough to connect. */
   readonly configFile?: { readonly path: string; readonly cluster: string | undefined }

@@ -63,7 +63,7 @@ function clusterOf(setup: Setup): TestStore {
 }
 
 type Options = ReviewOptions & { readonly clientFiles?: ClientFiles }
-const sharedFile = (path: string): ClientFiles => ({ ofExporter: path, ofTools: path })
+const sharedFile = (path: string): ClientFiles => ({ ofExporter: path, ofTools: 'admin.properties' })
 
 const review = (setup: Setup, { clientFiles, ...options }: Options = { planFile: 'fix.json' }): RiskReport =>
   riskReportOf({ ...clusterOf(setup).state, clientFiles }, options)
@@ -95,11 +95,7 @@ it.each([
 it('words the steps', async () => {
   const cases: readonly (readonly [string, Setup, Options?])[] = [
     ["the reference test's settings", reference],
-    [
-      'without a plan file, and with SASL',
-      {},
-      { clientFiles: { ofExporter: undefined, ofTools: 'client.properties' } },
-    ],
+    ['without a plan file, and with SASL', {}, { clientFiles: { ofExporter: undefined, ofTools: 'admin.properties' } }],
     ['paths with spaces', {}, { planFile: 'my plan.json', clientFiles: sharedFile('my client.properties') }],
     ['Kafka 2.5', { brokerConfig: protocol25, traits: { reportsIsrLate: true } }],
     ['min ISR above the replication factor', { minIsr: { t: 2 } }],
@@ -322,7 +318,7 @@ it('the page shows the same steps', () => {
     .replaceAll('&quot;', '"')
     .replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
   const { steps } = riskReportOf(state)
-  expect(steps).toHaveLength(5)
+  expect(steps).toHaveLength(6)
   for (const { text, commands, properties } of steps) {
     for (const line of [text, ...commands, ...properties]) expect(shown).toContain(line)
   }

@@ -70,13 +70,14 @@ it('the clusters of a fleet do not share the login of KAFKA_OPTS', () => {
 })
 
 describe("the command for one of Kafka's tools", () => {
-  it.each<[what: string, text: string, argv: readonly string[], file: string]>([
-    ['a Java file', fileOf('aiven-java'), [], 'c.properties'],
-    ['a file for both', `${fileOf('event-hubs')}sasl.username=u`, [], 'c.properties'],
-    ["librdkafka's TLS", fileOf('aiven-kcat'), [], 'java-client.properties'],
-    ["librdkafka's login", fileOf('google-librdkafka'), [], 'java-client.properties'],
-    ['TLS that the file lacks', '', ['--tls.enabled'], 'java-client.properties'],
-  ])('with %s', (_, text, argv, file) => {
+  it.each<[what: string, text: string, argv: readonly string[], hasJavaKeys: boolean]>([
+    ['a Java file', fileOf('aiven-java'), [], true],
+    ['a file for both', `${fileOf('event-hubs')}sasl.username=u`, [], true],
+    ["librdkafka's TLS", fileOf('aiven-kcat'), [], false],
+    ["librdkafka's login", fileOf('google-librdkafka'), [], false],
+    ['TLS that the file lacks', '', ['--tls.enabled'], false],
+  ])("with %s names an administrator's file", (_, text, argv, hasJavaKeys) => {
+    const file = 'admin.properties'
     const { store } = new TestStore()
     store.reconfigure({
       bootstrapServers: [],
@@ -86,6 +87,7 @@ describe("the command for one of Kafka's tools", () => {
     expect(tool('kafka-configs.sh', store.state)).toBe(
       `kafka-configs.sh --bootstrap-server BROKER:9092 --command-config ${file}`,
     )
+    expect(store.state.clientFiles?.hasJavaKeys).toBe(hasJavaKeys)
     expect(tool('kafka-leader-election.sh', store.state)).toContain(`--admin.config ${file}`)
   })
 })
