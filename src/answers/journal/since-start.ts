@@ -94,25 +94,30 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
   broker_degraded: { wasKnown: isDetectedLate, since: sinceCondition('broker_degraded') },
 }
 
-/** These have no entry while all is well, and a dying broker can make them unknown just before the fault shows. */
-const clusterWide: readonly KindName[] = [
-  'partitions_unavailable',
-  'partitions_wait',
-  'partitions_moving',
-  'no_controller',
+/** These have no entry while all is well, and a dying server can make them unknown just before the fault shows. */
+const clusterWide: readonly (readonly [KindName, Fields])[] = [
+  ...(['partitions_unavailable', 'partitions_wait', 'partitions_moving', 'no_controller'] as const).map(
+    (name) => [name, {}] as const,
+  ),
+  ['voters_absent', { kind: 'kraft' }],
+  ['quorum_without_margin', { kind: 'kraft' }],
+  ['quorum_without_margin', { kind: 'zookeeper' }],
 ]
+
+const subjectKey = (name: KindName, { kind }: Fields): string => [name, kind].join(' ')
 
 export class StartupEntries {
   /** Only the first entry about a subject can describe the past. */
   readonly #seen = new Set<string>()
   /** Those of `clusterWide` that any earlier state knew. */
-  readonly #onceKnown = new Set<KindName>()
+  readonly #onceKnown = new Set<string>()
 
   /** Sets `Entry.found` on the entries that describe the state at the start. */
   mark(entries: readonly Entry[], before: State, after: State): readonly Entry[] {
     const { startedAt } = after.judgement
     if (after.at.mono - startedAt > startupMs) return entries
-    for (const kind of clusterWide) if (subjects[kind]?.wasKnown(before, {}) === true) this.#onceKnown.add(kind)
+    for (const [name, fields] of clusterWide)
+      if (subjects[name]?.wasKnown(before, fields) === true) this.#onceKnown.add(subjectKey(name, fields))
     return entries.map((entry): Entry => {
       const { kind, fields } = entry
       const subject = subjects[kind]
@@ -122,7 +127,7 @@ export class StartupEntries {
       const since = subject.since?.(after, fields)
       if (since !== undefined && since < wallOf(startedAt, after.at)) return { ...entry, found: { since } }
       const wasSeenHealthy = subject.opposite !== undefined && this.#seen.has(keyOf(subject.opposite))
-      return wasSeenHealthy || this.#onceKnown.has(kind) || subject.wasKnown(before, fields)
+      return wasSeenHealthy || this.#onceKnown.has(subjectKey(kind, fields)) || subject.wasKnown(before, fields)
         ? entry
         : { ...entry, found: subject.isNormal === true ? 'normal' : 'undated' }
     })
