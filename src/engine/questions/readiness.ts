@@ -152,7 +152,7 @@ export function areAllTopicsHidden({ view }: Watched): boolean {
 }
 
 export function hasAllFacts(state: Watched, progress: Progress): boolean {
-  if (lateFacts(state, progress).length > 0) return false
+  if (lateFacts(state, progress).length > 0 || isAddressOpen(state)) return false
   if (state.judgement.reachable === false) return isAccessFailureFinal(state)
   if (progress.baseline === undefined || isQuorumOpen(state) || isAnyBrokerOpen(state, progress.baseline)) return false
   if (isViewLimited(state)) return true
@@ -165,6 +165,11 @@ export function hasAllFacts(state: Watched, progress: Progress): boolean {
 function isAnyBrokerOpen(state: Watched, baseline: Baseline): boolean {
   if (mayTurnOutAlive(state) || mayBeBootstrapServer(state, baseline)) return true
   return [...state.judgement.brokers.values()].some(unseenFailureOf) && isStallSuspected(state)
+}
+
+/** Some problems of an address are reported only once they have lasted for a few seconds. */
+function isAddressOpen({ history, judgement }: Watched): boolean {
+  return history.addresses.size > judgement.addresses.length
 }
 
 /** More time neither grants ACLs nor makes advertised addresses reachable. */

@@ -118,6 +118,16 @@ async function json<Result = CheckResult>(...argv: readonly string[]): Promise<R
 }
 
 describe('the verdict', () => {
+  it('names an advertised address at which nothing listens, as the exporter does after a few seconds', async () => {
+    const [broker, gone] = await Promise.all([FakeBroker.start(), FakeBroker.start()])
+    opened.push(broker)
+    broker.metadata = { ...broker.metadata, topics: [topic('orders', [1])], brokers: [{ id: 1, ...gone.address }] }
+    await gone.stop()
+    const { summary, advice } = await json(`--kafka.server=${broker.text}`, '--assume-quorum')
+    expect(summary).toContain('the advertised addresses are unreachable from this host')
+    expect(advice).toMatch(/^Check advertised\.listeners/)
+  })
+
   it('is OK for a healthy cluster, well before the time limit, and only reads', async () => {
     const { server, brokers } = await fakeCluster()
     const stateFile = join(directory, 'state.json')
