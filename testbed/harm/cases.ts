@@ -83,7 +83,7 @@ const faults: readonly Case[] = [
     id: 'H3',
     name: 'hung-leader',
     about: "a leader moves onto the hung disk, and keeps the partition's lock",
-    // A controlled shutdown would hang for minutes.
+    // A controlled shutdown can hang for minutes.
     fault: [...hangWrite, ['kill', 'kafka2'], ['await thread in', /\.makeLeader/]],
   },
   {

@@ -95,7 +95,7 @@ const keepMinIsr: Row = {
 }
 
 const spareConsumers: Row = {
-  fixed: [cautionWithReason('stop', 'Do not restart consumers', 'that would prolong the stall', 'consumers')],
+  fixed: [cautionWithReason('stop', 'Do not restart consumers', 'that can prolong the stall', 'consumers')],
   isForManaged: true,
 }
 

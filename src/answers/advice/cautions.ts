@@ -6,7 +6,7 @@ import type { Situation } from '../../engine/situation.ts'
 import { stallingDirs, type Deferral } from './disk-steps.ts'
 import { minIsrCautions } from './election-steps.ts'
 import type { Problem } from './next-steps.ts'
-import { idsOf, type Step } from './recovery.ts'
+import { idsOf, startsBrokers, type Step } from './recovery.ts'
 import { degradedAdvice, type DegradedAdvice } from './replication-faults.ts'
 import { caution, type Caution } from './sentences.ts'
 import { registryName } from './step-words.ts'
@@ -33,6 +33,7 @@ export const ofLeaderless: Cautions = (situation) =>
 
 export const ofTotalOutage: Cautions = (situation, { steps }) => {
   const { judgement } = situation
+  if (!steps.some(startsBrokers)) return []
   // A combined node starts its controller itself.
   if (!judgement.service.hasQuorum || combinedVoters(situation) !== undefined) return []
   const isWaiting = steps.some(({ action, reason }) => action === 'wait' && reason !== 'unclean_election')

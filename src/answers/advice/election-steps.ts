@@ -4,6 +4,8 @@ import { shellWord } from '../../model/text/shell.ts'
 import { brokers, capitalize, count, list, truncate } from '../../model/text/text.ts'
 import { offlinePartitions, type ForcedElection } from '../../engine/questions/data-loss/offline-partitions.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { isQuorumUnproven } from '../../engine/questions/quorum/proof.ts'
+import { hasQuorumText } from './failover-text.ts'
 import { tool } from './commands.ts'
 import { brokerStep, downBrokerIds, idsOf, recoverBrokers, type Step } from './recovery.ts'
 import { caution, cautionWithReason, withCommand, type Caution } from './sentences.ts'
@@ -65,15 +67,20 @@ export const forcedElectionWords: Words = (_, situation) => {
   return isReady ? electWords(batch, situation) : reorderWords(batch, situation)
 }
 
-export const electionWords: Words = (step, situation) => ({
-  instruction: 'Wait for the leader election.',
-  saidBy: 'forecast',
-  details: [
-    ...(step.targets.length === 0 ? [] : [`${capitalize(brokers(idsOf(step)))} should be elected leader soon.`]),
+export const electionWords: Words = (step, situation) => {
+  const details = [
+    ...(step.targets.length === 0 ? [] : [`${capitalize(brokers(idsOf(step)))} can be elected leader.`]),
     `If partitions stay offline for a minute, ${withoutElectionText(situation)}.`,
-  ],
-  cautions: [],
-})
+  ]
+  return isQuorumUnproven(situation)
+    ? {
+        instruction: `Check that ${hasQuorumText(situation)}: a leader election needs it.`,
+        why: '',
+        details,
+        cautions: [],
+      }
+    : { instruction: 'Wait for the leader election.', saidBy: 'forecast', details, cautions: [] }
+}
 
 /** For brokers that would win an unclean election if they started now. */
 export function holdWords(step: Step): StepWords {
@@ -102,8 +109,7 @@ export function noSafeOrderWords({ targets }: Step): StepWords {
   }
 }
 
-function withoutElectionText({ judgement: { coordinator, service } }: Situation): string {
-  if (coordinator === 'zookeeper') return 'delete the znode /controller in ZooKeeper'
+function withoutElectionText({ judgement: { service } }: Situation): string {
   const log = service.hasController ? "the active controller's log" : "the brokers' logs"
   return `check ${log}${service.replication === 'shared' ? ', and that the brokers reach the shared storage' : ''}`
 }

@@ -4,7 +4,9 @@ import { brokers, capitalize, truncate } from '../../model/text/text.ts'
 import { configuredIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
-import { byNumber, clauseOf, targetsText, type Words } from './step-words.ts'
+import { byNumber, clauseOf, plainAction, targetsText, type Words } from './step-words.ts'
+import { isQuorumSuspect, lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 
@@ -18,18 +20,30 @@ export function sessionAliveClause({ judgement }: Judged, subject: string): stri
 export const sessionAliveText = (state: Judged, subject: string): string =>
   capitalize(sessionAliveClause(state, subject))
 
+const isControllerSilent = (situation: Situation): boolean => shownFaults(situation, ['controller_silent']).length > 0
+const ifControllerWorks = 'only if the active controller works, but it does not respond: check the controller first.'
+
+/** For the recovery of a broker while the quorum is lost or unproven. The start of a combined node may restore it. */
+export const noFailoverWords: Words = (step, situation) => {
+  if (lostQuorum(situation) !== undefined)
+    return { ...plainAction(step), because: 'without a quorum, no new leaders can be elected' }
+  const needsLook = isQuorumSuspect(situation) && combinedVoters(situation) === undefined
+  return {
+    clause: `${needsLook ? `make sure that ${hasQuorumText(situation)}, then ` : ''}${clauseOf(step)}`,
+    because: 'a failover needs a quorum, and none is confirmed',
+    cautions: [],
+  }
+}
+
 export const failoverWords: Words = (step, state) => ({
   instruction: `Wait for the failover from ${targetsText(step)}.`,
   saidBy: 'forecast',
-  details:
-    shownFaults(state, ['controller_silent']).length > 0
-      ? [
-          `${takeoverClause(step)} only if the active controller works, but it does not respond: check the controller first.`,
-        ]
-      : [
-          `${takeoverClause(step)} ${whenText(step.notBefore, `${step.hangs === true ? 'only if' : 'when'} the session expires`)}.`,
-          ...otherwiseText(step, state),
-        ],
+  details: isControllerSilent(state)
+    ? [`${takeoverClause(step)} ${ifControllerWorks}`]
+    : [
+        `${takeoverClause(step)} ${whenText(step.notBefore, `${step.hangs === true ? 'only if' : 'when'} the session expires`)}.`,
+        ...otherwiseText(step, state),
+      ],
   cautions: [],
 })
 
@@ -45,10 +59,12 @@ export function isrShrinkText(situation: Situation): string {
 export const isrShrinkWords: Words = (step, state) => ({
   instruction: `Wait for ${targetsText(step)} to leave the ISR.`,
   saidBy: 'forecast',
-  details: [
-    `Kafka removes ${targetsText(step)} from the ISR ${whenText(step.notBefore, isrShrinkText(state))}.`,
-    ...(step.notBefore === undefined ? [noChangeText(state)] : []),
-  ],
+  details: isControllerSilent(state)
+    ? [`Kafka removes ${targetsText(step)} from the ISR ${ifControllerWorks}`]
+    : [
+        `Kafka removes ${targetsText(step)} from the ISR ${whenText(step.notBefore, isrShrinkText(state))}.`,
+        ...(step.notBefore === undefined ? [noChangeText(state)] : []),
+      ],
   cautions: [],
 })
 
@@ -124,7 +140,7 @@ function noChangeText(state: Judged): string {
   return `If nothing has changed in a minute, check ${suspect}.`
 }
 
-function hasQuorumText(state: Judged): string {
+export function hasQuorumText(state: Judged): string {
   return `${quorumName(state)} ${state.judgement.coordinator === 'kraft' ? 'have' : 'has'} a quorum`
 }
 

@@ -4,7 +4,7 @@ import { combinedVoters, storageFormat } from '../../engine/questions/servers/co
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault } from './commands.ts'
 import { idsOf, type Step } from './recovery.ts'
-import { withCommand, type Line } from './sentences.ts'
+import { caution, withCommand, type Line } from './sentences.ts'
 import type { StepWords } from './step-words.ts'
 
 export function newDiskText(steps: readonly Step[], situation: Situation): readonly Line[] {
@@ -38,14 +38,19 @@ export function newVoterWords(step: Step, situation: Situation): StepWords {
   const quorum = tool('kafka-metadata-quorum.sh', situation)
   const remove = `${quorum} remove-controller --controller-id ${id} --controller-directory-id=${oldVoter?.directoryId ?? 'OLD_ID'}`
   const add = `${toolsDuringFault(situation).command('kafka-metadata-quorum.sh', 'CONTROLLER.properties')} add-controller`
-  const login = situation.clientFiles?.ofTools === undefined ? '' : " plus a client's TLS and SASL settings"
+  const login = situation.clientFiles?.ofTools === undefined ? '' : " plus an administrator's TLS and SASL settings"
   return {
-    instruction: `Make controller ${id} a voter again: it has a new disk.`,
+    instruction: `Check how the new disk of controller ${id} was formatted, then make it a voter again.`,
     details: [
       ...(oldVoter === undefined ? [] : [withCommand('First remove the old voter:', remove)]),
       withCommand(`On the host of controller ${id}, with its configuration file${login}, run`, add),
       ifForwardedToFormerLeader,
     ],
-    cautions: [],
+    cautions: [
+      caution(
+        'change',
+        `If controller ${id} was formatted with --standalone or --initial-controllers, change no voter, and follow the runbook: its metadata log may differ from the quorum's.`,
+      ),
+    ],
   }
 }

@@ -7,11 +7,12 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../model/helpers/group-by.ts'
+import { listHas } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
 import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
-import { isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
+import { affectedRows, isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { haveSessionsExpired, isElecting, type StalledElections } from '../../engine/tracking/faults/outages.ts'
@@ -67,7 +68,13 @@ import {
 } from './replication-faults.ts'
 import { accessStep, bySameFailure } from './connection-steps.ts'
 import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
-import { inAgreementWith, inSafeOrder, withoutEarlyResumes, withoutMaintenanceStarts } from './step-guards.ts'
+import {
+  inAgreementWith,
+  inSafeOrder,
+  withoutEarlyResumes,
+  withoutForecasts,
+  withoutMaintenanceStarts,
+} from './step-guards.ts'
 import { migrationStep } from './migration-steps.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
@@ -250,7 +257,7 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
   const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan): Problem => {
-      const possible = withoutLockedOut(situation, withQuorumFirst(situation, plan.steps))
+      const possible = withoutLockedOut(situation, withQuorumFirst(situation, withoutForecasts(situation, plan.steps)))
       const ordered = withoutEarlyResumes(situation, inSafeOrder(situation, possible))
       const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation)) : ordered
       return {
@@ -521,16 +528,26 @@ function underMinIsr(situation: Situation): readonly Plan[] {
   const offline = offlineDirs(situation)
   const brokers = downBrokerIds(situation).filter((id) => !isDegraded(situation, id))
   const repairs = offline.flatMap(({ steps }) => steps)
+  const needed = withReplicaIn(situation, brokers, affectedRows(situation, 'under_min_isr'))
+  const others = brokers.filter((id) => !needed.includes(id))
   const returns =
-    brokers.length > 0
-      ? [...recoverBrokers(situation, brokers, 'min_isr'), ...catchUpBesideStarts(situation, offline)]
+    needed.length > 0
+      ? [...recoverBrokers(situation, needed, 'min_isr'), ...catchUpBesideStarts(situation, offline)]
       : [
           ...repairs,
           ...isrExpansionSteps(situation),
           ...throttleSteps(situation),
           ...waitForCatchUp(situation, offline),
         ]
-  return [{ brokers, steps: [...quorumFirst(situation), ...causeSteps(situation), ...returns] }]
+  const cures = [...quorumFirst(situation), ...causeSteps(situation), ...returns]
+  return [{ brokers, steps: [...cures, ...recoverBrokers(situation, others, 'down')] }]
+}
+
+/** Those of `ids` that have a replica of an affected partition, or all of them if the partitions are not known. */
+function withReplicaIn({ history }: Situation, ids: Brokers, isAffected?: (row: number) => boolean): Brokers {
+  const { leader, replicas } = history.partitions?.partitions ?? {}
+  if (leader === undefined || replicas === undefined || isAffected === undefined) return ids
+  return ids.filter((id) => leader.some((_, row) => isAffected(row) && listHas(replicas, row, id)))
 }
 
 /** The steps for partitions that can reach min ISR without the brokers that are down. No ISR grows without a quorum. */
@@ -584,11 +601,13 @@ const startIfIsrStays: Rule<Brokers> = (situation, ids) =>
 const waitForIsrShrink: Rule<Brokers> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
 
 /**
- * The brokers that are down and can start right now, because their old sessions have expired. If no broker can start
- * yet, returns all brokers that are down.
+ * The brokers that min ISR is about to need, and that can start right now because their old sessions have expired. If
+ * none can start yet, returns all that are needed.
  */
 function readyToStart(situation: Situation): readonly number[] {
-  const down = downBrokerIds(situation).filter((id) => !sessionAlive(situation, id))
+  const rows = soonUnderMinIsr(situation)
+  const gone = downBrokerIds(situation).filter((id) => !sessionAlive(situation, id))
+  const down = withReplicaIn(situation, gone, (row) => rows.has(row))
   const ready = down.filter((id) => (sessionStateOf(situation, id).startBlockedSeconds ?? 0) === 0)
   return ready.length === 0 ? down : ready
 }

@@ -8,8 +8,10 @@ import { linkWords, listenerWords, rejectionWords } from './connection-steps.ts'
 import { electionWords, forcedElectionWords, holdWords, minIsrCautions, noSafeOrderWords } from './election-steps.ts'
 import {
   failoverWords,
+  hasQuorumText,
   isrShrinkText,
   isrShrinkWords,
+  noFailoverWords,
   overdueWords,
   quorumName,
   sessionAliveWords,
@@ -42,7 +44,7 @@ import {
 } from './step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
-import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withComplaint } from './complaint-text.ts'
 
@@ -116,10 +118,13 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   no_failover: {
     why: 'Without a quorum, no new leaders can be elected.',
-    words: (step) => ({ ...plainAction(step), because: 'without a quorum, no new leaders can be elected' }),
+    words: noFailoverWords,
   },
   min_isr: { why: 'Writes with acks=all need more in-sync replicas.', words: plainAction },
-  down: { why: 'Partitions lack a replica while a broker is down.', words: plainAction },
+  down: {
+    why: 'The broker does not answer.',
+    words: (step) => ({ ...plainAction(step), why: byNumber(step, 'It does not answer.', 'They do not answer.') }),
+  },
   all_down: {
     why: 'No broker is known to have newer records than the others.',
     words: (step) =>
@@ -141,7 +146,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   failover: { why: 'The failover begins when the session expires.', words: failoverWords },
   leaves_isr: { why: 'Writes with acks=all wait until Kafka has shrunk the ISR.', words: isrShrinkWords },
   overdue: { why: 'No failover has happened for a minute.', words: overdueWords },
-  election: { why: 'A running replica has all records, and should be elected soon.', words: electionWords },
+  election: { why: 'Partitions wait for a leader election.', words: electionWords },
   not_elected: {
     why: 'A running replica has not been elected for a minute.',
     words: (step, { judgement }) => ({
@@ -221,7 +226,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     words: (step, { judgement }) => ({
       instruction: `Look for ${judgement.mode === 'kraft' ? '' : '"Cached zkVersion" or '}AlterPartition errors in the log of ${targetsText(step)}.`,
       details: [
-        'A new leader epoch ends them: move the leadership of these partitions, or restart the leader if may-stop allows it.',
+        'If you find them, move the leadership of these partitions, or restart the leader if may-stop allows it.',
       ],
       cautions: [],
     }),
@@ -235,10 +240,12 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       details:
         situation.judgement.brokers.size === 1
           ? [`Check the log and the disk of ${targetsText(step)}.`]
-          : [
-              `A follower that does not fetch leaves the ISR ${isrShrinkText(situation)}.`,
-              `If the stall lasts longer, check the log of ${targetsText(step)}.`,
-            ],
+          : isQuorumUnproven(situation)
+            ? [`Check that ${hasQuorumText(situation)}, then the log of ${targetsText(step)}.`]
+            : [
+                `A follower that does not fetch leaves the ISR ${isrShrinkText(situation)}.`,
+                `If the stall lasts longer, check the log of ${targetsText(step)}.`,
+              ],
       cautions: [
         caution('stop', `Do not restart ${sparedBrokers(step)} until the cause is known.`, 'brokers_until_fixed'),
       ],
@@ -260,7 +267,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
         `${capitalize(targetsText(step))} ${byNumber(step, 'is', 'are')} not registered at the moment.`,
         ...(hasJustReturned(situation, 'broker')
           ? []
-          : [`If that lasts for a minute, restart ${byNumber(step, 'it', 'them')}.`]),
+          : [`If that lasts for a minute, read ${byNumber(step, 'its log', 'their logs')}.`]),
       ],
       cautions: [],
     }),
@@ -319,7 +326,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     why: 'The controller is not electing leaders.',
     words: (step) =>
       step.action === 'restart'
-        ? { ...plainAction(step), because: 'another controller then takes over' }
+        ? { ...plainAction(step), because: 'it is not electing leaders' }
         : {
             clause: clauseOf(step),
             because: 'the brokers then elect a new controller',
@@ -341,13 +348,13 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     }),
   },
   not_registered: {
-    why: 'A broker registers again only when it restarts.',
+    why: 'The broker is running, but has not registered again.',
     words: (step, situation) => ({
       clause:
         step.action === 'check_network'
           ? `make sure that ${targetsText(step)} can reach ${registryName(situation)}`
           : clauseOf(step),
-      because: 'a broker registers again only when it restarts',
+      because: byNumber(step, 'it has not registered again', 'they have not registered again'),
       cautions: [],
     }),
   },
@@ -462,7 +469,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     }),
   },
   start_failed: {
-    why: 'The last start failed, and another would probably fail too.',
+    why: 'The last start failed.',
     words: (step) => ({
       clause: `${step.action === 'repair' ? 'fix the' : 'look for a'} startup error in the log of ${targetsText(step)}`,
       cautions: [],

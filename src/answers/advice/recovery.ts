@@ -84,7 +84,7 @@ export type Reason =
   | 'quorum'
   /** The broker is also a KRaft controller. Such combined nodes wait for each other at startup. */
   | 'voter'
-  /** Leaders cannot be elected, so this broker's partitions stay unavailable until the broker is back. */
+  /** The quorum is lost or unproven, so this broker's partitions may stay unavailable until the broker is back. */
   | 'no_failover'
   /** Too few replicas are in sync for writes with acks=all. */
   | 'min_isr'

@@ -22,7 +22,7 @@ import type { Situation } from '../../engine/situation.ts'
 export const symptoms: Readonly<Record<DegradedReason, string>> = {
   not_replicating: 'fetches from no leader',
   not_fetched_from: 'serves no follower',
-  isolated: 'is cut off from the other brokers',
+  isolated: 'replicates with no other broker',
   not_writing: 'does not write to its log',
   slow: 'is slow',
   isr_flapping: 'keeps dropping out of ISRs',

@@ -30,7 +30,7 @@ export const degradedWords =
     const broker = targetsText(step)
     if (step.action === 'kill')
       return {
-        instruction: `Kill ${broker} (kill -9): a clean shutdown would hang.`,
+        instruction: `Kill ${broker} (kill -9): a clean shutdown can hang.`,
         details: ['Other in-sync replicas take over when its session expires.'],
         cautions: [],
       }

@@ -1,11 +1,12 @@
 /**
  * Safety rules that apply to the steps of every problem: never start a broker that would win an unclean election, never
- * start a server that is in maintenance, and never forbid all restarts while another step recommends one.
+ * start a server that is in maintenance, never wait for a failover without a proven quorum, and never forbid all
+ * restarts while another step recommends one.
  */
 import type { Stop } from '../../model/records/turns.ts'
 import { list, truncate } from '../../model/text/text.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
-import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { settlingMs } from '../../engine/questions/servers/exits.ts'
 import { timeToReactMs } from '../../engine/questions/brokers/failover-timing.ts'
@@ -92,6 +93,19 @@ export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]
     const waiting = idsOf(step).filter((id) => !mayVote(situation, id))
     return waiting.length === 0 ? [step] : [...without(step, waiting), brokerStep('wait', waiting, 'quorum')]
   })
+}
+
+/**
+ * Replaces the wait for a failover or a smaller ISR with the recovery of the broker, which helps with or without a
+ * quorum. The user of a managed service cannot start a broker, and the words of that wait promise nothing.
+ */
+export function withoutForecasts(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  const waits = steps.filter(({ reason }) => reason === 'failover' || reason === 'leaves_isr')
+  if (waits.length === 0 || situation.judgement.service.isManaged || !isQuorumUnproven(situation)) return steps
+  const others = steps.filter((step) => !waits.includes(step))
+  const named = others.filter((step) => startsBrokers(step) || awaitsStart(step)).flatMap(idsOf)
+  const ids = waits.flatMap(idsOf).filter((id) => !named.includes(id))
+  return [...others, ...recoverBrokers(situation, ids, 'no_failover')]
 }
 
 export function restartsBroker({ action, kind }: Step): boolean {

@@ -579,7 +579,7 @@ function shutdownWarning(state: State, ids: readonly number[]): readonly string[
     if (stop === undefined) return []
     const how =
       stop.action === 'kill'
-        ? 'Use kill -9: a clean shutdown would hang.'
+        ? 'Use kill -9: a clean shutdown can hang.'
         : 'If its disk hangs, so does a clean shutdown: then use kill -9.'
     return [`${capitalize(degradedClause(advice))}. ${how}`]
   })

@@ -71,7 +71,8 @@ const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, repli
   }),
   'topic unclean_election_enabled': () => ({
     title: 'Topics allow unclean leader elections',
-    effect: 'When the last in-sync replica fails, a lagging replica becomes leader, and acknowledged records are lost.',
+    effect:
+      'When the last in-sync replica fails, a lagging replica becomes leader, and acknowledged records can be lost.',
     fix: 'Turn this off, unless availability matters more than the records. Partitions then stay offline until an in-sync replica returns.',
   }),
   'topic rf_one': () => ({
@@ -203,7 +204,7 @@ const riskTexts: { readonly [Kind in RiskKind]: (detail: RiskDetail<Kind>, repli
   }),
   'broker canary_only': ({ topic, names }) => ({
     title: "Brokers hold only the canary's replicas",
-    effect: `Only the canary's topic ${topic} has replicas on ${brokers(names.map(Number))}. No client needs them.`,
+    effect: `Only the canary's topic ${topic} has replicas on ${brokers(names.map(Number))}.`,
     fix: `To free a broker for its removal, ${recreateCanary}`,
   }),
 }

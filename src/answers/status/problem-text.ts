@@ -112,7 +112,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       )
       return {
         text,
-        advice: `Fix the network between the exporter and ${allBrokersText(situation)}. ${others}`.trim(),
+        advice: `Check the network between the exporter and ${allBrokersText(situation)}. ${others}`.trim(),
       }
     }
     const areSilent = steps.some(({ reason }) => reason === 'host_silent')
@@ -271,7 +271,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   catching_up: (situation, { steps, serves }) => {
     if (steps.length === 0) {
       const text = degraded(situation, serves, `${underReplicatedClause(situation)}.`)
-      return { text, runbook: undefined, advice: 'The missing replicas return when the log directory is back online.' }
+      return {
+        text,
+        runbook: undefined,
+        advice: 'The missing replicas cannot return while the log directory is offline.',
+      }
     }
     const text = `${underReplicatedClause(situation)}.`
     return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }

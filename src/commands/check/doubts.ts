@@ -137,7 +137,7 @@ function unprovenQuorums(observation: Observation): readonly TypedFinding[] {
       return unknown(
         text,
         'KafkaQuorumLost',
-        onService(`Start the ZooKeeper servers that are down${again}. ${caution}`),
+        onService(`Check that a majority of its servers is running${again}. ${caution}`),
       )
     }
     const why =

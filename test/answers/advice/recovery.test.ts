@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import type { QuorumReplica } from '../../../src/model/facts/kraft.ts'
@@ -39,6 +40,14 @@ describe('a new disk in KRaft mode', () => {
     store.receives('quorum', quorumOf(two, [fetching]))
     expect(store.state.judgement.quorums.get('kraft')?.newDisks).toEqual([{ id: 3_002, oldVoter: undefined }])
     expect(stepsIn(store.receives('quorum', quorumOf([...two, fetching], [fetching])))).toEqual([])
+  })
+
+  it('asks first how the disk was formatted, also in a notification without room for the commands', () => {
+    const store = kraft().receives('quorum', quorumOf([...two, old], [fetching]))
+    expect(statusIn(store).nextSteps[0]?.text).toMatch(/^Check how the new disk of controller 3002 was formatted/)
+    expect(briefAdviceOf(store.state, { maxLength: 1 })).toContain(
+      '--standalone or --initial-controllers, change no voter',
+    )
   })
 
   it('is not inferred from an observer that has stopped, or from a voter that was removed on purpose', () => {

@@ -526,7 +526,7 @@ describe('the verdict and what to do', () => {
     expect(findings.map(({ text, advice }) => `${text} -> ${advice}`)).toMatchInlineSnapshot(`
       [
         "Log directory /data1 on broker 2 failed and is offline. -> Find and fix the cause of the failed log directory of broker 2 (/data1), then restart it. Search the log for LogDirFailureChannel. Likely causes: deleted files, wrong permissions, a lost mount, a full disk (see df) or a broken one (see dmesg).",
-        "Serving, but 1 partition is under-replicated. Tolerates 1 broker failure. -> The missing replicas return when the log directory is back online.",
+        "Serving, but 1 partition is under-replicated. Tolerates 1 broker failure. -> The missing replicas cannot return while the log directory is offline.",
       ]
     `)
   })
@@ -966,7 +966,7 @@ describe('what is known beyond the state of brokers', () => {
   it('a broker that runs without being registered', () => {
     expect(reported(known({ registrations: { lost: [2], retired: [] } }))).toMatchInlineSnapshot(`
       [
-        "Broker 2 is running but no longer registered in the cluster: clients cannot use it. -> Make sure that broker 2 can reach ZooKeeper, then restart it: a broker registers again only when it restarts. If the shutdown hangs, use kill -9.",
+        "Broker 2 is running but no longer registered in the cluster: clients cannot use it. -> Make sure that broker 2 can reach ZooKeeper, then restart it: it has not registered again. If the shutdown hangs, use kill -9.",
       ]
     `)
   })
@@ -979,7 +979,7 @@ describe('what is known beyond the state of brokers', () => {
       registrations: { ...state.history.registrations, unlistedSince: new Map([[2, 0]]) },
     }
     expect(statusOf({ ...state, history }, { version: '1', changes: [] }).advice).toMatchInlineSnapshot(
-      `"Broker 2 is not registered at the moment. If that lasts for a minute, restart it."`,
+      `"Broker 2 is not registered at the moment. If that lasts for a minute, read its log."`,
     )
   })
 
@@ -1085,6 +1085,9 @@ it.each([
   ['kcat.conf', false],
 ])('an unknown CA with %s: the advice names the trust store only for a Java file', (ofExporter, isNamed) => {
   const { state } = bootstrapServer(down('tls', 'self-signed certificate in certificate chain'))
-  const [finding] = findingsOf({ ...state, clientFiles: { ofExporter, ofTools: 'client.properties' } })
+  const [finding] = findingsOf({
+    ...state,
+    clientFiles: { ofExporter, hasJavaKeys: isNamed, ofTools: 'admin.properties' },
+  })
   expect(finding?.advice.includes('ssl.truststore.location')).toBe(isNamed)
 })

@@ -136,6 +136,11 @@ export function lostQuorum(situation: Situation): QuorumKind | undefined {
   return [...quorums.keys()].find((kind) => quorums.get(kind)?.available === false && decidesFailover(situation, kind))
 }
 
+/** Whether a quorum that Kafka needs is lost or unknown. No failover, election or ISR change can be promised then. */
+export function isQuorumUnproven(situation: Situation): boolean {
+  return quorumProofs(situation).some(({ state }) => state !== 'proven')
+}
+
 export function isQuorumSuspect(situation: Situation): boolean {
   return quorumProofs(situation).some((proof) => proof.state === 'unknown' && proof.isSuspect)
 }
