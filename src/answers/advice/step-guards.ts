@@ -6,7 +6,7 @@
 import type { Stop } from '../../model/records/turns.ts'
 import { list, truncate } from '../../model/text/text.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
-import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
+import { isQuorumSuspect, isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import { settlingMs } from '../../engine/questions/servers/exits.ts'
 import { timeToReactMs } from '../../engine/questions/brokers/failover-timing.ts'
@@ -102,7 +102,12 @@ export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]
 export function withoutForecasts(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const waits = steps.filter(({ reason }) => reason === 'failover' || reason === 'leaves_isr')
   if (waits.length === 0 || situation.judgement.service.isManaged || !isQuorumUnproven(situation)) return steps
-  const others = steps.filter((step) => !waits.includes(step))
+  // The words of `no_failover` put the look at a suspect quorum before the start.
+  const others = steps
+    .filter((step) => !waits.includes(step))
+    .map((step): Step =>
+      startsBrokers(step) && isQuorumSuspect(situation) ? { ...step, reason: 'no_failover' } : step,
+    )
   const named = others.filter((step) => startsBrokers(step) || awaitsStart(step)).flatMap(idsOf)
   const ids = waits.flatMap(idsOf).filter((id) => !named.includes(id))
   return [...others, ...recoverBrokers(situation, ids, 'no_failover')]

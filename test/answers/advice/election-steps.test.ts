@@ -63,7 +63,12 @@ describe('a partition without an ISR', () => {
     ['then every replica is needed', { ends: { 1: 100, 2: 100 } }, 'start 3 (down)', 'Start'],
     ['an offset is missing', { ends: { ...equal, 2: Number.NaN } }, elect, 'first compare the replicas'],
     ['an eligible replica runs', { last: 1, ends: equal, eligible: [1] }, 'wait 1 (election)', 'can be elected leader'],
-    ['an election has emptied the ELR', { last: 1, ends: equal, epochsAhead: 1 }, 'wait 1 (election)', 'can be elected leader'],
+    [
+      'an election has emptied the ELR',
+      { last: 1, ends: equal, epochsAhead: 1 },
+      'wait 1 (election)',
+      'can be elected leader',
+    ],
   ])('%s', (_, spec, step, advice) => {
     const store = outage(spec)
     expect(stepsIn(store).join('; ')).toBe(step)

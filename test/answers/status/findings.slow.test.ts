@@ -608,9 +608,9 @@ describe('a killed broker in ZooKeeper mode', () => {
     const status = (...controllers: Parameters<typeof kraftQuorum>[0]) =>
       statusIn(store.receives('quorum', kraftQuorum(controllers)).tick(100))
     const gone = silent(store.now.mono, 'refused')
-    expect(status(notLeader, gone, notLeader).advice).toMatch(/^Other brokers take over in 9 s\.$/)
+    expect(status(notLeader, gone, notLeader).advice).toMatch(/^Start broker 2: a failover needs a quorum/)
     store.pass(2_000)
-    expect(status(notLeader, gone, notLeader).advice).toMatch(/^Other brokers take over in 9 s\.$/)
+    expect(status(notLeader, gone, notLeader).advice).toMatch(/^Start broker 2: a failover needs a quorum/)
     const voters = [replica(3_002, 5_010, 0), replica(3_000, 5_010, 200), replica(3_001, 5_000, 60_000)]
     expect(status(notLeader, gone, described(voters, 8)).advice).toMatch(/^Other brokers take over in 9 s\.$/)
     store.pass(2_000)
