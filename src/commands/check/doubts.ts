@@ -5,11 +5,12 @@ import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../e
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'
-import { areAllTopicsHidden, mayTurnOutAlive } from '../../engine/questions/readiness.ts'
+import { areAllTopicsHidden, mayTurnOutAlive, watchReplicasMs } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import type { Observation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
+import { idsOf } from '../../answers/advice/recovery.ts'
 import { slowClause } from '../../answers/advice/replication-clauses.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 
@@ -52,6 +53,17 @@ function slowBrokers({ state }: Observation, findings: readonly TypedFinding[]):
   return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaBrokerDegraded' }]
 }
 
+/** The exporter says after about 20 s whether a replica catches up or is stuck. A check has usually ended by then. */
+function unwatchedReplicas(observation: Observation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
+  const { at, judgement } = observation.state
+  const waits = findings.flatMap(({ steps = [] }) => steps.filter(({ reason }) => reason === 'out_of_sync'))
+  const ids = [...new Set(waits.flatMap(idsOf))]
+  if (ids.length === 0 || at.mono - judgement.startedAt >= watchReplicasMs) return []
+  const text = `Not known whether the replicas on ${brokers(ids)} catch up or are stuck.`
+  const advice = rerunCaution(observation) ?? 'With --timeout=1m, check watches them long enough.'
+  return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaPartitionsUnderReplicated' }]
+}
+
 function withRerunCaution(finding: TypedFinding, caution: string | undefined): TypedFinding {
   if (caution === undefined) return finding
   // Its only advice is to check again.
@@ -86,6 +98,7 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
     ...(observation.isCutShort ? [] : missing),
     ...silentServers(observation),
     ...slowBrokers(observation, findings),
+    ...unwatchedReplicas(observation, findings),
   ])
 }
 

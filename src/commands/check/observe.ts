@@ -23,7 +23,9 @@ import {
   isRefusing,
   lateFacts,
   mayTurnOutAlive,
+  unexplainedFollowers,
   unreadTopics,
+  watchReplicasMs,
   type Baseline,
 } from '../../engine/questions/readiness.ts'
 import { isMisleading, mayBlockBroker, usesZookeeper, type FoundZookeeper } from './find-zookeeper.ts'
@@ -33,7 +35,7 @@ import type { RequestSubject } from '../../model/facts/unanswered.ts'
 const stepMs = 100
 const retryGrowth = 1.1
 /** On a fast link, every verdict that needs several polls is decided within this time. */
-const settleMs = 8_000
+export const settleMs = 8_000
 /** Without --timeout, a check on a fast link stops waiting for late facts if none has arrived for this long. */
 const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
@@ -44,6 +46,8 @@ const minSilenceMs = 7_500
 const confirmSlowMs = 4_000
 /** A check needs more round trips than this, so a link that takes a larger part of --timeout for one is of no use. */
 const minRoundTrips = 5
+/** What a check needs of its time after it has watched the replicas. */
+const spareMs = 2_000
 /** Closing matters only for the ZooKeeper session, which otherwise expires by itself. */
 const closeMs = 200
 
@@ -118,6 +122,9 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     zookeeperOfBrokers(state) !== undefined
 
   const startedAt = unblockedNow()
+  // Only a user who has allowed that much time waits for the reason why replicas are out of sync.
+  const watchUntil = performance.now() + watchReplicasMs
+  const watchesReplicas = options.until !== undefined && watchUntil + spareMs < until
   const stretched = (ms: number): number =>
     Math.max(ms * paces.link.slowness, stretchedDeadlineMs(ms, longestResponseMs(store.state)))
   const hasPassed = (ms: number, since: number): boolean => unblockedNow() - since >= stretched(ms)
@@ -155,7 +162,8 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
       const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
       if (isOutdated) running.trigger('liveness')
       isDone = !isOutdated && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
-      if (isDone) break
+      const isWatching = watchesReplicas && performance.now() < watchUntil && unexplainedFollowers(state).length > 0
+      if (isDone && !isWatching) break
       onWait(late)
       if (baseline === undefined || paces.elapsedMs < retryAfterMs) continue
       // Back off, because a request that fails at once would otherwise be repeated at every step.

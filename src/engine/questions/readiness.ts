@@ -5,7 +5,7 @@
 import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
-import { unseenFailureOf } from '../subjects/brokers/brokers.ts'
+import { downReasonOf, unseenFailureOf } from '../subjects/brokers/brokers.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
@@ -239,7 +239,9 @@ function isStallSuspected({ history }: Watched): boolean {
 }
 
 /** Whether a silent broker may yet prove to be running. It would then be only this host that cannot reach it. */
-export function mayTurnOutAlive({ view, history, judgement }: Watched): boolean {
+export function mayTurnOutAlive(state: Watched): boolean {
+  const { view, history, judgement } = state
+  if ([...judgement.brokers.keys()].some((id) => isSessionOpen(state, id))) return true
   return [...history.unseen.silences].some(([id, { isProvenAlive, isPortClosed }]) => {
     if (isProvenAlive) return false
     // Within seconds, a KRaft broker either fetches the metadata log again or counts as stopped.
@@ -249,6 +251,25 @@ export function mayTurnOutAlive({ view, history, judgement }: Watched): boolean 
     const isDown = judgement.brokers.get(id)?.state === 'down'
     return isDown && session !== undefined && (!isPortClosed || session.server !== undefined)
   })
+}
+
+/** Whether an unreachable broker has a session that has neither expired nor been seen renewed, in sync or not. */
+function isSessionOpen({ view, history: { coordinator }, judgement }: Watched, id: number): boolean {
+  const { presence, session } = judgement.brokers.get(id) ?? {}
+  if (presence !== 'unknown' || session?.sessionAlive === true || coordinator === undefined) return false
+  if (!['timeout', 'no_route'].includes(downReasonOf(judgement, id) ?? '')) return false
+  if (judgement.quorums.get(coordinator)?.available !== true) return false
+  return coordinator === 'kraft' ? metadataFetchOf(view, id) === 'fetching' : judgement.sessions.has(id)
+}
+
+/** Longer than a replica that is out of sync has to stand still before it counts as stuck. */
+export const watchReplicasMs = 25_000
+
+/** The running brokers that are out of sync, and whose lag is not known to shrink. */
+export function unexplainedFollowers({ judgement: { replication, brokers, degradation } }: Watched): readonly number[] {
+  return [...(replication?.perBroker ?? [])].flatMap(([id, { replicas, inSync = replicas }]) =>
+    inSync < replicas && brokers.get(id)?.state === 'up' && degradation?.catchUp.get(id) !== 'shrinking' ? [id] : [],
+  )
 }
 
 /** Covers the next probe of each address, which asks for the broker's id. */
