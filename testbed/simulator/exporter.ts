@@ -3,6 +3,8 @@
  * only this file of the simulator imports from src/ outside src/model/, and has to follow a change of the layout.
  */
 import { copyFileSync, existsSync } from 'node:fs'
+import type { CheckResult } from '../../src/commands/check/check-json.ts'
+import { settleMs } from '../../src/commands/check/observe.ts'
 import { resultOf } from '../../src/commands/check/result.ts'
 import { familiesOf, type ClusterView as View } from '../../src/server/cluster.ts'
 import type { Config } from '../../src/config/config.ts'
@@ -13,6 +15,14 @@ import type { Clock, Instant } from '../../src/model/time/instant.ts'
 import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
 import type { Layout } from '../../src/model/facts/topology.ts'
 import type { Store } from '../../src/engine/store.ts'
+import {
+  areBrokersProbed,
+  hasAllFacts,
+  mayTurnOutAlive,
+  unexplainedFollowers,
+  watchReplicasMs,
+  type Baseline,
+} from '../../src/engine/questions/readiness.ts'
 import { riskReportOf } from '../../src/answers/risks/report.ts'
 import { progressSources } from '../../src/engine/questions/what-if/freshness.ts'
 import { readMessage } from '../nights/oracle/receiver.ts'
@@ -62,6 +72,7 @@ export class Exporter {
   readonly #setup: ExporterSetup
   readonly #journal: JournalEntry[] = []
   #alerts: readonly Alert[] = []
+  #baseline: Baseline | undefined
 
   constructor(setup: ExporterSetup) {
     const { clock, keepsJournal = false } = setup
@@ -191,12 +202,23 @@ export class Exporter {
     return line === undefined ? undefined : Number(line.slice(series.length))
   }
 
+  /** Whether a `check --timeout=1m` that began with this process would end now. Ask once a second. */
+  isCheckOver(): boolean {
+    const { state } = this.#store
+    this.#baseline ??= areBrokersProbed(state) ? state : undefined
+    const progress = { baseline: this.#baseline, mayReadTopicConfigs: true, level: () => this.status().level }
+    const elapsedMs = state.at.mono - state.judgement.startedAt
+    if (elapsedMs < watchReplicasMs && unexplainedFollowers(state).length > 0) return false
+    const hasSettled = elapsedMs >= settleMs && !mayTurnOutAlive(state)
+    return hasSettled || hasAllFacts(state, progress)
+  }
+
   /** What `check` would say with the facts that this exporter has. */
-  check(): Pick<Status, 'level' | 'summary'> {
+  check(): CheckResult {
     const { state } = this.#store
     const observation = {
       state,
-      zookeeperServers: [],
+      zookeeperServers: state.view.zookeeper?.value.addresses ?? [],
       hasSparedBrokers: false,
       withheld: new Set<never>(),
       late: [],

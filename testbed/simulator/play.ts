@@ -22,6 +22,8 @@ export interface PlayOptions {
   readonly trace?: (line: string) => void
   /** Is called at the seconds that no run skips, so that two builds are sampled alike. */
   readonly sample?: (truth: Truth, exporter: Exporter) => void
+  /** Is called at every second that is not skipped. The story ends when it returns true. */
+  readonly isOver?: (truth: Truth, exporter: Exporter) => boolean
 }
 
 /** In quiet times, a coarse run shows the exporter only every fourth second. Its facts stay valid for five. */
@@ -31,7 +33,7 @@ export const coarseStepMs = 4_000
 const repairs: readonly Act['do'][] = ['roll', 'follow-steps', 'heal']
 
 export async function play(story: Story, options: PlayOptions = {}): Promise<readonly Violation[]> {
-  const { isCoarse = false, skipsInvariants = false, until, trace, sample } = options
+  const { isCoarse = false, skipsInvariants = false, until, trace, sample, isOver } = options
   const cluster = createCluster(story)
   const random = new Prng(story.setup.timing ?? 0)
   const readAtMs = random.below(stepMs)
@@ -83,7 +85,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
       }
       // Both exporters must judge at the same times.
       exporter.atOneInstant(() => (fresh === undefined ? check() : fresh.atOneInstant(check)))
-      if (until !== undefined && checker.violations.has(until)) break
+      if ((until !== undefined && checker.violations.has(until)) || isOver?.(truth, exporter) === true) break
       trace?.(traceLine(cluster, acts, checker.status))
       if (operator.isBusy) await operator.requestTurns((question, answer) => checker.checkTurn(question, answer))
       pollers.pollUntil(cluster.now + stepMs - 1)

@@ -6,6 +6,7 @@ import { drawStory } from './draw.ts'
 import { drawLife } from './life.ts'
 import { varied } from './variations.ts'
 
+export { checkBeside } from './check-beside.ts'
 export { play } from './play.ts'
 export { describeFinding, search } from './search.ts'
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { agreementOf, firstWordsOf } from '../../../testbed/check-agreement.ts'
 import { bundle } from '../../../testbed/simulator/bundle.ts'
 import { drawStory } from '../../../testbed/simulator/draw.ts'
 import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
@@ -23,7 +24,7 @@ async function bundledSuite(): Promise<typeof Suite> {
   }
 }
 
-const { batches, describeFinding, play, search } = await bundledSuite()
+const { batches, checkBeside, describeFinding, play, search } = await bundledSuite()
 
 describe('the exporter on a simulated cluster', () => {
   it.each(Object.entries(fixedStories))('keeps every invariant in the story %s', async (_, story) => {
@@ -39,6 +40,25 @@ describe('the exporter on a simulated cluster', () => {
       expect(first && (await describeFinding(first))).toBeUndefined()
     },
   )
+})
+
+describe('check beside a running exporter, while a fault lasts', () => {
+  const faults = ['stop', 'kill', 'fail-disk', 'block-fetches', 'isolate', 'hang-disk', 'refuse-login'] as const
+  const modes = ['zookeeper', 'kraft'] as const
+
+  it.each(modes.flatMap((mode) => faults.map((fault) => [fault, mode] as const)))(
+    'has the same first line and first step after %s with %s',
+    async (fault, mode) => {
+      const setup = { mode, brokers: 3, topics: [{ name: 'orders', replicas: '123 231 312', minIsr: 2 }] }
+      const { status, check } = await checkBeside({ setup, acts: [{ after: 4, do: fault, broker: 1 }] })
+      expect(firstWordsOf(check)).toBe(firstWordsOf(status))
+    },
+  )
+
+  it.each(Object.entries(fixedStories))('says the same or less in the story %s', async (_, story) => {
+    const { status, check } = await checkBeside(story)
+    expect(agreementOf(status, check), `${firstWordsOf(status)}\n${firstWordsOf(check)}`).not.toBe('different')
+  })
 })
 
 describe('the simulator', () => {

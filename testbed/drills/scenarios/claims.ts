@@ -1,4 +1,7 @@
 /** Expected values that several scenarios share: for partitions, the quorum, ZooKeeper sessions and log events. */
+import { agreementOf, firstWordsOf, type Verdict } from '../../check-agreement.ts'
+import { flagsOf, type FlagOptions } from '../../exporter/exporter-flags.ts'
+import { runSubcommand } from '../../exporter/exporter.ts'
 import type { NewTopic } from '../../types.ts'
 import { deleteTopic } from '../cluster.ts'
 import type { Reaction, Hold, InLogs, Shown, Stage, Step } from '../scenario.ts'
@@ -41,6 +44,30 @@ const ALL_HEALTHY = {
   kafka_ha_controller_up: 1,
   ...ALL_UP,
 } as const
+
+/** For a lasting fault. Both are asked again if they differ, because the exporter may be a poll behind or ahead. */
+export function checkAgrees(when: string, { knows, allows = 'same' }: CheckOptions = {}): Step {
+  return {
+    examine: `check says ${allows === 'same' ? 'the same as' : 'nothing other than'} the exporter: ${when}`,
+    inspect: async (cluster, { json }) => {
+      for (let attempt = 1; ; attempt++) {
+        const { stdout } = await runSubcommand(
+          ['check', '--json', ...flagsOf(cluster, { knows, withoutLogs: true })],
+          90_000,
+        )
+        const [check, status] = [JSON.parse(stdout) as Verdict, (await json('/api/v1/status')) as Verdict]
+        const ok = ['same', allows].includes(agreementOf(status, check))
+        if (ok || attempt === 2)
+          return { ok, detail: `exporter: ${firstWordsOf(status)}\ncheck: ${firstWordsOf(check)}` }
+      }
+    },
+  }
+}
+
+interface CheckOptions extends Pick<FlagOptions, 'knows'> {
+  /** `less` if the exporter knows something from the logs, or from before the fault. */
+  readonly allows?: 'same' | 'less'
+}
 
 /** The healthy cluster of the reference test, with its leaders and offsets. */
 export const STARTS_HEALTHY: Stage = {

@@ -21,6 +21,7 @@ import {
   backAnd,
   BACK_TO_HEALTHY,
   STARTS_HEALTHY,
+  checkAgrees,
   controllerElected,
   sessionExpires,
   quorumBack,
@@ -128,6 +129,7 @@ function twoControllersFail(
       },
       { act: verb, on: [`${unit}$other`], as: both },
       { until: quorumLost },
+      checkAgrees('the quorum is lost', { allows: 'less' }),
       { until: elapsed(both, 15) },
       // Kafka's tools need an active controller.
       { stage: 'no quorum', kafkaTools: 'none', shows: NO_QUORUM },
