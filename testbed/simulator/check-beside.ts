@@ -24,7 +24,7 @@ function withLastingFaults({ setup, acts }: Story): Story {
 }
 
 export async function checkBeside(story: Story): Promise<{ readonly status: Verdict; readonly check: Verdict }> {
-  let [running, status, check]: [Exporter?, Verdict?, Verdict?] = []
+  const seen: { running?: Exporter; status?: Verdict; check?: Verdict } = {}
   const lasting = withLastingFaults(story)
   const checkAt = Math.max(...scheduleOf(lasting).keys()) - maxCheckSeconds * stepMs
   const violations = await play(lasting, {
@@ -32,12 +32,13 @@ export async function checkBeside(story: Story): Promise<{ readonly status: Verd
     skipsInvariants: true,
     isOver: ({ cluster }, exporter) => {
       if (cluster.now < checkAt - 2 * coarseStepMs) return false
-      running ??= exporter
-      if (exporter === running) status = exporter.status()
-      else if (exporter.isCheckOver()) check = exporter.check()
-      return check !== undefined
+      seen.running ??= exporter
+      if (exporter === seen.running) seen.status = exporter.status()
+      else if (exporter.isCheckOver()) seen.check = exporter.check()
+      return seen.check !== undefined
     },
   })
+  const { status, check } = seen
   if (status === undefined || check === undefined) throw new Error(`no verdict: ${JSON.stringify(violations)}`)
   return { status, check }
 }

@@ -7,14 +7,13 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../model/helpers/group-by.ts'
-import { listHas } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
 import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { affectedRows, isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
-import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
+import { awaitingCatchUp, withReplicaIn } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { haveSessionsExpired, isElecting, type StalledElections } from '../../engine/tracking/faults/outages.ts'
 import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
 import { offlinePartitions } from '../../engine/questions/data-loss/offline-partitions.ts'
@@ -541,13 +540,6 @@ function underMinIsr(situation: Situation): readonly Plan[] {
         ]
   const cures = [...quorumFirst(situation), ...causeSteps(situation), ...returns]
   return [{ brokers, steps: [...cures, ...recoverBrokers(situation, others, 'down')] }]
-}
-
-/** Those of `ids` that have a replica of an affected partition, or all of them if the partitions are not known. */
-function withReplicaIn({ history }: Situation, ids: Brokers, isAffected?: (row: number) => boolean): Brokers {
-  const { leader, replicas } = history.partitions?.partitions ?? {}
-  if (leader === undefined || replicas === undefined || isAffected === undefined) return ids
-  return ids.filter((id) => leader.some((_, row) => isAffected(row) && listHas(replicas, row, id)))
 }
 
 /** The steps for partitions that can reach min ISR without the brokers that are down. No ISR grows without a quorum. */

@@ -28,3 +28,14 @@ export function awaitingCatchUp(situation: Situation): { partitions: number; fol
   }
   return { partitions, followers: [...followers].sort((a, b) => a - b) }
 }
+
+/** Those of `ids` that have a replica of an affected partition, or all of them if the partitions are not known. */
+export function withReplicaIn(
+  { history }: Situation,
+  ids: readonly number[],
+  isAffected?: (row: number) => boolean,
+): readonly number[] {
+  const { leader, replicas } = history.partitions?.partitions ?? {}
+  if (leader === undefined || replicas === undefined || isAffected === undefined) return ids
+  return ids.filter((id) => leader.some((_, row) => isAffected(row) && listHas(replicas, row, id)))
+}
