@@ -472,6 +472,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     why: 'The last start failed.',
     words: (step) => ({
       clause: `${step.action === 'repair' ? 'fix the' : 'look for a'} startup error in the log of ${targetsText(step)}`,
+      why: step.hasStartFailed === true ? '' : undefined,
       cautions: [],
     }),
   },
