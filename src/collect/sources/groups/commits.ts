@@ -69,10 +69,14 @@ export function mapResponse(response: CommitsResponse, { layout, byName: topics 
         if (row >= 0 && !Number.isNaN(response.offsets[i])) pairs[count++] = row * stride + i
       }
     }
-    pairs.subarray(from, count).sort()
-    for (let at = from; at < count; at++) {
-      partitionOf[at] = Math.floor((pairs[at] ?? 0) / stride)
-      responseRow[at] = (pairs[at] ?? 0) % stride
+    const sorted = pairs.subarray(from, count).sort()
+    count = from
+    for (const pair of sorted) {
+      const row = Math.floor(pair / stride)
+      // A damaged response may list a partition twice. Only the first counts, or its series would be duplicated.
+      if (count > from && partitionOf[count - 1] === row) continue
+      partitionOf[count] = row
+      responseRow[count++] = pair % stride
     }
     starts[g + 1] = count
   }
@@ -220,7 +224,7 @@ function assignedRows(reads: Assignment, { layout, byName }: WantedTopics): Int3
     const topic = byName.get(name)
     return topic === undefined ? [] : partitions.map((partition) => findRow(layout, topic, partition))
   })
-  const rows = Int32Array.from(found.filter((row) => row >= 0)).sort()
+  const rows = Int32Array.from(new Set(found.filter((row) => row >= 0))).sort()
   mappedAssignments.set(reads, { layout, rows })
   return rows
 }
