@@ -4,8 +4,8 @@ const secretName =
   '(?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|jaas|authorization|signature|hmac|superDigest|authBytes|user\\.info|(?:(?<!RequestHeader\\(|request for )api|access|account|private|keystore)[._-]?key|\\buser_)'
 const mentionsSecret = new RegExp(secretName, 'i')
 
-/** A class, a partition or a path may contain such a name. What follows them is a message or another path. */
-const noSetting = String.raw`(?<!Exception|Error)(?!(?=: | -> )(?<=\s/[\w./-]{1,300}|partition [\w.:-]{1,280}-\d{1,10}))`
+/** A class, a topic, a partition or a path may contain such a name. What follows them is a message or another path. */
+const noSetting = String.raw`(?<!Exception|Error)(?!(?=: | -> )(?<=\s/[\w./-]{1,300}|(?:partitions?|log)[ =][\w.:-]{1,280}-\d{1,10}|topic [\w-]{1,249}\.[\w.-]{1,249}))`
 /** The names in the JAAS errors that quote no part of the configuration, and the paths of files. */
 const knownName =
   /^(?:(?:\w+\.)?Kafka(?:Server|Client)|Client|Server|java\.security\.auth\.login\.config|\/\w+\/[\w./-]+\.\w+)$/
@@ -74,7 +74,9 @@ export function withoutSecrets(text: string): string {
   return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
 }
 
-const settingInText = /(?<=[ '"`])[a-z]{1,40}(?:\.[a-z\d_-]{1,40}){1,12}(?!\.?\w)/g
+/** A topic or a group may be named like a setting: `topic auth.tokens`, or `auth.tokens-1` for its partition. */
+const settingInText =
+  /(?<=[ '"`])(?<!(?:[Tt]opic|[Gg]roup)s?:? ['"`]?)(?![\w.-]{1,249}-\d{1,10}(?![\w-]|\.\w))[a-z]{1,40}(?:\.[a-z\d_-]{1,40}){1,12}(?!\.?\w)/g
 const namesSecretSetting = (text: string): boolean =>
   text.match(settingInText)?.some((name) => mentionsSecret.test(name)) === true
 
