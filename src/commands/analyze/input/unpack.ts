@@ -6,10 +6,10 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { Readable, type Writable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import { Decompress } from 'fzstd'
 import { extract } from 'tar-stream'
-import { fromBufferPromise, openPromise, type ZipFile } from 'yauzl'
+import { fromBufferPromise, getFileNameLowLevel, openPromise } from 'yauzl'
 import { kindByName } from './files.ts'
+import { isZstd, unzstd } from './zstd.ts'
 
 /** A plain file, or an entry of an archive. */
 interface Unpacked {
@@ -37,6 +37,8 @@ const GiB = 1024 ** 3
 const maxUnpackedBytes = 256 * GiB
 /** A zip archive that is not a file on disk has to fit into memory. */
 const maxZipBytesInMemory = GiB / 4
+/** The default limit of `zstd -d`. It halves with each level of nesting, because the windows of all levels are in memory. */
+const maxZstdWindowBytes = GiB / 8
 
 /** The magic bytes of unsupported formats, with the command that extracts each. */
 const unsupportedFormats: readonly (readonly [string, string])[] = [
@@ -118,7 +120,7 @@ class Budget {
 function formatOf(head: Buffer): 'gzip' | 'zstd' | 'tar' | 'zip' | 'plain' {
   const magic = head.toString('hex', 0, 4)
   if (magic.startsWith('1f8b')) return 'gzip'
-  if (magic === '28b52ffd') return 'zstd'
+  if (isZstd(head)) return 'zstd'
   if (isTar(head)) return 'tar'
   return magic === '504b0304' ? 'zip' : 'plain'
 }
@@ -144,7 +146,7 @@ async function* unpackBytes(
   const inner = (name: string, content: AsyncIterable<Uint8Array>): AsyncGenerator<Unpacked> =>
     unpackBytes(name, budget.of(content), undefined, budget, listener, depth + 1)
   if (format === 'gzip') yield* inner(path, through(bytes, createGunzip({ chunkSize: chunkBytes })))
-  else if (format === 'zstd') yield* inner(path, zstd(bytes))
+  else if (format === 'zstd') yield* inner(path, unzstd(bytes, maxZstdWindowBytes / 2 ** depth))
   else {
     const entries = format === 'tar' ? tarEntries(bytes) : zipEntries(disk, bytes)
     const timesSeen = new Map<string, number>()
@@ -188,30 +190,16 @@ async function* tarEntries(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Ent
 async function* zipEntries(disk: DiskFile | undefined, bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
   // Reopen the path only if it is a regular file. A named pipe also has a path, but cannot be read twice.
   const isSeekable = disk !== undefined && (await stat(disk.path)).isFile()
-  const zip: ZipFile = isSeekable ? await openPromise(disk.path) : await fromBufferPromise(await readAll(bytes))
+  // When yauzl decodes the names, it rejects an archive with `../` or an absolute name. Here a name is only a label.
+  const options = { decodeStrings: false }
+  const zip = isSeekable
+    ? await openPromise(disk.path, options)
+    : await fromBufferPromise(await readAll(bytes), options)
   for await (const entry of zip.eachEntry()) {
-    if (!entry.fileName.endsWith('/')) yield { name: entry.fileName, content: () => zip.openReadStreamPromise(entry) }
+    const name = getFileNameLowLevel(entry.generalPurposeBitFlag, entry.fileNameRaw, entry.extraFields, false)
+    if (!name.endsWith('/')) yield { name, content: () => zip.openReadStreamPromise(entry) }
     disk?.reach(entry.relativeOffsetOfLocalHeader + entry.compressedSize)
   }
-}
-
-/**
- * Feed the zstd decoder only this many bytes at a time, to limit memory use. It buffers all output of one call, and
- * four input bytes can expand to 128 KiB.
- */
-const zstdStepBytes = 1024
-
-async function* zstd(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const out: Uint8Array[] = []
-  const decompress = new Decompress((chunk) => out.push(chunk))
-  for await (const chunk of bytes) {
-    for (let at = 0; at < chunk.length; at += zstdStepBytes) {
-      decompress.push(chunk.subarray(at, at + zstdStepBytes))
-      if (out.length > 0) yield* out.splice(0)
-    }
-  }
-  decompress.push(new Uint8Array(0), true)
-  yield* out
 }
 
 async function readAll(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {

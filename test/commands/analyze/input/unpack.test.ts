@@ -18,6 +18,14 @@ async function oldTar(): Promise<Buffer> {
   return tar
 }
 
+/** A frame with one uncompressed block. */
+function zstdFrame(content: string | Buffer, windowLog = 20): Buffer {
+  const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3, 0, 0, 0])
+  header.writeUIntLE((content.length << 3) | 1, 6, 3)
+  return Buffer.concat([header, Buffer.from(content)])
+}
+const skippable = Buffer.from('502a4d180400000001020304', 'hex')
+
 describe('an archive on standard input', () => {
   it.each<[name: string, build: () => Buffer | Promise<Buffer>, file: string]>([
     ['zip', () => zip, '-/server.log'],
@@ -25,6 +33,14 @@ describe('an archive on standard input', () => {
     ['zip in gzip', () => gzipSync(zip), '-/server.log'],
     ['zip in tar.gz', async () => gzipSync(await tarOf({ 'logs.zip': zip })), '-/logs.zip/server.log'],
     ['tar in zip', async () => zipOf({ 'logs.tar': await tarOf({ 'a.log': lost }) }), '-/logs.tar/a.log'],
+    ['zip with a name above its root', () => zipOf({ '../logs/server.log': lost }), '-/../logs/server.log'],
+    ['zip with an absolute name', () => zipOf({ '/var/log/server.log': lost }), '-//var/log/server.log'],
+    ['zstd with the largest window', () => zstdFrame(lost, 27), '-'],
+    [
+      'zstd from pzstd',
+      () => Buffer.concat([skippable, zstdFrame(lost.slice(0, 5)), skippable, zstdFrame(lost.slice(5))]),
+      '-',
+    ],
     ['tar of the old format', oldTar, '-/server.log'],
   ])('is read: %s', async (_, build, file) => {
     const { code, out } = await run(['--format=json', '-'], await build())
@@ -39,6 +55,18 @@ describe('an archive on standard input', () => {
   ])('that begins with %s is refused with the command %s', async (head, tool) => {
     const { code, err } = await run(['-'], Buffer.from(head, 'hex'))
     expect([code, err]).toEqual([1, expect.stringContaining(`extract the file first (${tool})`)])
+  })
+
+  it.each([
+    ['a large window', zstdFrame(lost, 30), 'needs 1 GiB of memory, and the limit is 128 MiB: extract the file first'],
+    ['a large window in a later frame', Buffer.concat([zstdFrame('\n'), zstdFrame(lost, 28)]), 'needs 256 MiB'],
+    ['a large single segment', Buffer.from('28b52ffda000000040', 'hex'), 'needs 1 GiB'],
+    ['two of the largest windows', zstdFrame(zstdFrame(lost, 27), 27), 'the limit is 64 MiB'],
+    ['an oversized block', Buffer.from('28b52ffd0088faffff0a', 'hex'), 'invalid zstd data'],
+    ['no end', zstdFrame(lost).subarray(0, 20), 'unexpected EOF'],
+  ])('is refused if it is zstd with %s', async (_, bytes, reason) => {
+    const { code, err } = await run(['-'], bytes)
+    expect([code, err]).toEqual([1, expect.stringContaining(reason)])
   })
 
   it('is refused if it is nested too deeply', async () => {
