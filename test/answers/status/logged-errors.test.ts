@@ -8,6 +8,7 @@ import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import { logsOf } from '../../../testbed/scenes/logs.ts'
 import { healthy, kraft, quorumLost, rightAfterTheKill } from '../../../testbed/scenes/scenes.ts'
 import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
+import { running, stopped } from '../../support/restarts.ts'
 
 /** A line of Kafka's layout, this many seconds before the scenes begin. `rest` follows the message's line. */
 function line(secondsAgo: number, message: string, rest = '', level = 'ERROR', logger = 'kafka.server.Any'): string {
@@ -246,5 +247,34 @@ describe('while a server is down', () => {
 
   it('the status quotes the log of a ZooKeeper server whose id it does not know', () => {
     expect(quotesOf(zookeeper(5, 'It broke'), quorumLost())).toEqual([expect.stringContaining('It broke')])
+  })
+})
+
+describe.each(['zookeeper', 'kraft'] as const)('with %s, a restarted broker that stays out of sync', (mode) => {
+  /** Broker 1 stops at 2 s, begins to start at 10 s, and responds from 50 s on. */
+  const restarted = () =>
+    running(mode)
+      .poll(1_000, stopped)
+      .poll(47_000, stopped)
+      .poll(1_000, { outOfSync: [1] })
+      .poll(700_000, { outOfSync: [1] })
+  const starting = line(-10, '[BrokerServer id=1] Starting broker', '', 'INFO')
+
+  it.each([
+    ['while it loaded its logs', starting + broke(-12) + started(-49)],
+    ['a moment before its first response', starting + started(-48) + broke(-49)],
+    ['without the line of its start', broke(-49)],
+  ])('keeps an error %s until it is in sync', (_, log) => {
+    const cluster = restarted()
+    expect(quotesOf(log, cluster)).toEqual([expect.stringMatching(/^note: Broker 1 logged an error .*It broke/)])
+    expect(quotesOf(log, cluster.poll().poll(60_000))).toEqual([])
+  })
+
+  it.each([
+    ['of its previous process', broke(-3) + starting],
+    ['that restarts cause', starting + tooFew(-55)],
+    ['of another broker', broke(-55, 2)],
+  ])('has no error %s', (_, log) => {
+    expect(quotesOf(log, restarted())).toEqual([])
   })
 })

@@ -1,6 +1,7 @@
 /**
- * Decides which errors in the followed logs are quoted: a fatal line, an error that keeps repeating, and the last errors
- * of a server that is down. None of them is a fault, because a client can cause such an error, and even forge its line.
+ * Decides which errors in the followed logs are quoted: a fatal line, an error that keeps repeating, the last errors of
+ * a server that is down, and those of a restarted broker that is not in sync yet. None of them is a fault, because a
+ * client can cause such an error, and even forge its line.
  */
 import { firstLineOfFailedStart, lastLineOfFailedStart } from '../../../model/facts/exit-lines.ts'
 import { isError, maxPauseMs, type LoggedError } from '../../../model/facts/log-errors.ts'
@@ -15,7 +16,7 @@ import { outageOf } from './exits.ts'
 
 export interface QuotedError {
   readonly error: LoggedError & { readonly level: 'error' | 'fatal' }
-  readonly reason: 'before_exit' | 'fatal' | 'repeating'
+  readonly reason: 'before_exit' | 'fatal' | 'repeating' | 'since_start'
   /** undefined if no line of the file has named its server. `node`: a Kafka process that the exporter does not watch. */
   readonly server: { readonly kind: Server['kind'] | 'node'; readonly id: number } | undefined
   /** The server is down, or the line says that it cannot go on. */
@@ -115,10 +116,14 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const isUp = possible.length > 0 && possible.every(({ state }) => state === 'up')
   const phase = own && outageOf(situation, own.kind, own.id)?.phase
   const interruptedAt = phase === 'interrupted' || phase === 'starting' ? signalAt : Infinity
+  const restartedAt = unrecoveredStartOf(situation, writer, own)
 
   return writer.errors.filter(isError).flatMap((error): QuotedError[] => {
     const isOfLastAttempt = Math.abs(error.lastAt - failedStartAt) <= attemptMs
-    if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return []
+    const isSinceStart =
+      error.level === 'error' && error.lastAt >= restartedAt && !error.isRoutine && !isBackground(error)
+    const sinceStart: QuotedError[] = isSinceStart ? [{ error, server, reason: 'since_start', isSevere: false }] : []
+    if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return sinceStart
     const isFatal = error.level === 'fatal'
     // These lines only follow from the signal that ended a start.
     if (isFatal && error.lastAt >= interruptedAt && error.lastAt - interruptedAt <= attemptMs) return []
@@ -129,7 +134,7 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
       return [{ error, server, reason: 'before_exit', isSevere: own !== undefined || isCritical }]
     }
     const isRepeating = error.isRepeating && own?.state !== 'down' && !followsRestarts(situation, error)
-    if (!isCurrent || !(isFatal || isRepeating)) return []
+    if (!isCurrent || !(isFatal || isRepeating)) return sinceStart
     if (isFatal && isOfLastAttempt && isUp)
       return [{ error, server, reason: 'fatal', isSevere: false, isOfFailedStart: true }]
     return [{ error, server, reason: isFatal ? 'fatal' : 'repeating', isSevere: isCritical }]
@@ -137,6 +142,18 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
 }
 
 const nearRestartMs = 30_000
+
+/**
+ * When a broker that responds again, but is not back in sync, began to start (Unix ms). Infinity for any other server.
+ * The line of that start may not have been kept. Then the start is taken to be shortly before the first response.
+ */
+function unrecoveredStartOf(situation: Situation, { events }: LogWriter, own: Process | undefined): number {
+  if (own?.kind !== 'broker' || own.state === 'down') return Infinity
+  const loss = lossesOf(situation).findLast(({ kind, id }) => kind === own.kind && id === own.id)
+  if (loss?.backAt === undefined || loss.overAt !== undefined || !loss.hasEnded) return Infinity
+  const loggedAt = lastTimeOf(events, ['kafka_starting'])
+  return loggedAt > loss.lostAt ? loggedAt : Math.max(loss.lostAt, loss.backAt - nearRestartMs)
+}
 
 /** An error that comes with each step of a rolling restart begins and ends when some server stops or returns. */
 function followsRestarts(situation: Situation, { firstAt, lastAt }: LoggedError): boolean {
