@@ -33,18 +33,20 @@ const sameLossMs = 1
 export function nextLosses(before: readonly Loss[], state: Observed): readonly Loss[] {
   const now = state.at.wall
   // A pod's restart does not count here, because an incident treats the impact of a turn as accepted.
-  const maintenance = serversInMaintenance({ turns: state.turns })
+  const turns = state.turns.map((turn) => ({ until: turn.until, maintenance: serversInMaintenance({ turns: [turn] }) }))
   const members = newestMembers(state)
-  const withTurn = (loss: Loss): Loss =>
-    isInMaintenance(loss, maintenance, state) ? { ...loss, isInTurn: true } : loss
+  const withTurn = (loss: Loss): Loss => {
+    const turn = turns.findLast(({ maintenance }) => isInMaintenance(loss, maintenance, state))
+    return turn === undefined ? loss : { ...loss, isInTurn: true, turnUntil: turn.until.wall }
+  }
   const updated = before.map((loss): Loss => {
     const member = members.get(serverKey(loss))
     if (loss.overAt !== undefined) return withLateVerdict(loss, member)
     if (member !== undefined && isSameLoss(loss, member)) {
-      const { lostAt, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
+      const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
       // The stop may only have been presumed clean.
       const isInTurn = member.cause === 'crash' ? undefined : loss.isInTurn
-      return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId, lostHost })
+      return withTurn({ ...member, lostAt, isInTurn, turnUntil, isSpare, nodeId, lostHost })
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
     const isLostAgain = member !== undefined && member.lostAt > loss.lostAt

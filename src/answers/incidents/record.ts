@@ -16,6 +16,8 @@ export interface Period {
 export interface Loss extends LostMember {
   /** The server stopped cleanly during a turn. */
   readonly isInTurn?: boolean | undefined
+  /** When that turn expires, or would have expired. */
+  readonly turnUntil?: number | undefined
   /** The server went down again before it was in sync. `overAt` is the time of that next loss. */
   readonly isLostAgain?: boolean | undefined
   /** The broker had no replicas that clients use when it went down, and was no voter. */

@@ -14,6 +14,7 @@ import { isDataAtRisk } from './draft.ts'
 import type { NamedServer } from './loss-text.ts'
 import {
   bounded,
+  briefMs,
   byImpact,
   isPlanned,
   keepEnds,
@@ -38,7 +39,7 @@ type Record = Omit<IncidentRecord, 'lanes'>
  */
 const maxPauseMs = 600_000
 /** A server that was stopped without a turn, and stays down for longer than this, is not being restarted. */
-const maxRestartMs = 900_000
+export const maxRestartMs = 900_000
 /** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
 const maxQuorumRestartMs = 120_000
 /** The smallest quorum that tolerates a failure. */
@@ -157,6 +158,19 @@ function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolea
   )
 }
 
+/**
+ * Whether a server was still down or out of sync when its turn expired. That is not known if the exporter did not watch
+ * then, and a decommissioned server is not expected back.
+ */
+function hasOutlastedTurn({ losses, until, gaps }: Record, now: number): boolean {
+  return losses.some(
+    ({ turnUntil = Infinity, overAt = until ?? now, isRemoved }) =>
+      overAt > turnUntil &&
+      isRemoved !== true &&
+      !gaps.some((gap) => gap.from <= turnUntil && overAt <= gap.until + briefMs),
+  )
+}
+
 export function isMaintenance(record: Record, now: number): boolean {
   const { losses, aliases, isDisruptive } = record
   if (isHarmlessTest(record, now)) return true
@@ -164,6 +178,7 @@ export function isMaintenance(record: Record, now: number): boolean {
     hasOnlyRestarts(record, now) &&
     !isDisruptive &&
     !hasAlertingStop(record, now) &&
+    !hasOutlastedTurn(record, now) &&
     showsIntent(losses) &&
     (losses.some(isPlanned) || aliases.length > 0)
   )

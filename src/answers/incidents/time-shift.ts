@@ -38,7 +38,7 @@ const facts = fieldsOf<DraftFacts>({
   changedAt: time,
   crashLoopFrom: time,
   fingerprint: fixed,
-  losses: eachOf(fieldsOf<Loss>(lostMemberShifts)),
+  losses: eachOf(fieldsOf<Loss>({ ...lostMemberShifts, turnUntil: time })),
   degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
   faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),
   test: fieldsOf<TestPeriod>({ ...period, servers: fixed }),

@@ -57,6 +57,7 @@ export const savedLoss = z.preprocess(
   objectOf<Loss>({
     ...member,
     isInTurn: flag,
+    turnUntil: time.optional(),
     isLostAgain: flag,
     isSpare: flag,
     lostHost: z.string().optional(),

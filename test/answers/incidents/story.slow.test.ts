@@ -395,6 +395,14 @@ it.each([
   ['has not alerted yet', stop(3, 270, 0, stillDown), undefined, 'maintenance'],
   ['alerts', stop(3, 250, 0, stillDown), undefined, 'reduced_redundancy'],
   ['has a turn', stop(3, 250, 0, { ...stillDown, isInTurn: true }), undefined, 'maintenance'],
+  ['is in sync within its turn', stop(3, 0, 20, { isInTurn: true, turnUntil: 60_000 }), 300_000, 'maintenance'],
+  [
+    'is out of sync for longer than its turn',
+    stop(3, 0, 20, { isInTurn: true, turnUntil: 60_000, overAt: undefined }),
+    undefined,
+    'reduced_redundancy',
+  ],
+  ['is back only after its turn', stop(3, 0, 90, { isInTurn: true, turnUntil: 60_000 }), 300_000, 'reduced_redundancy'],
   ['has turned out to be a restart', stop(3, 100, 200), 300_000, 'maintenance'],
 ])('the kind of a clean stop that %s', (_, loss, until, kind) => {
   expect(told([], { losses: [loss], until }).kind).toBe(kind)
