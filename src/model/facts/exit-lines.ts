@@ -1,6 +1,6 @@
 /** The one table of the log lines that end a Kafka or ZooKeeper process, and of the causes that their words show. */
 import { chainWithoutSecrets, withoutSecrets } from '../text/log-secrets.ts'
-import { withoutMiddle } from '../text/text.ts'
+import { cutQuote } from '../text/quote.ts'
 import type { LogEvent } from './log-event.ts'
 import type { PodCause } from './pod-state.ts'
 
@@ -125,8 +125,8 @@ export function quotesOfChain(message: string, chain: readonly string[], maxLeng
 
 /** The words of this table survive redacting and shortening, so a quote has the same cause as its `raw` line. */
 export function shortened(safe: string, maxLength: number, raw = safe): string {
-  const quote = withoutMiddle(safe, maxLength)
+  const quote = cutQuote(safe, maxLength)
   if (quote === raw) return quote
   const lost = tellingWords.flatMap((pattern) => pattern.exec(raw)?.[0] ?? []).filter((words) => !quote.includes(words))
-  return [quote, ...lost].join(' … ')
+  return [quote, ...lost].join(' … ').replace('… … ', '… ')
 }

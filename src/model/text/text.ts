@@ -65,13 +65,6 @@ export function truncate(text: string, maxLength = 200): string {
   return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text
 }
 
-/** For a log line, whose end often has the reason. */
-export function withoutMiddle(text: string, maxLength: number): string {
-  if (text.length <= maxLength) return text
-  const tail = Math.floor(maxLength / 3)
-  return `${text.slice(0, maxLength - tail - 1)}…${text.slice(-tail)}`
-}
-
 /** Any client can choose a group's name. One that could be mistaken for part of the sentence is quoted. */
 export function nameText(name: string, maxLength = 60): string {
   const shown = truncate(name, maxLength)

@@ -5,7 +5,8 @@ import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { capitalize, list, truncate } from '../../model/text/text.ts'
+import { truncateQuoting } from '../../model/text/quote.ts'
+import { capitalize, list } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { alertRules } from '../../engine/tracking/faults/alerts.ts'
 import { findingsOf } from '../../answers/status/findings.ts'
@@ -96,7 +97,7 @@ export function briefOf(alert: Alert, { text, advice }: AlertText, state: State)
       ended: holds === false ? 'true' : '',
     }
 
-  const problem = truncate(text, maxProblemLength)
+  const problem = truncateQuoting(text, maxProblemLength)
   const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
   const cause = alertRules[name].severity === 'critical' ? whatIsDown(state) : ''
   const unsaid = withoutRepeatedQuotes(chatSafe(steps), chatSafe(problem), stepQuotesOf(state))

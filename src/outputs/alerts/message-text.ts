@@ -2,6 +2,7 @@
  * The text of a webhook message. Its first line says what has changed since the last message. What the receiver already
  * has is only named. To fit, it names more alerts instead of describing them, and never cuts a step or a link.
  */
+import { truncateQuoting } from '../../model/text/quote.ts'
 import { brokers, capitalize, durationText, fullList, timeOfDay, truncate } from '../../model/text/text.ts'
 import { clusterNameIn, type OutgoingAlert, type StatusSummary } from './outgoing-alerts.ts'
 import { withoutRepeatedQuotes } from './repeated-quotes.ts'
@@ -90,7 +91,7 @@ function linesOf(content: Content, room: Room, todo: string): readonly string[] 
   const { open, resolved, page } = content
   const where = truncate(clusterNameIn((open[0] ?? resolved[0])?.labels ?? {}) || 'Kafka', 80)
   if (open.length === 0 && page.level === 'ok') {
-    const allClear = `${where}: RESOLVED (${titlesOf(resolved, room)}). ${truncate(page.summary, maxPart)}`
+    const allClear = `${where}: RESOLVED (${titlesOf(resolved, room)}). ${truncateQuoting(page.summary, maxPart)}`
     return [allClear, ...linksOf(content, room, '')]
   }
   const [first = '', ...rest] = storyOf(content, room, todo)
@@ -168,7 +169,7 @@ function describedOf(content: Content, room: Room): readonly OutgoingAlert[] {
 
 function problemText(content: Content, described: readonly OutgoingAlert[]): string {
   const { kind } = newsOf(content)
-  const text = distinct(described.map(({ words }) => truncate(words().problem, maxPart)))
+  const text = distinct(described.map(({ words }) => truncateQuoting(words().problem, maxPart)))
   if (kind === 'relapse') return `The problem has returned. ${text}`
   // An alert outlasts a short recovery, so its age is not the duration of the problem.
   const ageMs = (content.page.at ?? 0) - Math.min(...described.map(({ startsAt }) => startsAt))
@@ -184,7 +185,7 @@ function unalertedText({ open, page }: Content): string {
     : holding.some(isCriticalForCluster)
   const isServing = page.level === 'ok' || page.level === 'warning'
   const needsSummary = holding.length === 0 || (!isServing && !isAlerted)
-  const summary = needsSummary ? truncate(page.summary, maxPart) : ''
+  const summary = needsSummary ? truncateQuoting(page.summary, maxPart) : ''
   const alerted = holding.filter(isBrokerDown).map(brokerOf)
   const down = page.downBrokers
   const isInSummary = page.isUnreachable || (needsSummary && page.runbook === 'KafkaBrokerDown')

@@ -1,6 +1,7 @@
 /** Copies strings that the parser keeps, so that they do not retain the input chunk they were sliced from. */
 import { quoteOfLine, quotesOfChain } from '../../../model/facts/exit-lines.ts'
 import type { EventFields } from '../../../model/facts/log-event.ts'
+import { cutQuote } from '../../../model/text/quote.ts'
 import { withoutControlCharacters } from '../../../model/text/text.ts'
 
 const defaultMaxLength = 300
@@ -18,10 +19,10 @@ export function owned(text: string): string {
 
 /** Returns a copy that is safe to print in a terminal, and at most `length` characters long. */
 export function printable(text: string, length = defaultMaxLength): string {
-  return owned(withoutControlCharacters(text.length > length ? `${text.slice(0, length - 1)}…` : text))
+  return owned(withoutControlCharacters(cutQuote(text, length)))
 }
 
-/** Also hides credentials, and keeps the end of the line. */
+/** Also hides credentials, and keeps the words that show an exit cause. */
 export function quotable(text: string, length = defaultMaxLength): string {
   return printable(quoteOfLine(text, length), Infinity)
 }

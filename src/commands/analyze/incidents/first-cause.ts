@@ -3,7 +3,8 @@ import type { Cause } from '../../../answers/incidents/cause-kinds.ts'
 import { degradedLabels } from '../../../answers/incidents/loss-text.ts'
 import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import { capitalize, truncate } from '../../../model/text/text.ts'
+import { truncateQuoting } from '../../../model/text/quote.ts'
+import { capitalize } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { between } from '../timeline/by-time.ts'
 import { isCleanStop } from '../timeline/causes.ts'
@@ -153,7 +154,7 @@ function hasAddedHarm(stop: Failover, { failovers, unavailable, quorumGaps, tota
 }
 
 function directoryCause({ broker, isFull, exception, from }: DirectoryFailure): Cause {
-  const failed = exception === undefined ? 'failed' : `failed (${truncate(exception, maxDetailLength)})`
+  const failed = exception === undefined ? 'failed' : `failed (${truncateQuoting(exception, maxDetailLength)})`
   return {
     kind: isFull ? 'disk_full' : 'disk_failed',
     at: from,
@@ -192,7 +193,7 @@ function lossCauses(failovers: readonly Failover[], brokers: readonly number[]):
 function verbOf(loss: Loss, { alone }: Failover): string {
   const { how, detail } = loss
   if (alone.length > 1 && (how === 'cut' || how === 'silent')) return 'could not reach each other'
-  return detail === undefined ? traitsOf(loss).verb : truncate(detail, maxDetailLength)
+  return detail === undefined ? traitsOf(loss).verb : truncateQuoting(detail, maxDetailLength)
 }
 
 /** In time order. A cause that recurs, as in a crash loop, is listed once. */

@@ -1,7 +1,8 @@
 /** The summary with which a report begins. As text it fits one screen, however many incidents there are. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Incident } from '../../../model/records/incident.ts'
-import { count, truncate } from '../../../model/text/text.ts'
+import { truncateQuoting } from '../../../model/text/quote.ts'
+import { count } from '../../../model/text/text.ts'
 import { categoryNameOf, lengthText, measuredText, openingOf } from '../../../outputs/report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { decimalBytesText } from '../wording.ts'
@@ -42,12 +43,12 @@ export function errorSummaryOf({ errors, clock }: Report): string[] {
     .slice(0, 1)
     .map(
       ({ level, first }) =>
-        `${errorCountText(errors)}${errors.lines > 1 ? ', such as' : ''}: ${clock.seconds(first.at)} ${level.toUpperCase()} ${truncate(first.text, 160)}`,
+        `${errorCountText(errors)}${errors.lines > 1 ? ', such as' : ''}: ${clock.seconds(first.at)} ${level.toUpperCase()} ${truncateQuoting(first.text, 160)}`,
     )
 }
 
 const warningLine = (warning: string): string => `WARNING: ${warning}`
-const shortened = (line: string): string => truncate(line, 3 * screen.columns - 3)
+const shortened = (line: string): string => truncateQuoting(line, 3 * screen.columns - 3)
 
 /** The warnings that the summary does not show in full. */
 export const furtherWarningsOf = ({ warnings }: Report): string[] =>
@@ -82,7 +83,7 @@ export function summaryLinesOf(report: Report): string[] {
   const listed = others.length <= room ? others : others.slice(0, Math.max(0, room - 1))
   return [
     ...lines,
-    ...listed.map(({ incident }) => `  ${truncate(entryOf(incident, report), screen.columns - 5)}`),
+    ...listed.map(({ incident }) => `  ${truncateQuoting(entryOf(incident, report), screen.columns - 5)}`),
     ...(listed.length < others.length ? [`  and ${others.length - listed.length} more`] : []),
     ...errors,
   ]

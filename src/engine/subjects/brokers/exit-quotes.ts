@@ -37,8 +37,10 @@ export function errorOf({ fields: { reason, name }, text, causes = [] }: LogEven
   return quoteOf([...line, reason, ...causes], maxFullLength)
 }
 
-/** Whether a quote of `errorOf` has this exception's message, of which it may lack the middle. */
+/** Whether a quote of `errorOf` has this exception's message, of which it may lack the end. */
 export function hasMessage(quote: string, exception: string): boolean {
-  const message = withoutClassNames(displayed(exception))
-  return quote.includes(message.slice(0, 40)) && quote.includes(message.slice(-20))
+  const [message = ''] = withoutClassNames(displayed(exception)).split('…')
+  const at = quote.lastIndexOf(message.slice(0, 20))
+  const [quoted = ''] = quote.slice(at).split('…')
+  return quote.includes(message) || (at >= 0 && message.startsWith(quoted))
 }

@@ -196,11 +196,7 @@ describe('a failed start', () => {
       'start_failed',
       "Value not specified for key '[hidden]' in JAAS config",
     ],
-    [
-      failure(`java.lang.RuntimeException: \` ${'x'.repeat(900)}`),
-      'start_failed',
-      `' ${'x'.repeat(151)}…${'x'.repeat(76)}`,
-    ],
+    [failure(`java.lang.RuntimeException: \` ${'x'.repeat(900)}`), 'start_failed', `' ${'x'.repeat(227)}…`],
     [
       failure('org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists'),
       'id_in_use',
