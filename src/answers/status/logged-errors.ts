@@ -113,7 +113,6 @@ function adviceOf({ error, reason, otherFiles, isOfFailedStart }: QuotedError, {
       : [nameOf(error), isRunning && steps[error.rule?.event ?? '']]),
     `See ${error.file === '-' ? 'its log' : truncate(error.file)}.`,
     otherFiles !== undefined && `The same error is in ${count(otherFiles, 'more log')}.`,
-    reason === 'repeating' && error.rule === undefined && 'A client can cause such errors too.',
     isRunning &&
       (judgement.canary?.verified.length ?? 0) > 0 &&
       "The canary's writes succeed, but they are small, uncompressed and to its own topic.",

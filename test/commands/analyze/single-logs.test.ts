@@ -168,3 +168,85 @@ it('claims no wait for a former leader if only its own log shows the handover', 
   const { incidentReports } = await analyzeInput(log.join('\n'))
   expect(incidentReports.map(({ topics }) => topics)).toEqual([[]])
 })
+
+describe('a failure at INFO', () => {
+  const refused = (second: number): string =>
+    line(
+      second,
+      `INFO [SocketServer listenerType=BROKER, nodeId=2] Failed authentication with /192.0.2.12 (channelId=192.0.2.11:9092-192.0.2.12:5172${second}-3) (Unexpected Kafka request of type METADATA during SASL handshake.)`,
+      'org.apache.kafka.common.network.Selector',
+    )
+
+  it('is quoted in the verdict if it repeats', async () => {
+    const { verdict } = await analyzeInput([2, 3, 4].map(refused).join('\n'))
+    expect(verdict).toMatch(
+      /^A failure was logged 3 times, at .*"Failed authentication .* SASL handshake\.\)"\. No loss/,
+    )
+  })
+
+  it('is not shown if it is rare', async () => {
+    expect((await run(['-'], [2, 3].map(refused).join('\n'))).out).not.toContain('Failed authentication')
+  })
+
+  it('is shown beside an incident, and not as its cause', async () => {
+    const { out } = await run(['-'], [started, ...[2, 3, 4].map(refused), allFailed].join('\n'))
+    expect(out).toContain('A failure was logged 3 times')
+    expect(out).not.toContain('kept logging')
+  })
+})
+
+it.each(['--summary', '--format=text', '--format=json', '--format=markdown', '--format=html'])(
+  '%s has no order to remove data without its condition',
+  async (format) => {
+    const text = `${line(1, 'ERROR Exiting Kafka due to fatal exception', 'kafka.Kafka$')}
+kafka.common.InconsistentNodeIdException: Configured node.id 1001 doesn't match stored node.id 1017 in meta.properties. If you moved your data, make sure your configured controller.id matches. If you intend to create a new broker, you should remove all data in your data directories (log.dirs).`
+    const out = (await run([format, '-'], text)).out.replace(/\s+/g, ' ')
+    expect(out).toContain('match stored')
+    expect(out).not.toMatch(/(?<!create a new broker, you should )remove all data/)
+  },
+)
+
+it.each([
+  ['17:30', true],
+  ['17:45', false],
+])('a stop at 17:25 with a start at %s is maintenance: %s', async (time, isMaintenance) => {
+  const stop = [
+    line(10, 'INFO [KafkaServer id=2] shutting down'),
+    line(11, 'INFO [KafkaServer id=2] shut down completed'),
+  ]
+  const start = [line(20, 'INFO starting'), line(21, 'INFO [KafkaServer id=2] started')]
+  const peer = line(
+    0,
+    'INFO [Partition orders-0 broker=2] ISR updated to 2,3 and version updated to 2',
+    'kafka.cluster.Partition',
+  )
+  const log = [peer, started, ...stop, ...start.map((text) => text.replace('17:25', time))]
+  expect((await run(['-'], log.join('\n'))).out.includes('aintenance')).toBe(isMaintenance)
+})
+
+it.each([
+  ['logs an error and stays out of an ISR', true, false, false],
+  ['logs an error and rejoins', true, true, true],
+  ['logs no error, and no line shows its rejoining', false, false, true],
+])('a restart of a broker that %s', async (_, hasError, rejoins, isMaintenance) => {
+  const isr = (second: number, ids: string): string =>
+    line(
+      second,
+      `INFO [Controller id=2 epoch=1] Changed partition orders-0 from OnlinePartition to OnlinePartition with state LeaderAndIsr(leader=3, leaderEpoch=1, isr=List(${ids}), zkVersion=${second})`,
+      'state.change.logger',
+    )
+  const log = [
+    started,
+    isr(2, '3, 2'),
+    line(10, 'INFO [KafkaServer id=2] shutting down'),
+    isr(10, '3'),
+    line(11, 'INFO [KafkaServer id=2] shut down completed'),
+    line(20, 'INFO starting'),
+    line(21, 'INFO [KafkaServer id=2] started'),
+    ...(hasError ? [line(22, 'ERROR [Broker id=2] Topic ID in memory does not match', 'state.change.logger')] : []),
+    ...(rejoins ? [isr(25, '3, 2')] : []),
+  ]
+  const { out } = await run(['--summary', '-'], log.join('\n'))
+  expect(out).toContain('Restart of broker 2')
+  expect(out.includes('aintenance')).toBe(isMaintenance)
+})

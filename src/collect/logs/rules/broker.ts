@@ -50,7 +50,7 @@ const fetchers: RuleTable = {
     '[ReplicaFetcher…] Shutdown completed$',
   ]),
   kafka_fetch_session_error: failover.minor(
-    'A fetch from a leader failed, often the first sign of its failure. Counted once a second per leader.',
+    'A fetch from a leader failed. Counted once a second per leader.',
     [
       '[ReplicaFetcher…] Error sending fetch request (sessionId=…) to node <peer>:<reason>\n…',
       '[ReplicaFetcher…] Error in response for fetch request …\n…',
@@ -104,10 +104,9 @@ const partitions: RuleTable = {
   kafka_isr_updated: replication.info('An ISR change was accepted.', [
     '[Partition …] ISR updated to <isr> and <:zkVersion|version> updated to',
   ]),
-  kafka_isr_zk_conflict: replication.major(
-    'A leader has stale partition state. If repeated, the controller has replaced it (Kafka 2.7 and older).',
-    ['[Partition …] Cached zkVersion … not equal to that in zookeeper'],
-  ),
+  kafka_isr_zk_conflict: replication.major('A leader has stale partition state (Kafka 2.7 and older).', [
+    '[Partition …] Cached zkVersion … not equal to that in zookeeper',
+  ]),
   kafka_isr_rejected: replication.minor('The controller rejected an ISR change.', [
     '[Partition …] Failed to update ISR to … due to unexpected <reason:\\w{1,200}>',
     '[Partition …] Failed to alter partition to … since the controller rejected the request with <reason:\\w{1,200}>',
@@ -299,9 +298,7 @@ const processes: RuleTable = {
     ],
     { by: [], withinMs: 5_000 },
   ),
-  kafka_bind_failed: fatal.major('The broker cannot bind its port, usually because it is in use.', [
-    'Unable to start acceptor for …\n…',
-  ]),
+  kafka_bind_failed: fatal.major('The broker cannot bind its port.', ['Unable to start acceptor for …\n…']),
   kafka_fault: fatal.major('KRaft reported a non-fatal internal fault.', [
     'Encountered <state:[\\w -]{1,80}> fault: <reason>',
   ]),
@@ -352,13 +349,10 @@ const registrations: RuleTable = {
   kraft_broker_registered: lifecycle.info('The broker registered with the controller.', [
     '[BrokerLifecycleManager id=…] Successfully registered broker <self> with broker epoch <epoch>',
   ]),
-  kraft_registration_refused: lifecycle.minor(
-    'Registration failed: the old one is still active, or no controller responded.',
-    [
-      '[BrokerLifecycleManager id=…] Unable to register broker <self> because the controller returned error <reason:\\w{1,100}>',
-      '[BrokerLifecycleManager id=…] Unable to register the broker because the RPC got timed out',
-    ],
-  ),
+  kraft_registration_refused: lifecycle.minor('The broker failed to register with the controller.', [
+    '[BrokerLifecycleManager id=…] Unable to register broker <self> because the controller returned error <reason:\\w{1,100}>',
+    '[BrokerLifecycleManager id=…] Unable to register the broker because the RPC got timed out',
+  ]),
   kraft_broker_recovery: lifecycle.info('The broker caught up on metadata and is waiting to be unfenced.', [
     '[BrokerLifecycleManager id=…] The broker has caught up. Transitioning from STARTING to RECOVERY',
   ]),

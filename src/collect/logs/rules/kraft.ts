@@ -35,7 +35,7 @@ const controllers: RuleTable = {
     { line: 'partition change for <partition> with topic ID ', more: partitionChange },
   ]),
   kraft_last_leader_elected: failover.minor(
-    'After all replicas crashed, the last known leader was elected. Nothing is lost unless it lost power.',
+    'After all replicas crashed, the last known leader was elected. It may have lost unflushed records.',
     [
       {
         line: 'UNCLEAN partition change for <partition> with topic ID <:[^ ]{1,60}>: isr: [] -> [<isr>], leader: -1 -> <leader>, …lastKnownElr: [<:\\3>] -> []',
@@ -77,7 +77,7 @@ const controllers: RuleTable = {
     'In the new epoch <epoch>, the leader is <leader>',
     'In the new epoch <epoch>, the leader is (<state:none>)',
   ]),
-  kraft_slow_event: controller.minor('A controller event was slow: a pause, a slow disk, or no majority.', [
+  kraft_slow_event: controller.minor('A controller event was slow.', [
     'Exceptionally slow controller event <name> took <durationMs> ms',
   ]),
 }
@@ -88,7 +88,7 @@ const elections: RuleTable = {
     'Become candidate due to fetch timeout',
     'Transitioning to Prospective state due to fetch timeout',
   ]),
-  kraft_election_backoff: quorum.minor('An election failed. If repeated, there is no majority.', [
+  kraft_election_backoff: quorum.minor('An election failed.', [
     'Insufficient remaining votes to become ',
     'Election has timed out, backing off for <durationMs>ms',
     'Election timed out before receiving sufficient vote responses to become ',

@@ -18,10 +18,9 @@ export const zookeeperClientRules: RuleTable = {
   zkc_socket_error: session.minor('A ZooKeeper server is unreachable (client 3.5 and older).', [
     'Socket error occurred: <address>: <reason>',
   ]),
-  zkc_eof: session.minor(
-    'A ZooKeeper server exited or lost its quorum, and closed the connection (client 3.5 and older).',
-    ['Unable to read additional data from server sessionid <session>, likely server has closed socket'],
-  ),
+  zkc_eof: session.minor('A ZooKeeper server closed the connection (client 3.5 and older).', [
+    'Unable to read additional data from server sessionid <session>, likely server has closed socket',
+  ]),
   zkc_connected: session.info('The broker connected to a ZooKeeper server.', [
     'Socket connection established to <address>, initiating session',
     'Socket connection established, initiating session, client: …, server: <address>',

@@ -18,17 +18,14 @@ const sessions: RuleTable = {
     'Processed session termination for sessionid: <session>',
   ]),
   // engine/subjects/brokers/sessions.ts lowers the severity to minor for clients that are not brokers.
-  zk_session_expired: session.major(
-    "A session expired: its client crashed, paused or was cut off. Minor for an exporter's session.",
-    [
-      {
-        line: `Expiring session <session>, timeout of <durationMs:${exporterSessionTimeoutMs}>ms exceeded`,
-        severity: 'minor',
-        more: () => ({ name: 'kafka-ha-exporter' }),
-      },
-      'Expiring session <session>, timeout of <durationMs>ms exceeded',
-    ],
-  ),
+  zk_session_expired: session.major("A session expired. Minor for an exporter's session.", [
+    {
+      line: `Expiring session <session>, timeout of <durationMs:${exporterSessionTimeoutMs}>ms exceeded`,
+      severity: 'minor',
+      more: () => ({ name: 'kafka-ha-exporter' }),
+    },
+    'Expiring session <session>, timeout of <durationMs>ms exceeded',
+  ]),
   zk_session_created: session.info('A session was created (from 3.6, logged by every server).', [
     'Established session <session> with negotiated timeout <durationMs> for client <address>',
     'Committing global session <session>',
@@ -40,7 +37,7 @@ const sessions: RuleTable = {
   zk_session_invalid: session.minor('A client reconnected after its session had expired.', [
     'Invalid session <session> for client <address>, probably expired',
   ]),
-  zk_session_refused: session.major('The server refused a client with a newer zxid: it is behind, or was restored.', [
+  zk_session_refused: session.major('The server refused a client that has seen a newer zxid.', [
     'Refusing session request for client <address> as it has seen zxid',
     'Refusing session(<session>) request for client <address> as it has seen zxid',
   ]),
@@ -152,9 +149,7 @@ const elections: RuleTable = {
     '<state:LEADING> - LEADER ELECTION TOOK - <durationMs>',
     '<state:FOLLOWING> - LEADER ELECTION TOOK - <durationMs>',
   ]),
-  zk_election_waiting: quorum.minor('No votes arrived in time. If repeated, there is no majority.', [
-    'Notification time out: <durationMs>',
-  ]),
+  zk_election_waiting: quorum.minor('No votes arrived in time.', ['Notification time out: <durationMs>']),
   zk_notification: quorum.noise('A vote arrived, so its sender is running.', [
     'Notification: my state:<:\\w{1,20}>; n.sid:<peer>,',
     'Notification: … <peer> (n.sid)',
@@ -225,7 +220,7 @@ const processes: RuleTable = {
   zk_snapshot_skipped: disk.minor('A snapshot was skipped because the previous one is still running.', [
     'Too busy to snap, skipping',
   ]),
-  zk_jvm_pause: lifecycle.minor('The JVM was paused by GC, swapping or a suspended machine.', [
+  zk_jvm_pause: lifecycle.minor('The JVM was paused.', [
     'Detected pause in JVM or host machine …: pause of approximately <durationMs>',
   ]),
 }

@@ -2,6 +2,7 @@
  * Decides which findings of the timeline form one incident: everything that overlaps, from the first sign until clients
  * are served and redundancy is back. The stops of a rolling restart are joined too.
  */
+import { maxRestartMs } from '../../../answers/incidents/rolling-restart.ts'
 import type {
   DirectoryFailure,
   Failover,
@@ -96,9 +97,10 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
   return withRollingRestartsJoined(incidents)
 }
 
-/** Only clean stops, with no failed start and no effect on clients, replication or the quorum. */
+/** Only clean stops, with no failed start, no late recovery and no effect on clients, replication or the quorum. */
 export const isMaintenance = ({ failovers, ...others }: Findings): boolean =>
   failovers.every(({ how, losses }) => how === 'stop' && losses.every(({ detail }) => detail === undefined)) &&
+  failovers.every((failover) => (recoveryOf(failover) ?? failover.from) - failover.from <= maxRestartMs) &&
   [
     others.directoryFailures,
     others.quorumGaps,

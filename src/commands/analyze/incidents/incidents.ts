@@ -9,7 +9,7 @@ import { isRejectedWrite } from '../timeline/availability.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { topicOf } from '../timeline/leadership.ts'
-import type { FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
+import type { Failover, FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { hasAllBrokerLogs, type Context } from './context.ts'
 import { dataLossEventsOf, dataLossOf, isAboutDataLoss } from './data-loss.ts'
@@ -115,6 +115,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const isMinIsrUnknown = minIsrLimit.length > 0 || !isCovered || !hasPartitions
   const facts = { origin: 'logs', kind, until, groups: undefined, moreGroups: 0, dataLoss, isLowerBound } as const
   const userTopics = topics.filter(({ isInternal }) => !isInternal)
+  const ending = endingOf(impact, { parts: ofClients, lines, brokers, isMinIsrUnknown })
+  const isUnrecovered = impact === undefined && failovers.some((failover) => hasFailedToRejoin(failover, context))
   const story = tellStory({
     ...facts,
     ...causesOf(parts, lines, brokers),
@@ -123,7 +125,9 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     stretches: allStretchesOf(ofUsers, logsEndAt),
     blindSpot: (otherLimits[0] ?? minIsrLimit[0])?.blindSpot,
     moreTopics: 0,
-    ending: endingOf(impact, { parts: ofClients, lines, brokers, isMinIsrUnknown }),
+    ending: isUnrecovered
+      ? { ...ending, kind: 'unknown', text: 'no line shows that every replica rejoined the ISR' }
+      : ending,
     periods: [...ofClients.unavailable, ...parts.totalOutages],
     consequences: [...lostQuorumOf(parts), ...(isCovered && brokers.length > 1 ? totalOutageOf(parts) : [])],
     now: logsEndAt,
@@ -180,9 +184,29 @@ const ensembleEvents: ReadonlySet<string> = new Set([
   'kraft_raft_follower',
 ])
 
+/** A broker receives the states of its partitions, and logs errors about them, within this time after its start. */
+const afterStartMs = 30_000
+
+/** A missing rejoin alone may be a missing log, and an error alone may be harmless. */
+const hasFailedToRejoin = ({ lacksRejoin, nodes, from, until }: Failover, { errors }: Context): boolean =>
+  lacksRejoin &&
+  until !== undefined &&
+  errors.some(
+    ({ level, isRoutine, component, self = -1, firstAt }) =>
+      level === 'error' &&
+      !isRoutine &&
+      component !== 'zookeeper' &&
+      nodes.includes(self) &&
+      firstAt > from &&
+      firstAt <= until + afterStartMs,
+  )
+
 /** Redundancy needs a second server. One that is alone in the logs may be the only one. */
-function kindWithoutImpact(parts: IncidentParts, { timeline: { files, brokers }, events }: Context): Incident['kind'] {
-  if (isMaintenance(parts)) return 'maintenance'
+function kindWithoutImpact(parts: IncidentParts, context: Context): Incident['kind'] {
+  const { events } = context
+  const { files, brokers } = context.timeline
+  if (isMaintenance(parts) && !parts.failovers.some((failover) => hasFailedToRejoin(failover, context)))
+    return 'maintenance'
   // A ZooKeeper server is no spare for a broker, or the other way around.
   const lost = parts.failovers.flatMap(serverLossesOf).map(({ actor }) => actor)
   const isZookeeper = lost.length > 0 && lost.every(({ role }) => role === 'zookeeper')

@@ -9,6 +9,7 @@ import type { AnalyzeOptions } from '../options.ts'
 import type { EventStore } from './events.ts'
 import { exporterEvent, type ClusterChoice } from './exporter-log.ts'
 import { withoutSecrets } from '../../../model/text/log-secrets.ts'
+import { quietFailureIn } from './quiet-failures.ts'
 import type { UnknownErrors } from './unknown-errors.ts'
 
 /** This much of a file is sampled to detect the order of its lines, and whether several nodes wrote them. */
@@ -120,6 +121,8 @@ export class LogFileReader {
         this.#followSections(line.at)
       }
       this.#partOf(line.source).line(line)
+      const failure = quietFailureIn(line)
+      if (failure !== undefined) this.#sink.error(failure)
     },
     event: (event: LogEvent, source: string): void => {
       if (!this.#choice.accepts(event)) return

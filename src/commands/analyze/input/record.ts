@@ -11,6 +11,7 @@ import { linesOf } from './lines.ts'
 import { LogFileReader } from './log-file.ts'
 import { Progress } from './progress.ts'
 import { inOneTimeZone } from './time-zones.ts'
+import { isQuietFailure } from './quiet-failures.ts'
 import { UnknownErrors, type CountedError } from './unknown-errors.ts'
 import { unpack } from './unpack.ts'
 
@@ -47,6 +48,7 @@ export interface Reading extends Pick<Inputs, 'withoutLogs' | 'leftOut'>, Readon
   readonly record: ParsedLogs
   /** The errors in the requested range that no rule knows. */
   readonly unknownErrors: readonly CountedError[]
+  readonly quietFailures: readonly CountedError[]
   readonly choice: ClusterChoice
   /** Files that were ignored because they are a compressed or uncompressed copy of another log. */
   readonly copies: readonly string[]
@@ -100,10 +102,12 @@ export async function readRecord(
   // dropped period moved forward too. So add the largest forward shift to `completeFrom`.
   const latestShift = shifted.reduce((latest, { shiftMs }) => Math.max(latest, shiftMs), 0)
   const hasWindow = options.from !== undefined || options.to !== undefined
+  const counted = errors.of(record.files)
   return {
     ...counts,
     choice,
-    unknownErrors: errors.of(record.files),
+    unknownErrors: counted.filter((error) => !isQuietFailure(error)),
+    quietFailures: counted.filter(isQuietFailure),
     record: { files: record.files, events: withoutStartingPeers(withoutClients(record.events, files), files) },
     withoutLogs: inputs.withoutLogs,
     leftOut: inputs.leftOut,

@@ -3,6 +3,7 @@ import { count } from '../../../model/text/text.ts'
 import { isOfServer } from '../incidents/grouping.ts'
 import type { Proof } from '../timeline/types.ts'
 import { decimalBytesText } from '../wording.ts'
+import { repeatedFailuresOf } from './repeated-failures.ts'
 import { ownerOf, type Report } from './report.ts'
 
 export interface Finding {
@@ -11,8 +12,8 @@ export interface Finding {
   readonly proof: readonly Proof[]
 }
 
-/** Resource errors and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
-export function otherFindingsOf({ timeline, severeLines }: Report): Finding[] {
+/** Resource errors, repeated failures and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
+export function otherFindingsOf({ timeline, reading, severeLines }: Report): Finding[] {
   const sessions = timeline.failovers
     .filter((failover) => !isOfServer(failover))
     .map(({ from, title, losses }) => ({
@@ -21,7 +22,11 @@ export function otherFindingsOf({ timeline, severeLines }: Report): Finding[] {
       proof: losses.flatMap(({ because }) => because.flatMap(({ proof }) => proof)),
     }))
   const lines = timeline.failovers.length > 0 ? [] : severeLines.lines
-  const severe = lines.map((line) => ({ at: line.at, text: line.meaning, proof: [line] }))
+  const severe = [...lines, ...repeatedFailuresOf(reading)].map((line) => ({
+    at: line.at,
+    text: line.meaning,
+    proof: [line],
+  }))
   return [...timeline.resourceErrors, ...sessions, ...severe].sort((a, b) => a.at - b.at)
 }
 

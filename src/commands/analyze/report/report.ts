@@ -11,9 +11,11 @@ import type { Failover, Timeline, ZookeeperLoss } from '../timeline/types.ts'
 import type { TimedEvent, LogFileFacts } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'
 import type { Reading } from '../input/record.ts'
-import { count, capitalize, truncate } from '../../../model/text/text.ts'
+import { truncateQuoting } from '../../../model/text/quote.ts'
+import { count, capitalize } from '../../../model/text/text.ts'
 import { logClockOf, duration, named, type LogClock } from '../wording.ts'
 import { fileList, omissionsOf, type Omissions } from './omissions.ts'
+import { repeatedFailuresOf } from './repeated-failures.ts'
 import { errorCountText, errorGroupsOf, type ErrorGroups } from './unknown-errors.ts'
 import { meanings, severities, worstLineOf, type WorstLine } from './worst-line.ts'
 
@@ -163,7 +165,8 @@ function verdictOf(
   if (omissions !== undefined) return incompleteVerdict(omissions, findings, clock)
   const { from = -Infinity, to = Infinity } = findings.options
   const line = worstLineOf(between(reading.record.events, from, to), reading.unknownErrors)
-  if (errors.lines === 0) return withWorstLine(verdictWithoutLoss(findings, clock), line, clock)
+  if (errors.lines === 0)
+    return withWorstLine(verdictWithoutLoss(findings, clock), line ?? repeatedFailuresOf(reading)[0], clock)
   const doubt = {
     head: errorCountText(errors),
     rest: ': whether a node was lost or clients were affected is not known',
@@ -171,9 +174,9 @@ function verdictOf(
   return withWorstLine(doubt, line?.isGrave === true ? line : undefined, clock)
 }
 
-function withWorstLine(verdict: Verdict, line: WorstLine | undefined, clock: LogClock): Verdict {
+function withWorstLine(verdict: Verdict, line: Omit<WorstLine, 'isGrave'> | undefined, clock: LogClock): Verdict {
   if (line === undefined) return verdict
-  const quote = `, at ${clock.time(line.at)}: "${truncate(line.text, maxQuoteLength)}"`
+  const quote = `, at ${clock.time(line.at)}: "${truncateQuoting(line.text, maxQuoteLength)}"`
   return { head: line.meaning, rest: `${quote}. ${verdict.head}${verdict.rest}` }
 }
 
@@ -208,7 +211,7 @@ function signOfLoss({ reading, options: { from = -Infinity, to = Infinity } }: F
 }
 
 const signText = ({ at, text }: TimedEvent, clock: LogClock): string =>
-  `: at ${clock.time(at)} a server logged "${truncate(text, 120)}"`
+  `: at ${clock.time(at)} a server logged "${truncateQuoting(text, 120)}"`
 
 /** The verdict when all input was understood and no node was lost. */
 function verdictWithoutLoss({ timeline, reading, options }: Findings, clock: LogClock): Verdict {

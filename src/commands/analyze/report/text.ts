@@ -5,11 +5,13 @@ import type { LogIncident } from '../incidents/incidents.ts'
 import { withServerNames } from '../incidents/servers.ts'
 import { reportNotesOf } from './findings.ts'
 import type { Failover, Phase, Proof } from '../timeline/types.ts'
+import { cutQuote } from '../../../model/text/quote.ts'
 import { count, withoutControlCharacters } from '../../../model/text/text.ts'
 import { afterText, isLong, named, spanText, type LogClock } from '../wording.ts'
 import { keyDurationsText } from './durations.ts'
 import { stepLabel } from './labels.ts'
 import { leaderlessPeriodsOf, otherChangesOf, quorumPeriodsOf, zookeeperPeriodsOf, type PeriodList } from './periods.ts'
+import { repeatedFailuresOf } from './repeated-failures.ts'
 import { ownerOf, type Report, beginText } from './report.ts'
 import { furtherWarningsOf, headingOf, summaryLinesOf } from './summary.ts'
 import { errorGroupText, errorListsOf, moreErrorsText, type ErrorList } from './unknown-errors.ts'
@@ -45,6 +47,7 @@ function* linesOf(report: Report): Generator<string> {
   if (failovers.length > 0) yield* periodLines(zookeeperPeriodsOf(report))
   yield ''
   for (const errors of errorListsOf(report.errors)) yield* errorLines(errors, report)
+  yield* repeatedFailureLines(report)
   yield* zookeeperEvidenceOf(report)
   if (failovers.length === 0) yield* severeLinesText(report)
   for (const [index, failover] of failovers.entries()) {
@@ -128,6 +131,14 @@ function* filesOf(report: Report): Generator<string> {
   if (notes.length > 0) yield* ['', 'NOTES', ...notes.map((note) => `  - ${note}`)]
 }
 
+function repeatedFailureLines(report: Report): string[] {
+  const lines = repeatedFailuresOf(report.reading).flatMap((failure) => [
+    `  ${failure.meaning}`,
+    `    ${lineOf(failure, report)}`,
+  ])
+  return lines.length === 0 ? [] : ['REPEATED FAILURES AT LEVEL INFO', ...lines, '']
+}
+
 function severeLinesText(report: Report): string[] {
   const { clock, severeLines } = report
   const { lines, more } = severeLines
@@ -186,6 +197,5 @@ const shownOf = ({ at, until, proof }: Phase): readonly Proof[] =>
   isLong({ at, until }) ? [...proof.slice(0, 1), ...proof.slice(1).slice(-1)] : proof.slice(0, 2)
 
 function lineOf({ file, line, at, text }: Proof, { names, clock }: Report): string {
-  const shown = text.length > textWidth ? `${text.slice(0, textWidth - 1)}…` : text
-  return `${names.of(file)}:${line}  ${clock.time(at)}  ${shown}`
+  return `${names.of(file)}:${line}  ${clock.time(at)}  ${cutQuote(text, textWidth)}`
 }

@@ -161,7 +161,7 @@ const keptRunning: Rule = (absence) => {
   // rule that out: Kafka 3.0 and older do not log whether a connection was closed or timed out.
   if (timeouts.length === 0 && ownLog.lastAt <= absence.from && ofKind(absence, 'unreachable').length > 0)
     return undefined
-  const text = `the cluster dropped ${name} while its connections were still open, and it logged no connection errors: it was either paused or cut off`
+  const text = `the cluster dropped ${name}, and it logged no connection errors`
   return { how: 'silent', because: [reason(text, dropped), ...unanswered] }
 }
 
@@ -204,14 +204,14 @@ const socketsClosed: Rule = (absence) => {
 const timedOut: Rule = (absence) => {
   const timeouts = timeoutsIn(absence)
   if (timeouts.length === 0) return undefined
-  const text = 'it did not respond, and its connections stayed open: it was either cut off or paused'
+  const text = 'it did not respond, and its connections stayed open'
   return { how: 'silent', because: [reason(text, timeouts)] }
 }
 
 const refusedConnections: Rule = (absence) => {
   const observations = ofKind(absence, 'refused')
   if (observations.length === 0) return undefined
-  const because = [reason('its host refused connections, so the process was not running', observations)]
+  const because = [reason('connections to its port were refused', observations)]
   // The server may not have been started yet.
   const detail = 'was down (connection refused)'
   return { how: absence.actor.role === 'zookeeper' ? 'ended' : 'unknown', because, detail }
@@ -222,8 +222,8 @@ const droppedWithoutShutdown: Rule = (absence) => {
   if (removed.length === 0) return undefined
   const text =
     absence.actor.role === 'client'
-      ? `session ${absence.actor.name} expired without being closed: its unidentified client crashed or was cut off`
-      : 'the cluster dropped it without a controlled shutdown: it crashed or was cut off'
+      ? `session ${absence.actor.name} expired without being closed`
+      : 'the cluster dropped it without a controlled shutdown'
   return { how: 'unknown', because: [reason(text, removed)] }
 }
 

@@ -272,7 +272,19 @@ function addLeaders(facts: FailoverFacts, add: AddPhase): void {
 }
 
 /** Adds the steps in which the lost brokers left and rejoined the ISRs. */
-function addIsr({ group, until, leadership }: FailoverFacts, add: AddPhase): void {
+function addIsr(facts: FailoverFacts, add: AddPhase): void {
+  const { left, joined } = isrChangesOf(facts)
+  add('ISR shrunk', `${partitionsText(left)}: removed from the ISR`, eventsOf(left))
+  add('back in ISR', `${partitionsText(joined)}: back in the ISR`, eventsOf(joined))
+}
+
+export function lacksRejoin(facts: FailoverFacts): boolean {
+  const { left, joined } = isrChangesOf(facts)
+  const rejoined = new Set(joined.map(({ partition }) => partition))
+  return left.some(({ partition }) => !rejoined.has(partition))
+}
+
+function isrChangesOf({ group, until, leadership }: FailoverFacts) {
   // A ZooKeeper server may have the id of a broker that was never lost.
   const brokers = group.absences.filter(({ actor }) => actor.role === 'broker' || actor.role === 'node')
   const isrs = between(leadership.isrs, group.from, until)
@@ -281,9 +293,8 @@ function addIsr({ group, until, leadership }: FailoverFacts, add: AddPhase): voi
       ({ actor: { id = -1 }, backAt = openEnd }) => change.left.includes(id) && change.at <= backAt + followMs,
     ),
   )
-  add('ISR shrunk', `${partitionsText(left)}: removed from the ISR`, eventsOf(left))
   const joined = brokers.flatMap((absence) => rejoinsOf(absence, isrs)).sort((a, b) => a.at - b.at)
-  add('back in ISR', `${partitionsText(joined)}: back in the ISR`, eventsOf(joined))
+  return { left, joined }
 }
 
 /** The changes in which a broker rejoined the ISRs that it had left in this absence, and not in a later one. */

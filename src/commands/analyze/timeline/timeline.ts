@@ -30,12 +30,12 @@ import { otherChangesIn } from './other-changes.ts'
 import { withOutages } from './outages.ts'
 import { ownLogsOf } from './own-log.ts'
 import { retryMs } from './pauses.ts'
-import { phasesOf, type FailoverFacts } from './phases.ts'
+import { lacksRejoin, phasesOf, type FailoverFacts } from './phases.ts'
 import { caveatsOf, warningsOf } from './caveats.ts'
 import { causeTextOf, exitTextOf, orderOf, howOf, scopeOf, titleOf } from './titles.ts'
 import { resourceErrorsIn } from './resource-errors.ts'
 import { withoutSecondProcesses } from './second-processes.ts'
-import type { How, Failover, Loss, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
+import type { Failover, Loss, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 
 /** To find a failover's steps, search the events from `beforeMs` before its first line to `afterMs` after its end. */
@@ -227,11 +227,12 @@ function failoverOf(facts: FailoverFacts, states: MemberStates, record: ParsedLo
           // The process came back, but no line shows when.
           (downtime?.until !== undefined && downtime.start === undefined && downtime.pause === undefined),
       ),
+    lacksRejoin: lacksRejoin(facts),
     how: howOf(group),
     nodes,
     scope,
     title: titleOf(group, nodes, alone, actors.kraft, describeExit),
-    losses: group.absences.map((absence) => lossOf(absence, group, causeTextOf(absence, describeExit))),
+    losses: group.absences.map((absence) => lossOf(absence, causeTextOf(absence, describeExit))),
     phases,
     order: orderOf(scope, phases, actors.kraft),
     alone,
@@ -254,23 +255,10 @@ function withoutMajority({ absences }: Group, states: MemberStates): number[] {
   return states.members.some((member) => states.isServing(member, latest) === true) ? [] : ids
 }
 
-/**
- * ZooKeeper does not log why it exited. So if the broker on the same host exited too, the broker's exit cause is added
- * as a hint.
- */
 function lossOf(
   { actor, cause, from, backAt, downtime, observations }: ExplainedAbsence,
-  group: Group,
   texts: Pick<Loss, 'causeText' | 'detail'>,
 ): Loss {
-  const broker =
-    cause.how === 'ended'
-      ? group.absences.find((other) => other.actor.role === 'broker' && other.actor.id === actor.id)
-      : undefined
-  const ends: Partial<Record<How, string>> = { stop: 'was stopped', crash: 'crashed' }
-  const end = broker && ends[broker.cause.how]
-  const text = `the broker on the same node ${end ?? ''} at the same time, so this server probably ${end === 'crashed' ? 'did' : 'was'} too`
-  const because = end === undefined ? cause.because : [...cause.because, { text, proof: [] }]
   const hasFailedStart =
     downtime?.failedStart !== undefined || observations.some(({ event }) => isFailedStartLine(event))
   return {
@@ -281,6 +269,6 @@ function lossOf(
     hasFailedStart,
     from,
     backAt,
-    because,
+    because: cause.because,
   }
 }

@@ -29,11 +29,11 @@ export function scopeOf({ absences }: Group): Failover['scope'] {
 
 const causeTitles: Readonly<Record<How, (many: boolean) => string>> = {
   stop: (many) => `${were(many)} stopped cleanly`,
-  crash: () => 'crashed (unclean shutdown: kill -9, out of memory or power loss)',
+  crash: () => 'crashed (unclean shutdown)',
   ended: () => 'exited (stopped or killed: ZooKeeper logs neither)',
-  frozen: (many) => `${were(many)} paused (SIGSTOP, swapping, a long GC or a suspended machine)`,
+  frozen: (many) => `${were(many)} paused`,
   cut: (many) => `${were(many)} cut off from the network but kept running`,
-  silent: () => 'became unreachable (cut off from the network, or paused)',
+  silent: () => 'became unreachable',
   unknown: (many) => `${were(many)} lost (cause unknown)`,
 }
 

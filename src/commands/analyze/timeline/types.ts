@@ -134,6 +134,8 @@ export interface Failover {
    * offline replicas.
    */
   readonly isDurationUnknown: boolean
+  /** A broker left an ISR, and no line shows that it rejoined. That line may be in a log that is missing. */
+  readonly lacksRejoin: boolean
   readonly how: How
   /** Ids, ascending. */
   readonly nodes: readonly number[]

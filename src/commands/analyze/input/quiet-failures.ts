@@ -1,0 +1,19 @@
+/** Finds the failures that Kafka logs at INFO, as it does when it refuses a client. Only repeated ones are reported. */
+import type { ErrorLine, ReadLine } from '../../../collect/logs/parse/parser.ts'
+import type { LoggedError } from '../../../model/facts/log-errors.ts'
+
+const messageStart = /(?<=^|[\]:-] |INFO )Failed [a-z]/
+const loggerAtEnd = / \([\w.$]{1,200}\)$/
+
+/** The line as a warning without an exception, so that it is counted like the errors. */
+export function quietFailureIn({ level, text, at, line, source, component }: ReadLine): ErrorLine | undefined {
+  if (level !== 'info' || component === 'exporter' || !text.includes('Failed ')) return undefined
+  const start = text.search(messageStart)
+  if (start < 0) return undefined
+  const quote = { message: text.slice(start).replace(loggerAtEnd, ''), exception: undefined, rootCause: undefined }
+  return { at, line, source, component, level: 'warn', isTimeless: false, rule: undefined, ...quote }
+}
+
+/** The parser reports a warning only with an exception. */
+export const isQuietFailure = ({ level, exception, rootCause }: LoggedError): boolean =>
+  level === 'warn' && exception === undefined && rootCause === undefined

@@ -1,0 +1,33 @@
+/** Selects and words the repeated failures at INFO (input/quiet-failures.ts) that no rule knows. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { thousands } from '../../../model/text/text.ts'
+import type { Reading } from '../input/record.ts'
+import type { Proof } from '../timeline/types.ts'
+
+export interface RepeatedFailure extends Proof {
+  /** A sentence without its full stop. */
+  readonly meaning: string
+  readonly count: number
+}
+
+const minCount = 3
+const maxShown = 3
+
+/** The first line of each kind, the most frequent kind first. */
+export function repeatedFailuresOf({ quietFailures, record }: Reading): readonly RepeatedFailure[] {
+  const frequent = quietFailures.filter(({ count, isOverflow }) => count >= minCount && !isOverflow)
+  if (frequent.length === 0) return []
+  const lines = new Set(frequent.map(({ line }) => line))
+  const known = new Set(record.events.flatMap(({ file, line }) => (lines.has(line) ? `${line} ${file}` : [])))
+  const unknown = frequent.filter(({ file, line }) => !known.has(`${line} ${file}`))
+  return [...groupBy(unknown, ({ kind }) => kind).values()]
+    .flatMap((same) => {
+      const count = same.reduce((sum, failure) => sum + failure.count, 0)
+      const meaning = `A failure was logged ${thousands(count)} times`
+      return same
+        .slice(0, 1)
+        .map(({ file, line, firstAt: at, message: text }) => ({ file, line, at, text, count, meaning }))
+    })
+    .sort((a, b) => b.count - a.count)
+    .slice(0, maxShown)
+}
