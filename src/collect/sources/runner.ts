@@ -47,6 +47,8 @@ const minGapMs = 50
 const defaultBusyShare = 10
 /** At alert pace, a bulk source's polls and their judgements take at most a fiftieth of the time. */
 const bulkShare = 50
+/** A poll that costs this many times as much as the one before it has had a change to process. */
+const changeCostFactor = 2
 /** Polls that `refresh` requests start at least this far apart, regardless of the number of callers. */
 const minRefreshGapMs = 1_000
 /** How long `stop` waits for the source to close, for example to write the positions file. */
@@ -119,6 +121,10 @@ export class Runner<Fact> {
   #dueAt = 0
   #isPolling = false
   #isTriggered = false
+  /** Whether a trigger has caused the poll that is running or due. */
+  #followsChange = false
+  /** Set if the next poll was moved forward: `from` the time that its cost allows, to start `at` an earlier one. */
+  #move: { readonly at: number; readonly from: number } | undefined
   #stopped = true
   /** The last poll that was started for `refresh`. `#nextRefresh` is the upcoming poll that callers are waiting for. */
   #lastRefresh: SharedPoll | undefined
@@ -138,7 +144,8 @@ export class Runner<Fact> {
 
   trigger(): void {
     if (this.#isPolling) this.#isTriggered = true
-    else this.#scheduleNext(this.#startedAt + this.#cooldownMs)
+    else this.#scheduleNext(Math.min(this.#startedAt + this.#cooldownMs, this.#move?.at ?? Infinity))
+    this.#followsChange = true
   }
 
   /**
@@ -271,25 +278,55 @@ export class Runner<Fact> {
   #nextPollAt(judgedMs: number): number {
     const { alertMs, calmMs, deadlineMs, maxAgeMs, busyShare = defaultBusyShare, isBulk } = this.#source.pace
     const busyMs = this.#deps.takeBusyMs()
+    const costMs = busyMs + judgedMs
+    const isAfterChange = this.#followsChange || this.#wasAlert || costMs > changeCostFactor * this.#lastCostMs
+    this.#followsChange = this.#isTriggered
     // One slow poll may be a garbage collection.
-    this.#bulkCostMs = isBulk === true ? Math.min(this.#lastCostMs, busyMs + judgedMs) : 0
-    this.#lastCostMs = busyMs + judgedMs
+    this.#bulkCostMs = isBulk === true ? Math.min(this.#lastCostMs, costMs) : 0
+    this.#lastCostMs = costMs
     // After an expensive poll, the next one must still be able to finish before the fact goes stale.
     this.#cooldownMs = Math.max(minGapMs, Math.min(busyMs * busyShare, maxAgeMs - deadlineMs))
     const cooledDownAt = this.#startedAt + this.#cooldownMs
-    if (this.#isTriggered) return cooledDownAt
+    const countedFrom = this.#takeCountedStart()
+    if (this.#isTriggered) return this.#moveToScrape(countedFrom, cooledDownAt) ?? cooledDownAt
     const beat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
     this.#wasAlert = this.#deps.mode() === 'alert'
     const affordableMs = Math.min(this.#bulkCostMs * bulkShare, calmMs)
     const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
-    // An interval that the cost has set leaves no time for a further poll before a scrape.
-    const isSetByCost = this.#wasAlert && affordableMs > alertMs
     const usual = { lastStartedAt: this.#startedAt, intervalMs, cooledDownAt }
     const beforeScrapeAt = this.#deps.beforeScrapes?.next(usual, performance.now())
-    if (beforeScrapeAt !== undefined && !isSetByCost) return beforeScrapeAt
+    // An interval that the cost has set leaves no time for a further poll before a scrape, so a poll moves there.
+    if (this.#wasAlert && affordableMs > alertMs) {
+      const from = countedFrom + Math.max(intervalMs, this.#cooldownMs)
+      const latestAt = Math.max(this.#startedAt + calmMs, cooledDownAt)
+      this.#move = { at: Math.min(this.#moveToScrape(countedFrom, from) ?? from, latestAt), from }
+      return this.#move.at
+    }
+    const movedAt = isAfterChange ? this.#moveToScrape(countedFrom, cooledDownAt) : undefined
+    const scrapeAt = movedAt ?? beforeScrapeAt
+    if (scrapeAt !== undefined) return scrapeAt
     if (this.#wasAlert) return Math.max(this.#startedAt + intervalMs, cooledDownAt)
     const dueAt = this.#startedAt + calmMs
     const beats = Math.floor((dueAt + timerSlackMs - this.#firstBeatAt) / beat)
     return Math.max(calmMs < beatMs ? dueAt : this.#firstBeatAt + beats * beat, cooledDownAt)
+  }
+
+  /**
+   * The time at which the last poll counts as started. For a moved poll that is the time it was moved from. No further
+   * poll moves before that time, so a frequent scraper cannot raise the load.
+   */
+  #takeCountedStart(): number {
+    const move = this.#move
+    this.#move = undefined
+    const wasMoved = move !== undefined && this.#startedAt >= move.at - timerSlackMs
+    return wasMoved ? Math.max(move.from, this.#startedAt) : this.#startedAt
+  }
+
+  /** Moves the next poll to precede a scrape that would otherwise miss it. undefined if there is no such scrape. */
+  #moveToScrape(earliest: number, from: number): number | undefined {
+    const at = this.#deps.beforeScrapes?.firstAfter(this.#startedAt, earliest, performance.now())
+    if (at === undefined || at >= from) return undefined
+    this.#move = { at, from }
+    return at
   }
 }

@@ -134,14 +134,18 @@ export class PollsBeforeScrapes {
   /** Call as each poll ends. Returns when the next one begins, or undefined if no scrape is expected. */
   next({ lastStartedAt, intervalMs, cooledDownAt }: UsualSchedule, now: number): number | undefined {
     this.#durationsMs = [...this.#durationsMs, now - lastStartedAt].slice(-pollsForLead)
-    const neededMs = (this.#durationsMs.toSorted((a, b) => b - a)[ignoredSlowPolls] ?? 0) + leadMarginMs
-    const leadMs = Math.max(minLeadMs, Math.ceil(neededMs / leadStepMs) * leadStepMs)
-    const earliest = Math.max(lastStartedAt + samePollMs, cooledDownAt, now)
-    const plannedAt = this.#rhythms.nextPollAfter(earliest, leadMs, now)
+    const plannedAt = this.firstAfter(lastStartedAt, cooledDownAt, now)
     if (plannedAt === undefined) return undefined
     // The polls that the verdicts need before then are spread evenly, so that none is still running at that time.
     const polls = Math.max(1, Math.ceil((plannedAt - lastStartedAt - samePollMs) / intervalMs))
     const gapMs = Math.min((plannedAt - lastStartedAt) / polls, intervalMs + driftMs)
     return Math.max(lastStartedAt + gapMs, cooledDownAt)
+  }
+
+  /** The first start of a poll before a scrape that is after `earliest`. Undefined if no scrape is expected. */
+  firstAfter(lastStartedAt: number, earliest: number, now: number): number | undefined {
+    const neededMs = (this.#durationsMs.toSorted((a, b) => b - a)[ignoredSlowPolls] ?? 0) + leadMarginMs
+    const leadMs = Math.max(minLeadMs, Math.ceil(neededMs / leadStepMs) * leadStepMs)
+    return this.#rhythms.nextPollAfter(Math.max(lastStartedAt + samePollMs, earliest, now), leadMs, now)
   }
 }

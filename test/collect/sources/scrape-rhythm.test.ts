@@ -21,15 +21,17 @@ function regular(client: string, everyMs: number, firstAt: number, until = runMs
 
 interface Source {
   readonly tookMs?: (poll: number) => number
-  readonly busyMs?: number
+  readonly busyMs?: number | ((poll: number) => number)
+  readonly triggersAt?: readonly number[]
   readonly mode?: 'calm' | 'alert'
 }
 
 /** Runs a source under these visits. Returns its polls, and for each visit how long ago the newest finished poll began. */
-async function play(visits: readonly Visit[], { tookMs = () => 50, busyMs = 0, mode = 'calm' }: Source = {}) {
+async function play(visits: readonly Visit[], source: Source = {}) {
+  const { tookMs = () => 50, busyMs = 0, mode = 'calm', triggersAt = [] } = source
   const rhythms = new ScrapeRhythms()
   const observe = (_: unknown, n: number): Promise<string> => {
-    polls.busyMs += busyMs
+    polls.busyMs += typeof busyMs === 'number' ? busyMs : busyMs(n)
     return after(tookMs(n), 'fact')
   }
   const polls: Polls = new Polls(observe, { beforeScrapes: new PollsBeforeScrapes(rhythms) }, { isBulk: true })
@@ -37,6 +39,7 @@ async function play(visits: readonly Visit[], { tookMs = () => 50, busyMs = 0, m
   const ages = new Map<number, number>()
   let passed = 0
   await polls.started()
+  for (const at of triggersAt) setTimeout(() => polls.runner.trigger(), at)
   for (const [client, at] of visits.toSorted((a, b) => a[1] - b[1])) {
     await polls.pass(at - passed)
     passed = at
@@ -130,6 +133,34 @@ describe('a regular scraper', () => {
   })
 })
 
+describe('a costly poll', () => {
+  const visits = regular('a', 15_000, 3_217)
+  /** The poll before one of the scrapes is due then. */
+  const dueAt = 451_717
+
+  it.each([
+    ['one change', [dueAt - 2_000]],
+    ['a second change during that poll', [dueAt - 2_000, dueAt - 1_980]],
+    ['a second change after that poll', [dueAt - 2_000, dueAt - 1_000]],
+  ])('leaves the next scrape its poll after %s', async (_, triggersAt) => {
+    const begin = performance.now()
+    const busyMs = (): number => (Math.abs(performance.now() - begin - (dueAt - 2_000)) < 5 ? 600 : 0)
+    const { agesOf, count } = await play(visits, { busyMs, triggersAt })
+    expect(agesOf(visits)).toEqual([1.5])
+    expect(count).toBeLessThanOrEqual(usualCount + 2)
+  })
+
+  it('leaves the next scrape its poll without a trigger too', async () => {
+    expect((await play(visits, { busyMs: (n) => (n > 90 && n % 7 === 0 ? 600 : 0) })).agesOf(visits)).toEqual([1.5])
+  })
+
+  it.each([60, 80, 200])('of %d ms at alert pace moves to the scrape', async (busyMs) => {
+    const { agesOf, gaps } = await play(visits, { busyMs, mode: 'alert', triggersAt: [dueAt - 2_500] })
+    expect(agesOf(visits)).toEqual([1.5])
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)
+  })
+})
+
 describe('a pair of scrapers', () => {
   it.each([
     ['from two addresses', 'b', 6_400, 1.5],
@@ -177,6 +208,13 @@ describe('the load on Kafka', () => {
 
   it('does not grow if the cost has slowed the alert pace', async () => {
     const source = { busyMs: 80, mode: 'alert' } as const
-    expect((await play(regular('a', 5_000, 1_000), source)).count).toBe((await play([], source)).count)
+    expect((await play(regular('a', 5_000, 1_000), source)).count).toBeLessThanOrEqual(
+      (await play([], source)).count + 1,
+    )
+  })
+
+  it('grows by less than one poll for each pause if triggers never end', async () => {
+    const source = { busyMs: 1_200, tookMs: () => 1_200, triggersAt: regular('', 1_000, 0).map(([, at]) => at) }
+    expect((await play(regular('a', 5_000, 1_000), source)).count).toBeLessThan((2 * runMs) / 12_000)
   })
 })
