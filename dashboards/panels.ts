@@ -201,6 +201,9 @@ export function list(tile: Tile & Rows) {
     ),
   )
   for (const [, { title, width, wraps, unit, decimals, texts, colours }] of shown) {
+    const isColoured = (texts ?? colours) !== undefined
+    // Grafana reads `wrapText` from the cell options or from the field's own options, depending on its version.
+    const cellOptions = { type: isColoured ? 'color-text' : 'auto', ...(wraps && { wrapText: true }) }
     panel.overrideByName(title, [
       { id: 'noValue', value: '-' },
       ...(width === undefined ? [] : [{ id: 'custom.width', value: width }]),
@@ -209,7 +212,7 @@ export function list(tile: Tile & Rows) {
       ...(decimals === undefined ? [] : [{ id: 'decimals', value: decimals }]),
       ...(texts === undefined ? [] : [{ id: 'mappings', value: mappings(texts) }]),
       ...(colours === undefined ? [] : [{ id: 'thresholds', value: thresholds(colours).build() }]),
-      ...((texts ?? colours) ? [{ id: 'custom.cellOptions', value: { type: 'color-text' } }] : []),
+      ...(isColoured || wraps ? [{ id: 'custom.cellOptions', value: cellOptions }] : []),
     ])
   }
   // The cluster columns are narrow, to leave room for the others.
