@@ -183,8 +183,7 @@ export function electionEntries(state: State, logged: LoggedState): readonly Ent
   if (!logged.hasChanged('controllers', key)) return entries
   if (differs === 'agreed') return [...entries, entry('controllers_agree', {})]
   const { byBrokers: brokers, inZookeeper: zookeeper } = differs
-  const remedy =
-    'if this persists for a minute, delete the /controller znode so that the brokers elect a new controller'
+  const remedy = 'if this persists for a minute, follow the steps on the status page'
   const fields = zookeeper < 0 ? { brokers, zookeeper } : { brokers, zookeeper, remedy }
   return [...entries, entry('controllers_differ', fields)]
 }

@@ -26,7 +26,7 @@ export function canarySetupText(setup: CanarySetup, tools: KafkaTools, service: 
   const { problem, topic } = setup
   const reason = setup.reason ? ` (${truncate(setup.reason, 100)})` : ''
   const finding = (why: string, advice: string): Wording => ({
-    text: `The canary cannot verify writes: ${why}. This is not an outage.`,
+    text: `The canary cannot verify writes: ${why}.`,
     advice,
   })
   switch (problem) {
@@ -84,7 +84,7 @@ export function uncoveredTexts(all: readonly Uncovered[], tools: KafkaTools): re
       const advice =
         partition === undefined
           ? partitionAdvice(first)
-          : `Once broker ${broker} is healthy and in sync, wait for Kafka's leader rebalance, or run: ${code(`${tools.command('kafka-leader-election.sh')} --election-type preferred --topic ${topic} --partition ${partition}`)}.`
+          : `Once broker ${broker} is healthy and in sync, run: ${code(`${tools.command('kafka-leader-election.sh')} --election-type preferred --topic ${topic} --partition ${partition}`)}.`
       return { text: uncoveredText(group.map((each) => each.broker)), advice }
     }),
   )

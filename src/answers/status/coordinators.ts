@@ -39,7 +39,7 @@ function stalledGroups(cause: StalledGroup['cause'], groups: readonly StalledGro
 }
 
 export function stalledTransactionsText({ stalled, all }: ShownFault<'transactions_stalled'>['detail']): Wording {
-  const share = stalled === all ? 'Transactions' : `About ${Math.ceil((stalled / all) * 100)} % of all transactions`
+  const share = stalled === all ? 'Transactions' : 'Some transactions'
   return { text: `${share} are stalled: ${stalled} of ${all} partitions of __transaction_state cannot be written.` }
 }
 
@@ -47,8 +47,8 @@ export function slowLoadTexts(faults: readonly ShownFault<'coordinator_loading'>
   return [...groupBy(faults, ({ detail }) => detail)].map(([kind, loads]) => {
     const where = brokers(loads.flatMap((load) => load.brokers))
     if (kind === 'share') {
-      const text = `The share coordinator on ${where} does not respond, and is probably still loading: its share groups wait.`
-      return { text, advice: keepRunning }
+      const text = `The share coordinator on ${where} does not respond: its share groups wait.`
+      return { text, advice: `It may still be loading. ${keepRunning}` }
     }
     const clients = kind === 'group' ? 'consumer groups' : 'transactional producers'
     return { text: `The ${kind} coordinator on ${where} is still loading: its ${clients} wait.`, advice: keepRunning }

@@ -53,7 +53,7 @@ function placeText(events: readonly Truncation[]): string {
 }
 
 const uncleanElectionAdvice =
-  'If the election was not intended, set unclean.leader.election.enable=false. Records that are known to be lost are reported separately.'
+  'If the election was not intended, check unclean.leader.election.enable. Records that are known to be lost are reported separately.'
 
 export function uncleanElectionText(events: readonly UncleanElection[]): Wording {
   const topics = [...groupBy(events, ({ topic }) => topic)].map(

@@ -235,7 +235,7 @@ export function crashLoopText(
 ): Wording {
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
   const why = cannotStart(state, broker) ? failureCause(state, { kind: 'broker', id: String(broker) }) : undefined
-  const clause = `broker ${broker} has failed ${failures} times in ${span}, and ${why === undefined ? 'may fail again' : `cannot start (${why})`}.`
+  const clause = `broker ${broker} has failed ${failures} times in ${span}${why === undefined ? '' : `, and cannot start (${why})`}.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
   const search = `Look for the cause in the logs of broker ${broker} and its host${hint}.`

@@ -204,6 +204,6 @@ export function metadataDisputedText({ detail, brokers: outdated }: ShownFault<'
   const suspects = outdated.length === 0 ? 'the brokers' : brokers(outdated)
   return {
     text: `Brokers disagree with each other or with ZooKeeper on ${list(detail.map((fact) => disputedFacts[fact]))}.`,
-    advice: `The controller's updates may not reach ${suspects}: check the logs of the controller and of ${suspects}.`,
+    advice: `Check the logs of the controller and of ${suspects}.`,
   }
 }

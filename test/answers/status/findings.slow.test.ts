@@ -786,7 +786,7 @@ describe('what explains the verdict', () => {
       .receives('liveness', liveness({ 1: up(), 2: down() }))
       .repeatsMetadata()
     expect(statusIn(store).findings.map(({ text }) => text)).toContain(
-      'About 50 % of all transactions are stalled: 1 of 2 partitions of __transaction_state cannot be written.',
+      'Some transactions are stalled: 1 of 2 partitions of __transaction_state cannot be written.',
     )
   })
 

@@ -29,7 +29,7 @@ const effects: Readonly<Record<Fault, string>> = {
   leaderless: 'no reads or writes',
   unreachable_leader: 'no reads or writes from here',
   under_min_isr: 'writes with acks=all are rejected',
-  stalled: 'writes with acks=all time out',
+  stalled: 'writes with acks=all do not complete',
   under_replicated: 'less redundancy',
 }
 
