@@ -61,6 +61,7 @@ const verdictTexts: Readonly<Record<Verdict, Texts[string]>> = {
   writes_rejected: ['WRITES REJECTED', 'red'],
   partly_down: ['PARTLY DOWN', 'red'],
   no_broker_responds: ['NO BROKER RESPONDS', 'red'],
+  no_topic_writable: ['NO TOPIC WRITABLE', 'red'],
 }
 /** By the value of `kafka_ha_verdict`. */
 export const serves: Texts = Object.fromEntries(allVerdicts.map((name, value) => [value, verdictTexts[name]]))
@@ -104,7 +105,7 @@ function serving(): AnyPanel {
       height: 4,
       title: 'Is Kafka serving?',
       description:
-        'The worst verdict of the selected exporters, as on their status pages. Partly down: some partitions are unavailable. Records lost: within the last hour. Writes not checked: the metadata is healthy, but a stall would go unnoticed. Not known: no exporter responds, or it lacks the facts.',
+        'The worst verdict of the selected exporters, as on their status pages. Partly down: some partitions are unavailable. No topic writable: in addition, no other partition takes writes with acks=all. Records lost: within the last hour. Writes not checked: the metadata is healthy, but a stall would go unnoticed. Not known: no exporter responds, or it lacks the facts.',
       emptyText: 'NOT KNOWN',
       queries: [[verdictNow, '']],
     },

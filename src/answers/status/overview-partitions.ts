@@ -19,7 +19,7 @@ import {
   type UnwritableCause,
   type UnwritableShare,
 } from '../../engine/questions/partitions/affected.ts'
-import { countAvailableUnderMinIsr } from '../../engine/questions/partitions/counts.ts'
+import { countClientPartitions } from '../../engine/questions/partitions/extent.ts'
 import type { PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import { electionText } from './election-loss.ts'
 import { clientEffectOf } from './partitions.ts'
@@ -34,8 +34,10 @@ export interface AffectedPartitions {
   readonly unwritable: number | undefined
   /** Adds up to `unwritable`. The worst cause comes first, and each partition counts once. */
   readonly unwritableBy: readonly UnwritableShare[]
-  /** Under min ISR, and not unavailable as well. undefined: unknown. */
-  readonly availableUnderMinIsr: number | undefined
+  /** The part of `unwritable` that belongs to internal topics. */
+  readonly unwritableInternal: number
+  /** All partitions but the canary's. undefined: unknown. */
+  readonly whole: number | undefined
 }
 
 export interface AffectedTopic {
@@ -75,16 +77,19 @@ const maxRowsForPlacements = 100
 export function affectedPartitions(state: State): AffectedPartitions {
   const { health } = state.judgement
   const found = partitionFaults(state)
-  const availableUnderMinIsr = countAvailableUnderMinIsr(state)
+  const whole = countClientPartitions(state)
   if (health === undefined || found === undefined)
-    return { listed: [], omitted: [], unwritable: undefined, unwritableBy: [], availableUnderMinIsr }
+    return { listed: [], omitted: [], unwritable: undefined, unwritableBy: [], unwritableInternal: 0, whole }
   const context = { state, health, faultAt: found.faultAt, lossOf: electionText(state) }
   return {
     listed: found.entries.slice(0, maxListed).map((entry) => describe(entry, context)),
     omitted: totalsByFault(found.entries.slice(maxListed)),
     unwritable: countUnwritable(state),
     unwritableBy: unwritableCauses(state),
-    availableUnderMinIsr,
+    unwritableInternal: found.entries
+      .filter(({ topic, fault }) => topic.internal && fault !== 'under_replicated')
+      .reduce((sum, { count }) => sum + count, 0),
+    whole,
   }
 }
 

@@ -17,7 +17,7 @@ export interface PartitionSubject {
 
 /**
  * Names the matching partitions as the subject of a sentence: `partition orders-2`, `3 partitions of orders` or `14
- * partitions of 3 topics`. `withTotal` gives `3 of 6 partitions of orders` for a single topic.
+ * partitions of 3 topics`. `withTotal` adds how many partitions those topics have: `3 of 6 partitions of orders`.
  */
 export function subjectOf(
   { layout }: Pick<PartitionHealth, 'layout'>,
@@ -25,6 +25,7 @@ export function subjectOf(
   { withTotal = false } = {},
 ): PartitionSubject {
   let topics = 0
+  let total = 0
   let lastTopic: number | undefined
   let number = 0
   let first = -1
@@ -33,19 +34,17 @@ export function subjectOf(
     if (first < 0) first = row
     number++
     // The partitions of a topic are adjacent rows.
-    if (layout.topicOf[row] !== lastTopic) topics++
+    if (layout.topicOf[row] === lastTopic) continue
     lastTopic = layout.topicOf[row]
+    topics++
+    total += layout.topics[lastTopic ?? -1]?.count ?? 0
   }
-  const { name = '', count: total = 0 } = layout.topics[layout.topicOf[first] ?? -1] ?? {}
+  const name = layout.topics[layout.topicOf[first] ?? -1]?.name ?? ''
   if (number === 1) return { text: `partition ${name}-${layout.partition[first] ?? 0}`, count: 1 }
-  if (withTotal && topics === 1) {
-    const whole = total === 2 ? 'both' : `all ${total}`
-    return { text: `${number === total ? whole : `${number} of ${total}`} partitions of ${name}`, count: number }
-  }
-  return {
-    text: `${count(number, 'partition')} of ${topics === 1 ? name : `${topics} topics`}`,
-    count: number,
-  }
+  const owner = topics === 1 ? name : `${topics} topics`
+  if (!withTotal) return { text: `${count(number, 'partition')} of ${owner}`, count: number }
+  const whole = total === 2 ? 'both' : `all ${total}`
+  return { text: `${number === total ? whole : `${number} of ${total}`} partitions of ${owner}`, count: number }
 }
 
 /** `2 partitions of orders and 33 internal partitions`: one sum would hide the users' topic. */

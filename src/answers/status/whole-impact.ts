@@ -3,6 +3,8 @@
  * findings that it covers keep only their `rest`.
  */
 import { canaryRows } from '../../engine/questions/canary/results.ts'
+import { unwritableCauses, type UnwritableCause } from '../../engine/questions/partitions/affected.ts'
+import { hasSeveralTopics, isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
 import { runningLeaders } from '../../engine/questions/what-if/pending-failover.ts'
 import type { State } from '../../engine/store.ts'
 import { affectedRows } from '../../engine/tracking/faults/faults.ts'
@@ -101,10 +103,29 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   const [subject, has, takes] = count === 1 ? [capitalize(text), 'has', 'takes'] : [capitalize(text), 'have', 'take']
   const stalls = isInternal ? ', which stalls consumer groups.' : '; consumer groups are stalled too.'
   const end = stalledGroups.some(({ cause }) => cause === 'unwritable') ? stalls : '.'
+  if (isNoTopicWritable(state) && hasSeveralTopics(state)) return `${noTopicClause(state)}${end}`
   if (areAll('leaderless')) return `${subject} ${has} no leader${end}`
   if (areAll('leaderless', 'unreachable_leader')) return `${subject} ${has} no reachable leader${end}`
   if (areAll('under_min_isr')) return `Writes with acks=all are rejected by ${text} (under min ISR)${end}`
   if (areAll('writes_stalled', 'unreachable_isr')) return `Writes with acks=all to ${text} are stalled${end}`
   const reads = areAll('under_min_isr', 'writes_stalled', 'unreachable_isr') ? '' : ', and some cannot be read'
   return `${subject} ${takes} no writes with acks=all${reads}${end}`
+}
+
+/** Counts internal partitions too, so its figures are those of the page's tiles. */
+function noTopicClause(state: State): string {
+  const shares = unwritableCauses(state)
+  const countOf = (...causes: UnwritableCause[]): number =>
+    shares.reduce((sum, { cause, partitions }) => sum + (causes.includes(cause) ? partitions : 0), 0)
+  const all = countOf(...shares.map(({ cause }) => cause))
+  const unreadable = countOf('leaderless', 'unreachable_leader')
+  if (unreadable === all) {
+    const leader = countOf('leaderless') === all ? 'leader' : 'reachable leader'
+    return `No topic takes writes or reads: all ${all} partitions have no ${leader}`
+  }
+  const claim = 'No topic takes writes with acks=all'
+  if (unreadable > 0) return `${claim}, and ${unreadable} of ${all} partitions cannot be read`
+  const rejecting = countOf('under_min_isr')
+  if (rejecting === 0) return `${claim}: all ${all} partitions are stalled`
+  return `${claim}: all ${all} partitions are ${rejecting === all ? '' : 'stalled or '}under min ISR`
 }

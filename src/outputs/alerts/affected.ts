@@ -7,6 +7,7 @@ import { marginSuffix } from '../../answers/status/margin-text.ts'
 import { affectedRows, faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
 import { canaryRows } from '../../engine/questions/canary/results.ts'
+import { hasSeveralTopics, isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
 
 const maxNamed = 3
 const notKnown = 'not known whether all clients are served'
@@ -63,9 +64,11 @@ function unavailableText(state: State, findings: readonly TypedFinding[]): strin
   const closed = shownFaults(state, ['no_new_connections']).flatMap((fault) => fault.brokers)
   // Such a broker still serves its last metadata, in which it leads partitions.
   const dropped = shownFaults(state, ['broker_unregistered']).flatMap((fault) => fault.brokers)
+  const isTotal = offline.size + unwritable.size > 0 && isNoTopicWritable(state) && hasSeveralTopics(state)
   const clients = [
+    ...(isTotal ? ['all acks=all producers (no topic takes writes)'] : []),
     ...named('producers and consumers of', all),
-    ...named('acks=all producers of', producers),
+    ...(isTotal ? [] : named('acks=all producers of', producers)),
     ...(unreadable > 0 && (producers?.length ?? 0) > 0 ? ['consumers of the blocked records'] : []),
     ...named(groups.length === 1 ? 'consumer group' : 'consumer groups', groups),
     ...others.map(([, users]) => users),

@@ -23,7 +23,7 @@ function afterTheCrash(orders: number, testReplicas: readonly number[], tests = 
 describe('the headline of several outages', () => {
   it('goes to 18 partitions that reject writes, not to a topic with one replica', () => {
     const { summary, findings, broken } = afterTheCrash(18, [3])
-    expect(summary).toMatch(/^19 partitions of 2 topics take no writes/)
+    expect(summary).toMatch(/^No topic takes writes with acks=all, and 1 of 19 partitions cannot be read/)
     expect(findings[0]?.runbook).toBe('KafkaPartitionsUnderMinIsr')
     expect(findings[1]?.text).toBe('Partition test-0 has no leader.')
     expect(broken.map(({ topic }) => topic)).toEqual(['orders', 'test'])
@@ -31,13 +31,13 @@ describe('the headline of several outages', () => {
 
   it('stays with a replicated partition that is offline, and counts the larger outage', () => {
     const { summary, findings } = afterTheCrash(18, [3, 1])
-    expect(summary).toMatch(/^19 partitions of 2 topics take no writes/)
+    expect(summary).toMatch(/^No topic takes writes with acks=all, and 1 of 19 partitions cannot be read/)
     expect(findings[0]?.runbook).toBe('KafkaPartitionsLeaderless')
   })
 
   it('stays with the offline partitions if they are more', () => {
     expect(afterTheCrash(2, [3], 5).findings[0]).toMatchObject({
-      text: '7 partitions of 2 topics take no writes with acks=all, and some cannot be read. Broker 3 does not answer.',
+      text: 'No topic takes writes with acks=all, and 5 of 7 partitions cannot be read. Broker 3 does not answer.',
       runbook: 'KafkaPartitionsLeaderless',
     })
   })

@@ -1,4 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { findingsOf } from '../../../src/answers/status/findings.ts'
+import { statusFindings } from '../../../src/answers/status/status.ts'
+import { verdictOf } from '../../../src/answers/status/verdict.ts'
+import type { State } from '../../../src/engine/store.ts'
+import { writeStates } from '../../../src/engine/subjects/partitions/health.ts'
+import { affectedText } from '../../../src/outputs/alerts/affected.ts'
 import { dead, ensemble, follows, leads, notServing } from '../../../testbed/scenes/coordinators.ts'
 import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
 import { all, onlyAnswering, rf3, running, statusIn } from '../../support/outages.ts'
@@ -6,6 +12,42 @@ import { all, onlyAnswering, rf3, running, statusIn } from '../../support/outage
 const spread = [rf3(1), rf3(2), rf3(3)]
 const healthy = () => running(spread, { minIsr: 2 }).receives('zookeeper', ensemble(follows(), follows(), leads(2)))
 const without1 = [rf3(2, [2, 3]), rf3(2, [2, 3]), rf3(3, [2, 3])]
+
+describe('"no topic"', () => {
+  const twoKilled = () => new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
+  const said = (state: State) => [
+    statusFindings(state, { version: '', changes: [] })[0]?.text.startsWith('No topic takes writes'),
+    affectedText(state, findingsOf(state)).includes('no topic takes writes'),
+    verdictOf(state),
+  ]
+  const withJudgement = (state: State, changes: Partial<State['judgement']>): State => ({
+    ...state,
+    judgement: { ...state.judgement, ...changes },
+  })
+
+  it('is in the first line, the alerts and the verdict', () => {
+    expect(said(twoKilled().store.state)).toEqual([true, true, 'no_topic_writable'])
+  })
+
+  it('is not said if ACLs hide a topic', () => {
+    expect(said(withJudgement(twoKilled().store.state, { hidesTopics: true }))).toEqual([false, false, 'partly_down'])
+  })
+
+  it.each(['ok', 'unknown', 'never'] as const)('is not said if the writes of one partition are %s', (name) => {
+    const { state } = twoKilled().store
+    const { health } = state.judgement
+    if (health === undefined) throw new Error('the partitions are not judged')
+    const writes = health.writes.with(0, writeStates[name])
+    const unwritableSince = name === 'ok' ? health.unwritableSince.with(0, Number.NaN) : health.unwritableSince
+    const changed = withJudgement(state, { health: { ...health, writes, unwritableSince } })
+    expect(said(changed)).toEqual([false, false, 'partly_down'])
+  })
+
+  it('is not said if a dead broker has no replica of some partitions', () => {
+    const { state } = new SimulatedCluster({ brokers: 6 }).run(4).kill(2).run(4).store
+    expect(said(state)).toEqual([false, false, 'partly_down'])
+  })
+})
 
 describe('the headline', () => {
   it('has all partitions, the lost quorum and every server after the loss of two nodes', () => {
@@ -18,7 +60,7 @@ describe('the headline', () => {
   it('has the same with KRaft', () => {
     const { store } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(14).killControllers(2).kill(3).run(14)
     expect(statusIn(store).summary).toMatchInlineSnapshot(
-      `"48 partitions of 5 topics take no writes with acks=all, and some cannot be read; consumer groups are stalled too. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
+      `"No topic takes writes with acks=all, and 65 of 98 partitions cannot be read; consumer groups are stalled too. Brokers 2 and 3 and controllers 1001 and 1002 do not answer, so Kafka's controllers have no quorum."`,
     )
   })
 

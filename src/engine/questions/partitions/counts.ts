@@ -1,6 +1,6 @@
 /** How many partitions are in each state. A count that is not known is undefined. The keys are those of the public JSON. */
 import type { Situation } from '../../situation.ts'
-import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
+import { ifKnown } from '../../subjects/partitions/health.ts'
 import { lostQuorum } from '../quorum/proof.ts'
 
 export interface PartitionCounts {
@@ -30,16 +30,6 @@ export function partitionCounts({ view, judgement }: Situation): PartitionCounts
     underMinIsr: judgement.replication?.underMinIsr,
     underReplicated: judgement.underReplicated,
   }
-}
-
-/**
- * The partitions under min ISR that are not unavailable as well. Sentences and lists give each partition its worst
- * state only, so this is their number.
- */
-export function countAvailableUnderMinIsr({ judgement: { health, replication } }: Situation): number | undefined {
-  const all = replication?.underMinIsr
-  if (all === undefined || all === 0) return all
-  return health && ifKnown(health.state.filter((state) => state === states.underMinIsr).length, health)
 }
 
 /**

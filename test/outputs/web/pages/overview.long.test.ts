@@ -100,8 +100,8 @@ describe('the figures', () => {
   it('of a healthy cluster', async () => {
     const html = await get(played(pageScenes.calm, { brokers: 3 }))
     expect(counts(html)).toEqual({
-      'partitions unavailable': '0',
-      'unwritable (acks=all)': '0',
+      unavailable: '0',
+      'partitions unwritable (acks=all)': '0',
       'under min ISR': '0',
       'under-replicated': '0',
       'groups blocked': '0',
@@ -147,7 +147,8 @@ describe('the figures', () => {
     const html = await get(deps)
     const rejecting = String(underMinIsr - unavailable)
     expect(unavailable).toBeGreaterThan(0)
-    expect(counts(html)['more under min ISR']).toBe(rejecting)
+    expect(counts(html)['under min ISR']).toBe(`${underMinIsr} of 98`)
+    expect(cardOf(html, 'counts')).toContain(`${unavailable} without a leader + ${rejecting} under min ISR = `)
     const sentence = deps.status().findings[1]?.text ?? ''
     const [, ofUsers, internal] = /rejected by (\d+) partitions .* and (\d+) internal/.exec(sentence) ?? []
     expect(String(Number(ofUsers) + Number(internal))).toBe(rejecting)
@@ -157,13 +158,18 @@ describe('the figures', () => {
   it('show how the unwritable partitions add up', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(cardOf(html, 'counts')).toContain(
-      'Not writable: 33 with an unreachable leader, 65 more with a failed broker still in the ISR.',
+      'Not writable: 33 with an unreachable leader + 65 with a failed broker still in the ISR = 98. By topic: 48 in your topics + 50 in internal topics.',
     )
   })
 
   it('count every partition as not writable while a dead broker is still in its ISR', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
-    expect(counts(html)).toMatchObject({ 'unwritable (acks=all)': '98', 'brokers answer': '2 of 3' })
+    expect(counts(html)).toMatchObject({
+      'partitions unwritable (acks=all)': '98 of 98',
+      unavailable: '33 of 98',
+      'under min ISR': 'not current',
+      'brokers answer': '2 of 3',
+    })
   })
 })
 
@@ -309,7 +315,7 @@ it('escapes all external text, and replaces invisible and bidirectional characte
 
 it('stays under 200 kB with 100 brokers and 100,000 partitions, a third of them offline', async () => {
   const html = await get(hugeOutage(2_000).deps)
-  expect(counts(html)['partitions unavailable']).toMatch(/^33,\d{3}$/)
+  expect(counts(html)['unavailable']).toMatch(/^33,\d{3} of 100,\d{3}$/)
   expect(Buffer.byteLength(html)).toBeLessThan(200_000)
 })
 

@@ -8,8 +8,11 @@ import { foldOut, thousands } from './parts.ts'
 
 export interface Tallies extends Pick<
   AffectedPartitions,
-  'listed' | 'unwritable' | 'unwritableBy' | 'availableUnderMinIsr'
+  'unwritable' | 'unwritableBy' | 'unwritableInternal' | 'whole'
 > {
+  readonly isMetadataCurrent: boolean | undefined
+  /** How many consumer groups are known. */
+  readonly groups: number | undefined
   readonly brokers: BrokerTally
   /** How many more brokers may fail. */
   readonly tolerated: number | undefined
@@ -21,30 +24,42 @@ export interface Count {
   readonly label: string
   /** undefined: unknown. */
   readonly value: string | undefined
+  /** The number that `value` is a part of. */
+  readonly whole?: number | undefined
+  /** Replaces the word "unknown". */
+  readonly whyUnknown?: string
   /** Absent for a figure that needs no attention. */
   readonly level?: Level | undefined
 }
 
 export function countsCard(status: Status, tallies: Tallies): Html {
-  const { unwritable, unwritableBy, availableUnderMinIsr, brokers, tolerated } = tallies
-  const { partitions } = status
   const counts = [
-    faultCount(`partition${partitions.unavailable === 1 ? '' : 's'} unavailable`, partitions.unavailable, 'critical'),
-    faultCount(`${partitions.unavailable ? 'more ' : ''}under min ISR`, availableUnderMinIsr, 'critical'),
-    faultCount('unwritable (acks=all)', unwritable, 'critical'),
-    faultCount('under-replicated', partitions.underReplicated, 'warning'),
-    groupCount(status),
-    brokerCount(brokers, tolerated),
+    ...partitionCounts(status, tallies),
+    groupCount(status, tallies.groups),
+    brokerCount(tallies.brokers, tallies.tolerated),
     quorumCount(decidingQuorum(status)),
-    toleratedCount(tolerated),
+    toleratedCount(tallies.tolerated),
   ]
-  const lacksTile = unwritableBy.some(({ cause }) => cause === 'stalled' || cause === 'failed_replica')
-  const causes = lacksTile && markup`<p class="quiet">Not writable: ${causesText(unwritableBy)}.</p>`
-  // The headline counts only users' topics if any is affected.
-  const outages = tallies.listed.filter(({ fault }) => fault !== 'under_replicated')
-  const isMixed = new Set(outages.map(({ isInternal }) => isInternal)).size > 1
-  const scope = isMixed && markup`<p class="quiet">These counts include internal topics.</p>`
-  return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${scope}${causes}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
+  const sum = unwritableText(tallies)
+  return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${sum !== '' && markup`<p class="quiet">${sum}</p>`}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
+}
+
+/** The counts overlap, so each shows the whole as soon as any partition is affected. */
+function partitionCounts({ partitions }: Status, { unwritable, whole, isMetadataCurrent }: Tallies): readonly Count[] {
+  const { unavailable, underMinIsr, underReplicated } = partitions
+  const shownWhole = [unwritable, unavailable, underMinIsr, underReplicated].some(Boolean) ? whole : undefined
+  // While Kafka keeps a dead broker in its ISRs, a 0 from those ISRs would be false good news.
+  const ofIsrs = (label: string, number: number | undefined, level: Level, of: number | undefined): Count =>
+    number === 0 && isMetadataCurrent === false
+      ? { label, value: undefined, whyUnknown: 'not current' }
+      : faultCount(label, number, level, of)
+  return [
+    faultCount('partitions unwritable (acks=all)', unwritable, 'critical', shownWhole),
+    faultCount('unavailable', unavailable, 'critical', shownWhole),
+    ofIsrs('under min ISR', underMinIsr, 'critical', shownWhole),
+    // Only this count includes the canary's partitions.
+    ofIsrs('under-replicated', underReplicated, 'warning', shownWhole && partitions.total),
+  ]
 }
 
 const causeTexts: Readonly<Record<UnwritableCause, string>> = {
@@ -55,34 +70,39 @@ const causeTexts: Readonly<Record<UnwritableCause, string>> = {
   failed_replica: 'with a failed broker still in the ISR',
 }
 
-/** Shows how the unwritable partitions add up, if the tiles do not. */
-function causesText(causes: Tallies['unwritableBy']): string {
-  return causes
-    .map(({ cause, partitions }, index) => `${thousands(partitions)}${index > 0 ? ' more' : ''} ${causeTexts[cause]}`)
-    .join(', ')
+/** Splits the unwritable partitions by cause, and by topic, because a headline may leave out the internal ones. */
+function unwritableText({ unwritable = 0, unwritableBy, unwritableInternal: internal }: Tallies): string {
+  if (unwritable === 0) return ''
+  const causes = unwritableBy.map(({ cause, partitions }) => `${thousands(partitions)} ${causeTexts[cause]}`)
+  const byCause = `Not writable: ${causes.join(' + ')}${causes.length > 1 ? ` = ${thousands(unwritable)}` : ''}.`
+  if (internal === 0 || internal === unwritable) return byCause
+  return `${byCause} By topic: ${thousands(unwritable - internal)} in your topics + ${thousands(internal)} in internal topics.`
 }
 
 /** A longer value, such as `100 of 100`, gets smaller type. */
 const maxShortValue = 7
 
-function countHtml({ label, value, level }: Count): Html {
+function countHtml({ label, value, whole, whyUnknown = 'unknown', level }: Count): Html {
+  const ofWhole = whole !== undefined && markup` <small>of ${thousands(whole)}</small>`
   const shown =
     value === undefined
-      ? markup`<dd class="unknown">unknown</dd>`
-      : markup`<dd class="${level}${value.length > maxShortValue && ' long'}">${value}</dd>`
+      ? markup`<dd class="unknown">${whyUnknown}</dd>`
+      : markup`<dd class="${level}${value.length > maxShortValue && ' long'}">${value}${ofWhole}</dd>`
   return markup`<div><dt>${label}</dt>${shown}</div>`
 }
 
-function faultCount(label: string, number: number | undefined, level: Level): Count {
+function faultCount(label: string, number: number | undefined, level: Level, whole?: number): Count {
   if (number === undefined) return { label, value: undefined }
-  return { label, value: thousands(number), level: number > 0 ? level : undefined }
+  // The whole can come from an older poll than the count.
+  const isPart = whole !== undefined && number <= whole
+  return { label, value: thousands(number), whole: isPart ? whole : undefined, level: number > 0 ? level : undefined }
 }
 
 /** "0 groups blocked" would reassure the reader while a group alerts for another reason. */
-function groupCount({ blockedGroups: blocked, groupAlerts }: Status): Count {
+function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: number | undefined): Count {
   const { firing = 0, worst = [] } = groupAlerts ?? {}
-  if (blocked || firing === 0) return faultCount(`group${blocked === 1 ? '' : 's'} blocked`, blocked, 'critical')
-  return faultCount(`group${firing === 1 ? '' : 's'} alerting`, firing, worst[0]?.severity ?? 'warning')
+  if (blocked || firing === 0) return faultCount('groups blocked', blocked, 'critical', blocked ? groups : undefined)
+  return faultCount('groups alerting', firing, worst[0]?.severity ?? 'warning', groups)
 }
 
 /** Critical if most brokers have failed, or more than the cluster tolerates. */

@@ -41,6 +41,7 @@ const counts = `
 #counts dl > div { display: flex; flex-direction: column-reverse; justify-content: flex-end }
 #counts dt { font-size: .8rem; line-height: 1.2; color: var(--quiet) }
 #counts dd { margin: 0; font-size: 1.55rem; line-height: 2rem; font-weight: 700; font-variant-numeric: tabular-nums }
+#counts dd small { font-size: .65em; line-height: 1; white-space: nowrap }
 #counts dd.unknown { font-size: 1rem; font-weight: 400 }
 #counts dd.long { font-size: 1.05rem }
 @media (min-width: 62rem) { #counts dl { grid-template-columns: repeat(8, minmax(0, 1fr)) } }

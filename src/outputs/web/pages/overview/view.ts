@@ -16,6 +16,8 @@ import {
   type Section,
 } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
+import { judgeGroups } from '../../../../engine/questions/groups/states.ts'
+import { isMetadataCurrent } from '../../../../engine/questions/partitions/counts.ts'
 import { toleratedFailures } from '../../../../engine/questions/what-if/tolerance.ts'
 import type { WebDeps } from '../../contract.ts'
 import { runbookLink, type Links, type View } from '../layout.ts'
@@ -35,10 +37,12 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
   const incidents = deps.incidents()
   const ongoing = incidents.find(({ until }) => until === undefined)
   const tallies: Tallies = {
-    listed: partitions.listed,
     unwritable: partitions.unwritable,
     unwritableBy: partitions.unwritableBy,
-    availableUnderMinIsr: partitions.availableUnderMinIsr,
+    unwritableInternal: partitions.unwritableInternal,
+    whole: partitions.whole,
+    isMetadataCurrent: isMetadataCurrent(state),
+    groups: judgeGroups(state)?.length,
     brokers: brokerTally(nodes),
     tolerated: toleratedFailures(state),
     doubts: status.margin === undefined ? [] : lossDoubtsOf(state),
