@@ -147,7 +147,7 @@ describe('the figures', () => {
     const html = await get(deps)
     const rejecting = String(underMinIsr - unavailable)
     expect(unavailable).toBeGreaterThan(0)
-    expect(counts(html)['under min ISR']).toBe(`${underMinIsr} of 98`)
+    expect(counts(html)['under min ISR']).toBe(`${underMinIsr} of 146`)
     expect(cardOf(html, 'counts')).toContain(`${unavailable} without a leader + ${rejecting} under min ISR = `)
     const sentence = deps.status().findings[1]?.text ?? ''
     const [, ofUsers, internal] = /rejected by (\d+) partitions .* and (\d+) internal/.exec(sentence) ?? []
