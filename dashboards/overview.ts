@@ -105,7 +105,7 @@ function serving(): AnyPanel {
       height: 4,
       title: 'Is Kafka serving?',
       description:
-        'The worst verdict of the selected exporters, as on their status pages. Partly down: some partitions are unavailable. No topic writable: in addition, no other partition takes writes with acks=all. Records lost: within the last hour. Writes not checked: the metadata is healthy, but a stall would go unnoticed. Not known: no exporter responds, or it lacks the facts.',
+        'The worst verdict of the selected exporters, as on their status pages. Partly down: some partitions are unavailable. No topic writable: in addition, none of your topics takes writes with acks=all. Records lost: within the last hour. Writes not checked: the metadata is healthy, but a stall would go unnoticed. Not known: no exporter responds, or it lacks the facts.',
       emptyText: 'NOT KNOWN',
       queries: [[verdictNow, '']],
     },

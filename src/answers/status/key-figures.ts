@@ -1,4 +1,6 @@
 /** The figures that both a cluster's overview and its row in the fleet show, so that the two always agree. */
+import { judgeGroups } from '../../engine/questions/groups/states.ts'
+import type { State } from '../../engine/store.ts'
 import type { NodeOverview } from './overview-nodes.ts'
 import type { QuorumStatus, Status } from './status-json.ts'
 
@@ -20,6 +22,11 @@ export function brokerTally(nodes: readonly NodeOverview[]): BrokerTally {
     planned: silent.filter(({ level }) => level === 'maintenance').length,
     unknown: silent.filter(({ level }) => level === 'unknown').length,
   }
+}
+
+/** undefined if the consumer groups are not known. */
+export function countGroups(state: State): number | undefined {
+  return judgeGroups(state)?.length
 }
 
 export function decidingQuorum({ quorums }: Pick<Status, 'quorums'>): QuorumStatus | undefined {

@@ -19,6 +19,7 @@ import {
   type UnwritableCause,
   type UnwritableShare,
 } from '../../engine/questions/partitions/affected.ts'
+import { isMetadataCurrent } from '../../engine/questions/partitions/counts.ts'
 import { countClientPartitions } from '../../engine/questions/partitions/extent.ts'
 import type { PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import { electionText } from './election-loss.ts'
@@ -38,6 +39,8 @@ export interface AffectedPartitions {
   readonly unwritableInternal: number
   /** All partitions but the canary's. undefined: unknown. */
   readonly whole: number | undefined
+  /** False while Kafka's ISRs do not follow the state of the brokers. */
+  readonly isMetadataCurrent: boolean | undefined
 }
 
 export interface AffectedTopic {
@@ -77,9 +80,9 @@ const maxRowsForPlacements = 100
 export function affectedPartitions(state: State): AffectedPartitions {
   const { health } = state.judgement
   const found = partitionFaults(state)
-  const whole = countClientPartitions(state)
+  const cluster = { whole: countClientPartitions(state), isMetadataCurrent: isMetadataCurrent(state) }
   if (health === undefined || found === undefined)
-    return { listed: [], omitted: [], unwritable: undefined, unwritableBy: [], unwritableInternal: 0, whole }
+    return { listed: [], omitted: [], unwritable: undefined, unwritableBy: [], unwritableInternal: 0, ...cluster }
   const context = { state, health, faultAt: found.faultAt, lossOf: electionText(state) }
   return {
     listed: found.entries.slice(0, maxListed).map((entry) => describe(entry, context)),
@@ -89,7 +92,7 @@ export function affectedPartitions(state: State): AffectedPartitions {
     unwritableInternal: found.entries
       .filter(({ topic, fault }) => topic.internal && fault !== 'under_replicated')
       .reduce((sum, { count }) => sum + count, 0),
-    whole,
+    ...cluster,
   }
 }
 

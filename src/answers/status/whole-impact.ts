@@ -4,7 +4,7 @@
  */
 import { canaryRows } from '../../engine/questions/canary/results.ts'
 import { unwritableCauses, type UnwritableCause } from '../../engine/questions/partitions/affected.ts'
-import { hasSeveralTopics, isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
+import { countClientPartitions, hasSeveralTopics, isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
 import { runningLeaders } from '../../engine/questions/what-if/pending-failover.ts'
 import type { State } from '../../engine/store.ts'
 import { affectedRows } from '../../engine/tracking/faults/faults.ts'
@@ -117,15 +117,18 @@ function noTopicClause(state: State): string {
   const shares = unwritableCauses(state)
   const countOf = (...causes: UnwritableCause[]): number =>
     shares.reduce((sum, { cause, partitions }) => sum + (causes.includes(cause) ? partitions : 0), 0)
-  const all = countOf(...shares.map(({ cause }) => cause))
+  const unwritable = countOf(...shares.map(({ cause }) => cause))
+  const whole = countClientPartitions(state) ?? unwritable
+  const partOf = (number: number): string => `${number === whole ? 'all' : `${number} of`} ${whole} partitions`
+  // Some internal partitions can outlast all others, for example those with a single replica.
+  const noTopic = unwritable === whole ? 'No topic takes writes' : 'No topic of yours takes writes'
   const unreadable = countOf('leaderless', 'unreachable_leader')
-  if (unreadable === all) {
-    const leader = countOf('leaderless') === all ? 'leader' : 'reachable leader'
-    return `No topic takes writes or reads: all ${all} partitions have no ${leader}`
+  if (unreadable === unwritable) {
+    const leader = countOf('leaderless') === unwritable ? 'leader' : 'reachable leader'
+    return `${noTopic} or reads: ${partOf(unreadable)} have no ${leader}`
   }
-  const claim = 'No topic takes writes with acks=all'
-  if (unreadable > 0) return `${claim}, and ${unreadable} of ${all} partitions cannot be read`
+  if (unreadable > 0) return `${noTopic} with acks=all, and ${partOf(unreadable)} cannot be read`
   const rejecting = countOf('under_min_isr')
-  if (rejecting === 0) return `${claim}: all ${all} partitions are stalled`
-  return `${claim}: all ${all} partitions are ${rejecting === all ? '' : 'stalled or '}under min ISR`
+  const fault = rejecting === 0 ? 'stalled' : `${rejecting === unwritable ? '' : 'stalled or '}under min ISR`
+  return `${noTopic} with acks=all: ${partOf(unwritable)} are ${fault}`
 }

@@ -24,6 +24,18 @@ describe('"no topic"', () => {
     ...state,
     judgement: { ...state.judgement, ...changes },
   })
+  /** Changes one partition whose leader responds. */
+  function withWrites(state: State, isInternal: boolean, name: keyof typeof writeStates): State {
+    const { health } = state.judgement
+    if (health === undefined) throw new Error('the partitions are not judged')
+    const { topics, topicOf } = health.layout
+    const row = topicOf.findIndex(
+      (topic, i) => topics[topic]?.internal === isInternal && health.writes[i] !== writeStates.offline,
+    )
+    const writes = health.writes.with(row, writeStates[name])
+    const unwritableSince = name === 'ok' ? health.unwritableSince.with(row, Number.NaN) : health.unwritableSince
+    return withJudgement(state, { health: { ...health, writes, unwritableSince } })
+  }
 
   it('is in the first line, the alerts and the verdict', () => {
     expect(said(twoKilled().store.state)).toEqual([true, true, 'no_topic_writable'])
@@ -34,13 +46,15 @@ describe('"no topic"', () => {
   })
 
   it.each(['ok', 'unknown', 'never'] as const)('is not said if the writes of one partition are %s', (name) => {
-    const { state } = twoKilled().store
-    const { health } = state.judgement
-    if (health === undefined) throw new Error('the partitions are not judged')
-    const writes = health.writes.with(0, writeStates[name])
-    const unwritableSince = name === 'ok' ? health.unwritableSince.with(0, Number.NaN) : health.unwritableSince
-    const changed = withJudgement(state, { health: { ...health, writes, unwritableSince } })
-    expect(said(changed)).toEqual([false, false, 'partly_down'])
+    expect(said(withWrites(twoKilled().store.state, false, name))).toEqual([false, false, 'partly_down'])
+  })
+
+  it("is said of the applications' topics if an internal partition still takes writes", () => {
+    const { state } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(4).store
+    expect(said(withWrites(state, true, 'ok'))).toEqual([false, true, 'no_topic_writable'])
+    expect(statusFindings(withWrites(state, true, 'ok'), { version: '', changes: [] })[0]?.text).toMatch(
+      /^No topic of yours takes writes with acks=all, and 33 of 98 partitions cannot be read/,
+    )
   })
 
   it('is not said if a dead broker has no replica of some partitions', () => {

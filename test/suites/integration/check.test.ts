@@ -125,7 +125,7 @@ describe(`check on Kafka ${kafka}`, () => {
     const result = await check(broker(3), `--write-plan=${file}`)
     expect(result).toMatchObject({ level: 'critical', exitCode: 2, plan: { state: 'refused' } })
     expect(result.summary).toMatch(
-      /(no reachable leader|no writes with acks=all|No topic takes writes).* Broker 1 does not answer/,
+      /(no reachable leader|no writes with acks=all|No topic .*takes writes).* Broker 1 does not answer/,
     )
     expect(checkText(result)).not.toContain('Risks')
     expect(existsSync(file)).toBe(false)

@@ -211,7 +211,7 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
     expect(page?.annotations['description']).toMatch(
       /^pay: .*Partition orders-0 has no leader\..*To do: .*start broker 1\b/i,
     )
-    expect(await dashboardRows()).toEqual({ pay: 'PARTLY DOWN', shop: 'SERVING' })
+    expect(await dashboardRows()).toEqual({ pay: 'NO TOPIC WRITABLE', shop: 'SERVING' })
     outage = await outageAsSeen()
     expect(outage.incidents).toMatchObject([{ kind: 'outage', until: null }])
     expect(outage.prometheus.map((alert) => alert.split(' since')[0])).toEqual([

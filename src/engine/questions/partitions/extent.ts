@@ -1,4 +1,5 @@
 /** How much of the cluster an outage covers. The headline, the alerts, the verdict and the page all ask here. */
+import type { Topic } from '../../../model/facts/topology.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { isUnwritable, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
@@ -14,8 +15,8 @@ const clientPartitionsIn = memoize((partitions: PartitionTable): number =>
 )
 
 /**
- * Whether faults are known to stop the acks=all writes of every partition, internal ones included. False if ACLs hide
- * a topic, or if the state of any partition is unknown.
+ * Whether faults are known to stop the acks=all writes of every partition that applications produce to. False if ACLs
+ * hide a topic, or if the state of such a partition is unknown.
  */
 export function isNoTopicWritable({ judgement }: Situation): boolean {
   const { health, partitions, reachable, hasMetadata, hidesTopics } = judgement
@@ -25,10 +26,17 @@ export function isNoTopicWritable({ judgement }: Situation): boolean {
 
 const areAllUnwritable = memoize((health: PartitionHealth, partitions: PartitionTable): boolean => {
   const fails = (row: number): boolean => health.writes[row] !== writeStates.unknown && isUnwritable(health, row)
-  return clientPartitionsIn(partitions) > 0 && health.writes.every((_, row) => fails(row) || isCanary(partitions, row))
+  const failsWholly = ({ first, count }: Topic): boolean =>
+    health.writes.subarray(first, first + count).every((_, i) => fails(first + i))
+  const topics = usersTopicsIn(partitions)
+  return topics.length > 0 && topics.every(failsWholly)
 })
 
-/** Whether "no topic" says more than the name of the cluster's only topic would. */
+const usersTopicsIn = memoize((partitions: PartitionTable): readonly Topic[] =>
+  partitions.layout.topics.filter(({ first, internal }) => !internal && !isCanary(partitions, first)),
+)
+
+/** Whether "no topic" says more than the name of the applications' only topic would. */
 export function hasSeveralTopics({ judgement: { partitions } }: Situation): boolean {
-  return (partitions?.layout.topics.filter(({ first }) => !isCanary(partitions, first)).length ?? 0) > 1
+  return partitions !== undefined && usersTopicsIn(partitions).length > 1
 }

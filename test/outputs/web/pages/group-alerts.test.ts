@@ -46,7 +46,7 @@ it('shows a group first for as long as it alerts, and keeps the level of the clu
   const [top, rest] = html.split('id="verdict"')
   expect(rest).not.toContain('pay&lt;b&gt;')
   expect(top).toContain('<a href="./groups?group=pay%3Cb%3E">pay&lt;b&gt;</a>')
-  expect(rest).toContain('<dt>groups alerting</dt><dd class="critical">1 <small>of ')
+  expect(rest).toContain('<dt>group alerting</dt><dd class="critical">1<')
 
   expect(after(20, { lag: Number.NaN }).groupAlerts?.firing).toBe(1)
   expect(after(120, { lag: 0 }).groupAlerts).toBeUndefined()

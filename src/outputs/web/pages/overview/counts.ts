@@ -8,9 +8,8 @@ import { foldOut, thousands } from './parts.ts'
 
 export interface Tallies extends Pick<
   AffectedPartitions,
-  'unwritable' | 'unwritableBy' | 'unwritableInternal' | 'whole'
+  'unwritable' | 'unwritableBy' | 'unwritableInternal' | 'whole' | 'isMetadataCurrent'
 > {
-  readonly isMetadataCurrent: boolean | undefined
   /** How many consumer groups are known. */
   readonly groups: number | undefined
   readonly brokers: BrokerTally
@@ -101,8 +100,10 @@ function faultCount(label: string, number: number | undefined, level: Level, who
 /** "0 groups blocked" would reassure the reader while a group alerts for another reason. */
 function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: number | undefined): Count {
   const { firing = 0, worst = [] } = groupAlerts ?? {}
-  if (blocked || firing === 0) return faultCount('groups blocked', blocked, 'critical', blocked ? groups : undefined)
-  return faultCount('groups alerting', firing, worst[0]?.severity ?? 'warning', groups)
+  const noun = (number: number | undefined): string => (number === 1 && (groups ?? 0) <= 1 ? 'group' : 'groups')
+  if (blocked || firing === 0)
+    return faultCount(`${noun(blocked)} blocked`, blocked, 'critical', blocked ? groups : undefined)
+  return faultCount(`${noun(firing)} alerting`, firing, worst[0]?.severity ?? 'warning', groups)
 }
 
 /** Critical if most brokers have failed, or more than the cluster tolerates. */

@@ -5,7 +5,7 @@
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { lossDoubtsOf } from '../../../../answers/risks/report.ts'
-import { brokerTally } from '../../../../answers/status/key-figures.ts'
+import { brokerTally, countGroups } from '../../../../answers/status/key-figures.ts'
 import { overviewNodes } from '../../../../answers/status/overview-nodes.ts'
 import { affectedPartitions } from '../../../../answers/status/overview-partitions.ts'
 import {
@@ -16,8 +16,6 @@ import {
   type Section,
 } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
-import { judgeGroups } from '../../../../engine/questions/groups/states.ts'
-import { isMetadataCurrent } from '../../../../engine/questions/partitions/counts.ts'
 import { toleratedFailures } from '../../../../engine/questions/what-if/tolerance.ts'
 import type { WebDeps } from '../../contract.ts'
 import { runbookLink, type Links, type View } from '../layout.ts'
@@ -41,8 +39,8 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
     unwritableBy: partitions.unwritableBy,
     unwritableInternal: partitions.unwritableInternal,
     whole: partitions.whole,
-    isMetadataCurrent: isMetadataCurrent(state),
-    groups: judgeGroups(state)?.length,
+    isMetadataCurrent: partitions.isMetadataCurrent,
+    groups: countGroups(state),
     brokers: brokerTally(nodes),
     tolerated: toleratedFailures(state),
     doubts: status.margin === undefined ? [] : lossDoubtsOf(state),
