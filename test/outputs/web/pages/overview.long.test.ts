@@ -100,8 +100,8 @@ describe('the figures', () => {
   it('of a healthy cluster', async () => {
     const html = await get(played(pageScenes.calm, { brokers: 3 }))
     expect(counts(html)).toEqual({
-      unavailable: '0',
-      'partitions unwritable (acks=all)': '0',
+      'partitions unavailable': '0',
+      'unwritable (acks=all)': '0',
       'under min ISR': '0',
       'under-replicated': '0',
       'groups blocked': '0',
@@ -165,8 +165,8 @@ describe('the figures', () => {
   it('count every partition as not writable while a dead broker is still in its ISR', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(counts(html)).toMatchObject({
-      'partitions unwritable (acks=all)': '98 of 98',
-      unavailable: '33 of 98',
+      'unwritable (acks=all)': '98 of 98',
+      'partitions unavailable': '33 of 98',
       'under min ISR': 'not current',
       'brokers answer': '2 of 3',
     })
@@ -315,7 +315,7 @@ it('escapes all external text, and replaces invisible and bidirectional characte
 
 it('stays under 200 kB with 100 brokers and 100,000 partitions, a third of them offline', async () => {
   const html = await get(hugeOutage(2_000).deps)
-  expect(counts(html)['unavailable']).toMatch(/^33,\d{3} of 100,\d{3}$/)
+  expect(counts(html)['partitions unavailable']).toMatch(/^33,\d{3} of 100,\d{3}$/)
   expect(Buffer.byteLength(html)).toBeLessThan(200_000)
 })
 

@@ -53,8 +53,8 @@ function partitionCounts({ partitions }: Status, { unwritable, whole, isMetadata
       ? { label, value: undefined, whyUnknown: 'not current' }
       : faultCount(label, number, level, of)
   return [
-    faultCount('partitions unwritable (acks=all)', unwritable, 'critical', shownWhole),
-    faultCount('unavailable', unavailable, 'critical', shownWhole),
+    faultCount('unwritable (acks=all)', unwritable, 'critical', shownWhole),
+    faultCount('partitions unavailable', unavailable, 'critical', shownWhole),
     ofIsrs('under min ISR', underMinIsr, 'critical', shownWhole),
     // Only this count includes the canary's partitions.
     ofIsrs('under-replicated', underReplicated, 'warning', shownWhole && partitions.total),
