@@ -14,6 +14,7 @@ import type {
   EvictionsConfig,
   ClientTls,
   KeyPair,
+  ListenerSecurity,
   RemoteLogsConfig,
   PemFile,
   ZooKeeperConfig,
@@ -49,7 +50,8 @@ export function assemble(
     Logs: logs.kafka.length + logs.zookeeper.length > 0 || remoteLogs !== undefined,
     Canary: canary.topic !== '',
   }
-  const usesTls = settings['tls.enabled'] || settings['zookeeper.tls.enabled']
+  const controllerSecurity = controllerSecurityOf(validator, env)
+  const usesTls = settings['tls.enabled'] || settings['zookeeper.tls.enabled'] || controllerSecurity?.tls !== undefined
   const isWanted: Partial<Record<FactName, boolean>> = {
     certificates: usesTls,
     timestamps: settings['topic.record-times'],
@@ -69,6 +71,7 @@ export function assemble(
       tls: clientTls(validator, 'tls.'),
       sasl: saslConfig(validator, { env, isInFleet: name !== undefined }),
       controllers: settings['kafka.controller'],
+      ...(controllerSecurity && { controllerSecurity }),
     },
     zookeeper: zookeeperConfig(validator),
     logs,
@@ -91,6 +94,20 @@ export function assemble(
     ...(shared ?? processConfig(validator)),
     alerts: alertsConfig(validator),
     ruleWaits: validator.settings['alert.wait-in-rules'] ? validator.settings['alert.wait'] : new Map(),
+  }
+}
+
+function controllerSecurityOf(
+  { settings, ofControllers }: Validator,
+  env: NodeJS.ProcessEnv,
+): ListenerSecurity | undefined {
+  if (ofControllers === undefined) return undefined
+  // kafka_exporter's variable names the brokers' token.
+  const surroundings = { env: { ...env, SASL_OAUTHBEARER_TOKEN_FILE: undefined }, isInFleet: false }
+  return {
+    commandConfig: settings['controller-command-config'],
+    tls: clientTls(ofControllers, 'tls.'),
+    sasl: saslConfig(ofControllers, surroundings),
   }
 }
 

@@ -82,7 +82,12 @@ export interface KafkaConfig {
   readonly sasl: Sasl | undefined
   /** KRaft controllers to query directly. If the list is empty, the quorum is queried through the brokers. */
   readonly controllers: readonly Address[]
+  /** From `--controller-command-config`. Absent if the controllers get the brokers' settings. */
+  readonly controllerSecurity?: ListenerSecurity
 }
+
+/** How to connect to one of Kafka's listeners, and the client.properties that says so. */
+export type ListenerSecurity = Pick<KafkaConfig, 'commandConfig' | 'tls' | 'sasl'>
 
 export interface ZooKeeperConfig {
   /** Empty if ZooKeeper is not monitored. */

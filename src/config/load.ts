@@ -15,6 +15,7 @@ import { assemble } from './assemble.ts'
 import type { OptionName } from './options.ts'
 import { directoryAt, readSmallFile, readText, type IsDirectory, type ReadFile } from './input/read-file.ts'
 import { asConfigFile } from './redacted.ts'
+import { kerberosConflicts } from './security/kerberos-conflicts.ts'
 import { isInvalid, show, type Invalid } from './values/invalid.ts'
 import { invisibleSyntax, parseYaml, type Yaml } from './input/yaml.ts'
 
@@ -63,6 +64,7 @@ export function loadConfig(
   const { config, clusters } = entries
     ? assembleFleet(top, entries, env, files, findings)
     : { config: assemble(createValidator(top, files, findings), env), clusters: undefined }
+  problems.push(...kerberosConflicts(clusters?.values() ?? [config]))
   const lists = [flags, environment, file].flatMap(({ given }) => given.get('group.limits')?.origin ?? [])
   for (const origin of lists.slice(1))
     findings.warnings.push(`${origin} has no effect: ${lists[0]} replaces the whole list`)

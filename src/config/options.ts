@@ -72,11 +72,15 @@ export const OPTIONS = {
   'kafka.server': kafka(addresses(9092), 'Bootstrap server.', defaultBootstrapServer),
   'kafka.controller': kafka(
     addresses(9093, []),
-    "KRaft controller to query directly, with the brokers' TLS and SASL settings. Otherwise the quorum is queried through brokers, which fails while it is lost.",
+    'KRaft controller to query directly. Otherwise the quorum is queried through brokers, which fails while it is lost.',
   ),
   'command-config': kafka(
     text('FILE'),
     "client.properties as for Kafka's own tools: bootstrap servers, TLS and SASL. Other options override it.",
+  ),
+  'controller-command-config': kafka(
+    text('FILE'),
+    "client.properties for the KRaft controllers' listener: TLS and SASL. An empty file means PLAINTEXT, and --tls.* and --sasl.* do not apply. Without it, the controllers get the brokers' settings.",
   ),
   'kafka.service': kafka(
     oneOf(['auto', ...serviceNames]),

@@ -11,6 +11,8 @@ import { isInvalid } from './values/invalid.ts'
 export interface Validator {
   readonly settings: Settings
   readonly stored: Stored | undefined
+  /** For the settings in the file of `--controller-command-config`. */
+  readonly ofControllers: Validator | undefined
   readonly isDirectory: IsDirectory
   readonly once: Once
   readonly isGiven: (name: OptionName) => boolean
@@ -30,10 +32,12 @@ export interface Validator {
 export const mountsPath = '/proc/self/mountinfo'
 
 export function createValidator(
-  { settings, given, bad, stored }: Layer,
-  { readFile, isDirectory, once }: Files,
-  { problems, warnings, aboutUnused }: Findings,
+  { settings, given, bad, stored, ofControllers }: Layer,
+  files: Files,
+  findings: Findings,
 ): Validator {
+  const { readFile, isDirectory, once } = files
+  const { problems, warnings, aboutUnused } = findings
   const origin = (name: OptionName): string => given.get(name)?.origin ?? `--${name}`
 
   /**
@@ -100,6 +104,7 @@ export function createValidator(
   return {
     settings,
     stored,
+    ofControllers: ofControllers && createValidator(ofControllers, files, findings),
     isDirectory,
     once,
     isGiven: (name) => given.has(name),

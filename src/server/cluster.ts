@@ -330,9 +330,14 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
 }
 
 function storeSettings({ name, kafka, canary, groups, reload, sources: enabled }: Config) {
-  const path = (kafka.tls ?? kafka.sasl) && reload.file
+  const ofControllers = kafka.controllerSecurity?.commandConfig
+  const path = (kafka.tls ?? kafka.sasl ?? kafka.controllerSecurity) && reload.file
   return {
-    clientFiles: { ...clientFilesOf(kafka), ...(path !== undefined && { configFile: { path, cluster: name } }) },
+    clientFiles: {
+      ...clientFilesOf(kafka),
+      ...(ofControllers !== undefined && { ofControllers }),
+      ...(path !== undefined && { configFile: { path, cluster: name } }),
+    },
     bootstrapServers: kafka.servers.map(addressText),
     declaredService: kafka.service,
     brokerRetentionMs: kafka.brokerRetentionMs,

@@ -76,9 +76,10 @@ export type Creators = { readonly [Name in FactName]: (counters: Counters) => So
 const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown>>> = {
   liveness: ({ kafka }) => kafka.servers,
   topology: ({ kafka }) => kafka.servers,
-  quorum: ({ kafka }) => kafka.controllers,
+  quorum: (config) => [config.kafka.controllers, controllerSettings(config)],
   certificates: ({ kafka, zookeeper: { tls, servers } }) => [
     kafka.tls && [kafka.servers, kafka.controllers],
+    kafka.controllerSecurity && [kafka.controllerSecurity.tls, kafka.controllers],
     tls && { tls, servers },
   ],
   groups: ({ groups, topics }) => [groups.filter, groups.exclude, groups.members, topics],
@@ -101,8 +102,15 @@ export function settingsOf(name: FactName, config: Config): unknown {
   return [access[sources[name].readsFrom], ownSettings[name]?.(config)]
 }
 
-function accessSettings({ kafka: { clientId, tls, sasl } }: Config): unknown {
+type AccessSettings = Pick<Config['kafka'], 'clientId' | 'tls' | 'sasl'>
+
+function accessSettings({ kafka: { clientId, tls, sasl } }: Config): AccessSettings {
   return { clientId, tls, sasl }
+}
+
+/** Undefined if the controllers get the brokers' settings. */
+function controllerSettings({ kafka: { clientId, controllerSecurity: own } }: Config): AccessSettings | undefined {
+  return own && { clientId, tls: own.tls, sasl: own.sasl }
 }
 
 /** A process has only one Kerberos ticket cache, so Kafka and ZooKeeper of all clusters share one authenticator. */
@@ -123,26 +131,36 @@ function sharedKerberos(sasl: KerberosUser, warn: SourceDeps['warn']): KerberosA
  * passwords apply without a restart of any source.
  */
 export class Access {
-  kafka: ConnectionOptions
+  readonly brokers: ListenerAccess
   zookeeperTls: ConnectionOptions['tls']
-  tickets: KerberosAuthenticator | undefined
   remoteLogs: RemoteLogsSettings
   /** Only in a fleet. They outlive a restart of a source, so that a reload neither shrinks nor multiplies them. */
   readonly allowance: Allowance | undefined
   readonly frameBudget: FrameBudget | undefined
   readonly #warn: SourceDeps['warn']
   #config: Config
-  #authenticator: Authenticator | undefined
+  /** Undefined if the controllers get the brokers' settings. */
+  #controllers: ListenerAccess | undefined
 
   constructor(config: Config, warn: SourceDeps['warn']) {
     this.#config = config
     this.#warn = warn
     this.remoteLogs = remoteLogsOf(config)
-    this.kafka = this.#connectionOptions(config)
+    this.brokers = new ListenerAccess(accessSettings(config), warn)
+    const own = controllerSettings(config)
+    this.#controllers = own && new ListenerAccess(own, warn)
     this.zookeeperTls = zookeeperTls(config.zookeeper)
     const capacity = config.name === undefined ? undefined : fleetCapacity
     this.allowance = capacity?.join()
     this.frameBudget = capacity?.frameBudget()
+  }
+
+  get kafka(): ConnectionOptions {
+    return this.brokers.options
+  }
+
+  get controllers(): ListenerAccess {
+    return this.#controllers ?? this.brokers
   }
 
   /** Replaces an object if its sources are restarted anyway, and otherwise updates it in place. */
@@ -150,26 +168,55 @@ export class Access {
     const before = this.#config
     this.#config = config
     this.remoteLogs = remoteLogsOf(config)
-    const { tls, sasl } = config.kafka
-    if (isSameExceptCredentials(accessSettings(before), accessSettings(config))) {
-      Object.assign(this.kafka.tls ?? {}, tls && tlsOptions(tls))
-      if (sasl && !isSame(before.kafka.sasl, sasl))
-        this.#authenticator = authenticatorOf(sasl, this.kafka.tls, this.#ticketsFor(config))
-    } else {
-      this.kafka = this.#connectionOptions(config)
-    }
+    this.brokers.update(accessSettings(config))
+    const own = controllerSettings(config)
+    if (own !== undefined) this.#controllers?.update(own)
+    this.#controllers = own && (this.#controllers ?? new ListenerAccess(own, this.#warn))
     if (isSameExceptCredentials(before.zookeeper.tls, config.zookeeper.tls))
       Object.assign(this.zookeeperTls ?? {}, zookeeperTls(config.zookeeper))
     else this.zookeeperTls = zookeeperTls(config.zookeeper)
   }
+}
 
-  #ticketsFor({ kafka: { sasl } }: Config): KerberosAuthenticator | undefined {
+/** The connection options for one of Kafka's listeners. */
+class ListenerAccess {
+  options: ConnectionOptions
+  tickets: KerberosAuthenticator | undefined
+  /** How often the credentials have been replaced in place. */
+  renewals = 0
+  readonly #warn: SourceDeps['warn']
+  #settings: AccessSettings
+  #authenticator: Authenticator | undefined
+
+  constructor(settings: AccessSettings, warn: SourceDeps['warn']) {
+    this.#settings = settings
+    this.#warn = warn
+    this.options = this.#connectionOptions()
+  }
+
+  /** See `Access.update`. */
+  update(settings: AccessSettings): void {
+    const before = this.#settings
+    this.#settings = settings
+    if (!isSameExceptCredentials(before, settings)) {
+      this.options = this.#connectionOptions()
+      return
+    }
+    const { tls, sasl } = settings
+    Object.assign(this.options.tls ?? {}, tls && tlsOptions(tls))
+    if (sasl && !isSame(before.sasl, sasl))
+      this.#authenticator = authenticatorOf(sasl, this.options.tls, this.#renewTickets())
+    if (!isSame(before, settings)) this.renewals++
+  }
+
+  #renewTickets(): KerberosAuthenticator | undefined {
+    const { sasl } = this.#settings
     this.tickets = sasl?.mechanism === 'gssapi' ? sharedKerberos(sasl, this.#warn) : undefined
     return this.tickets
   }
 
-  #connectionOptions(config: Config): ConnectionOptions {
-    const options = kafkaAccess(config.kafka, this.#ticketsFor(config))
+  #connectionOptions(): ConnectionOptions {
+    const options = kafkaAccess(this.#settings, this.#renewTickets())
     const first = (this.#authenticator = options.authenticator)
     return { ...options, authenticator: first && ((...request) => (this.#authenticator ?? first)(...request)) }
   }
@@ -205,11 +252,17 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
   const { kafka, zookeeper, logs, canary, topics, groups } = config
   const { clock, trigger, alert, isZooKeeperLost, warn } = deps
   const { servers: bootstrapServers, controllers } = kafka
-  const { tickets, allowance, frameBudget } = access
+  const { allowance, frameBudget } = access
+  const { tickets } = access.brokers
   const { kerberosService } = zookeeper
   const kerberos = tickets && kerberosService ? (host: string) => tickets(host, kerberosService) : undefined
-  const logins = kafka.sasl && deps.logins
-  const brokerSetup = { connection: { ...access.kafka, frameBudget, logins }, gates: deps.gates, clock }
+  const connectionTo = ({ options }: ListenerAccess): ConnectionOptions => ({
+    ...options,
+    frameBudget,
+    logins: options.authenticator && deps.logins,
+  })
+  const brokerSetup = { connection: connectionTo(access.brokers), gates: deps.gates, clock }
+  const controllerConnection = kafka.controllerSecurity && connectionTo(access.controllers)
   const ensembleSetup = { ...zookeeper, tls: access.zookeeperTls, clock }
   const scheduling = (name: FactName) => ({
     pace: deps.paceOf?.(name) ?? sources[name].pace,
@@ -264,7 +317,15 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
         exportedKeys: config.exportedTopicKeys,
         counters,
       }),
-    quorum: (counters) => new KraftSource({ ...brokerSetup, ...scheduling('quorum'), controllers, counters }),
+    quorum: (counters) =>
+      new KraftSource({
+        ...brokerSetup,
+        ...scheduling('quorum'),
+        controllers,
+        controllerConnection,
+        renewals: () => access.controllers.renewals,
+        counters,
+      }),
     elr: (counters) => new ElrSource({ ...brokerSetup, ...scheduling('elr'), counters }),
     certificates: (counters) =>
       new CertificatesSource({
@@ -272,6 +333,7 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
         ...scheduling('certificates'),
         bootstrapServers,
         controllers,
+        controllerConnection,
         zookeeperServers: zookeeper.servers,
         zookeeperTls: access.zookeeperTls,
         counters,
@@ -326,7 +388,7 @@ function zookeeperTimeouts({ deadlineMs }: Pace): Timeouts {
  * connections to Kafka and ZooKeeper.
  */
 export function kafkaAccess(
-  { clientId, tls, sasl }: Config['kafka'],
+  { clientId, tls, sasl }: AccessSettings,
   tickets?: KerberosAuthenticator,
 ): ConnectionOptions {
   const options = tls && tlsOptions(tls)

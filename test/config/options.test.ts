@@ -58,6 +58,7 @@ const VALUES: Partial<Record<OptionName, string>> = {
   verbosity: '3',
   'kafka.controller': 'c:9093',
   'command-config': 'client.properties',
+  'controller-command-config': 'controller.properties',
   'zookeeper.server': 'y:2181,z:2182/kafka',
   'zookeeper.admin-server': 'http://y:8080',
   'zookeeper.tls.server-name': 'keeper',

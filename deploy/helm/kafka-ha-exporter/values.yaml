@@ -64,6 +64,12 @@ env: []
 # Volumes and mounts for certificates or logs:
 #   volumes: [{ name: ca, secret: { secretName: kafka-ca } }]
 #   volumeMounts: [{ name: ca, mountPath: /etc/kafka-ca, readOnly: true }] # config: { tls: { enabled: true, ca-file: /etc/kafka-ca/ca.crt } }
+# Mount a client.properties for the brokers, and one for KRaft controllers with other security, in the same way:
+#   volumes: [{ name: clients, secret: { secretName: kafka-clients } }]
+#   volumeMounts: [{ name: clients, mountPath: /etc/kafka-clients, readOnly: true }]
+#   config:
+#     command-config: /etc/kafka-clients/client.properties
+#     controller-command-config: /etc/kafka-clients/controller-client.properties
 # Keep the passwords of many clusters as keys of one Secret, and set sasl.password-file: a new volume restarts the pod,
 # but a new key does not.
 volumes: []

@@ -15,6 +15,11 @@ type Verdicts = readonly CertificateVerdict[]
 const maxSentences = 3
 const serverWords = { broker: 'bootstrap server', controller: 'controller', zookeeper: 'ZooKeeper server' } as const
 
+const ownPurposes: Readonly<Record<string, string>> = {
+  zookeeper: ' for ZooKeeper',
+  controller: ' for the controllers',
+}
+
 const isOwn = ({ kind }: CertificateVerdict): boolean => kind === 'client'
 
 const isOutdatedCopy = ({ certificate }: CertificateVerdict): boolean => certificate.isOutdatedCopy === true
@@ -48,7 +53,7 @@ function subjectsOf(verdicts: Verdicts) {
     group.slice(0, 1).map((first) => {
       const { isCa, certificate, member, readAt } = first
       const isOne = group.every((each) => each.certificate.notAfter === certificate.notAfter)
-      const own = `the exporter's client certificate${member === 'zookeeper' ? ' for ZooKeeper' : ''}`
+      const own = `the exporter's client certificate${ownPurposes[member] ?? ''}`
       const what = isCa ? `CA certificate "${certificate.name}"` : `TLS certificate${isOne ? '' : 's'}`
       const held = isOwn(first) && !isCa ? own : `the ${what} of ${holdersText(group)}`
       const name = isOutdatedCopy(first) ? `the exporter's copy of the ${what}` : held

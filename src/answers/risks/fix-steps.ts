@@ -462,7 +462,11 @@ function connectionFlags({ bootstrapServers, clientFiles }: State): readonly str
   const { path, cluster } = clientFiles?.configFile ?? {}
   const target =
     cluster === undefined
-      ? { 'kafka.server': bootstrapServers[0], 'command-config': clientFiles?.ofExporter }
+      ? {
+          'kafka.server': bootstrapServers[0],
+          'command-config': clientFiles?.ofExporter,
+          'controller-command-config': clientFiles?.ofControllers,
+        }
       : { cluster }
   return Object.entries({ 'config.file': path, ...target }).flatMap(([name, value]) =>
     value === undefined ? [] : `--${name}=${shellWord(value)}`,

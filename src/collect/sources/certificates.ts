@@ -17,6 +17,8 @@ type TlsOptions = ConnectionOptions['tls']
 
 interface CertificatesSetup {
   readonly connection: Pick<ConnectionOptions, 'tls' | 'limiter'>
+  /** Absent if the controllers have the brokers' settings. */
+  readonly controllerConnection?: Pick<ConnectionOptions, 'tls'> | undefined
   readonly zookeeperTls: TlsOptions
   readonly bootstrapServers: readonly Address[]
   readonly controllers: readonly Address[]
@@ -34,6 +36,8 @@ interface Target extends CertificateHolder {
   readonly tls: NonNullable<TlsOptions>
   /** Why the server fails the other sources' probes. */
   readonly failure?: FailureReason | undefined
+  /** The server rejects the exporter's TLS settings, and would log each handshake. */
+  readonly rejectsHandshakes?: boolean
   readonly isBootstrap?: true
 }
 
@@ -42,11 +46,15 @@ interface Attempt {
   /** See `circumstancesOf`. */
   readonly circumstances: readonly unknown[]
   readonly reading: ChainReading | undefined
+  /** The server accepted the connection, and the handshake failed. */
+  readonly hasFailed: boolean
 }
 
 const usualIntervalMs = 60_000
 /** While a chain is rejected or about to end, and after a failed handshake. */
 const shortIntervalMs = 5_000
+/** For a controller with which no handshake has ever succeeded. A plain listener logs a stack trace for each. */
+const longIntervalMs = 300_000
 const maxConcurrent = 16
 
 /** A handshake would only wait, or fill the accept backlog of a paused process. */
@@ -55,7 +63,13 @@ const silent: ReadonlySet<FailureReason | undefined> = new Set(['refused', 'time
 const keyOf = ({ kind, member }: CertificateHolder): string => `${kind} ${member}`
 
 /** A change of one of these is a reason to read the chain again at once. */
-const circumstancesOf = ({ address, failure, tls }: Target): readonly unknown[] => [address, failure, tls.ca, tls.cert]
+const circumstancesOf = ({ address, failure, rejectsHandshakes, tls }: Target): readonly unknown[] => [
+  address,
+  failure,
+  rejectsHandshakes === true,
+  tls.ca,
+  tls.cert,
+]
 
 export class CertificatesSource implements Source<Certificates> {
   readonly apis = ['handshake']
@@ -100,13 +114,19 @@ export class CertificatesSource implements Source<Certificates> {
   }
 
   #targets(view: View): readonly Target[] {
-    const { connection, zookeeperTls, bootstrapServers, controllers, zookeeperServers } = this.#setup
+    const { connection, controllerConnection, zookeeperTls, bootstrapServers, controllers, zookeeperServers } =
+      this.#setup
     const withTls = (tls: TlsOptions, member: string, servers: readonly Server[]): readonly Target[] => {
       const own: readonly Server[] = tls?.cert === undefined ? [] : [{ kind: 'client', member }]
       return tls === undefined ? [] : [...servers, ...own].map((server) => ({ ...server, tls }))
     }
+    const voters = controllersIn(view, controllers)
     return [
-      ...withTls(connection.tls, 'kafka', [...brokersIn(view, bootstrapServers), ...controllersIn(view, controllers)]),
+      ...withTls(connection.tls, 'kafka', [
+        ...brokersIn(view, bootstrapServers),
+        ...(controllerConnection ? [] : voters),
+      ]),
+      ...withTls(controllerConnection?.tls, 'controller', voters),
       ...withTls(zookeeperTls, 'zookeeper', zookeepersIn(view, zookeeperServers)),
     ]
   }
@@ -114,7 +134,8 @@ export class CertificatesSource implements Source<Certificates> {
   #isDue(target: Target, now: Instant): boolean {
     const last = this.#attempts.get(keyOf(target))
     if (last === undefined || circumstancesOf(target).some((each, i) => each !== last.circumstances[i])) return true
-    const { at, reading } = last
+    const { at, reading, hasFailed } = last
+    if (target.kind === 'controller' && hasFailed && reading === undefined) return now.mono - at.mono >= longIntervalMs
     if (reading?.isCurrent !== true)
       return now.mono - at.mono >= (target.failure === undefined ? shortIntervalMs : usualIntervalMs)
     const end = endOf(reading.chain)
@@ -129,7 +150,7 @@ export class CertificatesSource implements Source<Certificates> {
     const [at, circumstances] = [clock(), circumstancesOf(target)]
     const key = keyOf(target)
     let result: Result<PresentedChain> | undefined
-    if (!silent.has(failure)) {
+    if (!silent.has(failure) && target.rejectsHandshakes !== true) {
       if (this.#underWay.has(key)) return
       this.#underWay.add(key)
       result = await this.#read(target).finally(() => this.#underWay.delete(key))
@@ -139,7 +160,8 @@ export class CertificatesSource implements Source<Certificates> {
     const reading = result?.ok
       ? { kind, member, ...result.value, readAt: clock().wall, isCurrent: true }
       : last && { ...last, isCurrent: false }
-    this.#attempts.set(key, { at, circumstances, reading })
+    const hasFailed = result?.ok === false && !silent.has(result.failure.reason)
+    this.#attempts.set(key, { at, circumstances, reading, hasFailed })
   }
 
   async #read({ kind, address, tls }: Target): Promise<Result<PresentedChain>> {
@@ -188,6 +210,7 @@ function controllersIn({ quorum }: View, configured: readonly Address[]): readon
       member: address,
       address,
       failure: answer?.kind === 'silent' ? answer.reason : undefined,
+      rejectsHandshakes: answer?.kind === 'refused' && answer.rejectsHandshakes === true,
     }
   })
 }

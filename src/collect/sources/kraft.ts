@@ -9,6 +9,7 @@
  * A poll waits only briefly, so that a slow server does not delay the news of another server's failure. The requests go
  * on, and a later poll reports their responses.
  */
+import type { ConnectionOptions } from '../kafka/connection.ts'
 import { answerOfFailure } from '../kafka/describe-quorum.ts'
 import { Prober } from '../kafka/prober.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
@@ -17,10 +18,12 @@ import { responseDeadlineMs, slowResponseMs, stretchedNoticeMs } from '../../mod
 import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
+import { isListening } from '../net/listening.ts'
 import { isConnectableHost, isLoopback } from '../../model/helpers/host.ts'
 import type { Poll, Triggers, Source } from './source.ts'
 import { answeringBrokers } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
+import { ControllerBackoff } from './controller-backoff.ts'
 import {
   loadedMetadataVersion,
   probeController,
@@ -32,7 +35,7 @@ import { ForwardedQuorum, type ForwardedAnswer } from './forwarded-quorum.ts'
 import { KraftDetails } from './kraft-details.ts'
 import { listedControllers, MigrationControllers } from './migration/controllers.ts'
 import { SettingsOfControllers } from './migration/settings.ts'
-import { success, type Result } from '../../model/helpers/result.ts'
+import { success, type Failure, type Result } from '../../model/helpers/result.ts'
 import type { ControllerMigration } from '../../model/facts/migration.ts'
 
 /**
@@ -45,6 +48,10 @@ export const waitShare = 2 / 3
 interface QuorumSetup extends TimedBrokerSetup, Triggers {
   /** The addresses of `--kafka.controller`. If there are none, the quorum is queried through brokers only. */
   readonly controllers: readonly Address[]
+  /** How to connect to controllers. Default: `connection`, which is for the brokers. */
+  readonly controllerConnection?: ConnectionOptions | undefined
+  /** How often the credentials for the controllers have been renewed. A controller that rejected the old ones is probed at once. */
+  readonly renewals?: () => number
 }
 
 /**
@@ -73,9 +80,6 @@ const maxVoters = 50
  */
 const minVoterChangeIntervalMs = 30_000
 
-/** A controller that the user has not named may have other security settings, and logs each failed connection. */
-const rejectedRetryMs = 30_000
-
 const foreignQuorum = 'it describes a different quorum than the brokers do'
 
 /** The fact in ZooKeeper mode. It is always the same object, so that the store recognizes a repeat. */
@@ -88,16 +92,19 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   #voters: ReadonlySet<string> = new Set()
   /** When `#voters` last changed, in `mono` ms. */
   #votersSince = -Infinity
-  readonly #probers: Map<string, Prober<ControllerView>>
+  readonly #probers = new Map<string, Prober<ControllerView>>()
+  /** One for each of `#probers`. */
+  readonly #backoffs = new Map<string, ControllerBackoff>()
+  readonly #controllerSetup = { ...this.setup, connection: this.setup.controllerConnection ?? this.setup.connection }
   readonly #throughBrokers: ForwardedQuorum
   /** Its pool is separate from the connections for DescribeQuorum, which hang without a quorum. */
   readonly #details = new KraftDetails(this.pool, this.setup.clock)
-  readonly #found = new MigrationControllers(this.setup)
+  readonly #found = new MigrationControllers(this.#controllerSetup)
   readonly #settings = new SettingsOfControllers(this.setup.clock)
   #migration: readonly ControllerMigration[] = []
   #hasDroppedControllers = false
-  /** When the found controllers that reject the exporter were last tried, in `mono` ms. */
-  #retriedAt = -Infinity
+  /** The value of `setup.renewals` in the last poll. */
+  #renewals = 0
   #mode: ReturnType<typeof modeOf>
   /** Whether a controller reported itself as the leader in the last poll. */
   #hasLeader = true
@@ -116,7 +123,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   constructor(setup: QuorumSetup) {
     super(setup)
     this.#configured = new Set(setup.controllers.map(addressText))
-    this.#probers = new Map(setup.controllers.map((address) => [addressText(address), this.#prober(address)]))
+    for (const address of setup.controllers) this.#addController(address)
     this.#throughBrokers = new ForwardedQuorum(setup)
   }
 
@@ -249,12 +256,13 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       if (listed.has(text) || this.#configured.has(text)) continue
       prober.close()
       this.#probers.delete(text)
+      this.#backoffs.delete(text)
       this.#haveAnswered.delete(text)
       this.#confirmed.delete(text)
     }
     for (const text of listed) {
       if (this.#probers.has(text)) continue
-      this.#probers.set(text, this.#prober(parseAddressText(text)))
+      this.#addController(parseAddressText(text))
       // This voter is known to belong to the watched cluster, because that cluster's quorum or brokers listed it.
       this.#confirmed.add(text)
       this.setup.trigger()
@@ -294,15 +302,10 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
    */
   async #probe(signal: AbortSignal): Promise<void> {
     const counted = this.#counted
-    const now = this.setup.clock().mono
-    const isRetryDue = this.#configured.size > 0 || now - this.#retriedAt >= rejectedRetryMs
-    if (isRetryDue) this.#retriedAt = now
-    const isRejected = (text: string, { state }: Prober<ControllerView>): boolean =>
-      !this.#haveAnswered.has(text) &&
-      state?.up === false &&
-      ['tls', 'auth', 'protocol', 'closed'].includes(state.failure.reason)
-    const due = [...this.#probers].filter(([text, prober]) => isRetryDue || !isRejected(text, prober))
-    const probes = due.map(([text, prober]) => [text, this.#probeOne(prober)] as const)
+    const renewals = this.setup.renewals?.() ?? 0
+    if (renewals !== this.#renewals) for (const backoff of this.#backoffs.values()) backoff.reset()
+    this.#renewals = renewals
+    const probes = [...this.#backoffs].map(([text, backoff]) => [text, backoff.probeIfDue()] as const)
     const awaited = probes.flatMap(([text, probe]) =>
       counted.has(text) || (this.#probers.get(text)?.state === undefined && this.#configured.size === 0) ? [probe] : [],
     )
@@ -311,12 +314,13 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
 
   /**
    * A slow controller's response triggers the poll that reports it. After an overload, these polls also bring the
-   * controller's response time down at once, and with it the deadline of its probes.
+   * controller's response time down at once, and with it the deadline of its probes. Resolves with the failure, if any.
    */
-  async #probeOne(prober: Prober<ControllerView>): Promise<void> {
+  async #probeOne(prober: Prober<ControllerView>): Promise<Failure | undefined> {
     await prober.probe()
     const { state, responseMs } = prober
     if (state?.up === true && state.view.answer.kind !== 'refused' && responseMs > slowResponseMs) this.setup.trigger()
+    return state?.up === false ? state.failure : undefined
   }
 
   async #queryBrokers(view: View, signal: AbortSignal): Promise<ForwardedAnswer | undefined> {
@@ -402,12 +406,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     if (state === undefined) return undefined
     if (!state.up) {
       const { failure } = state
-      // The address closed the connection and has never responded. Do not report the controller as down, because it may
-      // be running with a listener that requires TLS.
-      if (failure.reason === 'closed' && !this.#haveAnswered.has(text)) {
-        return { kind: 'refused', detail: failure.detail } as const
-      }
-      return answerOfFailure(failure, unansweredSince ?? this.setup.clock().mono)
+      const rejection = this.#backoffs.get(text)?.answerOf(failure)
+      return rejection ?? answerOfFailure(failure, unansweredSince ?? this.setup.clock().mono)
     }
     const { answer, clusterId } = state.view
     if (cluster !== undefined && clusterId !== undefined && clusterId !== cluster) {
@@ -417,12 +417,31 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     return answer
   }
 
+  #addController(address: Address): void {
+    const text = addressText(address)
+    const prober = this.#prober(address)
+    const backoff = new ControllerBackoff({
+      clock: this.setup.clock,
+      probe: () => this.#probeOne(prober),
+      isListening: async () => {
+        if (!this.#counted.has(text)) return undefined
+        const listens = await isListening(address, this.#waitMs)
+        // A later failure of the controller must not be dated from its first rejection.
+        if (listens) prober.unansweredSince = undefined
+        return listens
+      },
+      hasAnswered: () => this.#haveAnswered.has(text),
+    })
+    this.#probers.set(text, prober)
+    this.#backoffs.set(text, backoff)
+  }
+
   #prober(address: Address): Prober<ControllerView> {
     const { alert, clock, counters } = this.setup
     const text = addressText(address)
     const identities: Identities = new WeakMap()
     const prober = new Prober<ControllerView>(address, {
-      ...this.setup,
+      ...this.#controllerSetup,
       probe: async (connection, deadlineMs): Promise<Result<ControllerView>> => {
         const probed = await probeController(connection, deadlineMs, identities)
         if (!probed.ok) return probed
@@ -442,7 +461,9 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       sent: (api) => counters.sent(api),
       // Count failures only for the addresses in `#counted`. The exporter may have no route to the other listed voters.
       failed: (failure) => {
-        if (this.#counted.has(text)) counters.failed(text, failure)
+        if (!this.#counted.has(text)) return
+        const answer = this.#backoffs.get(text)?.answerOf(failure)
+        counters.failed(text, answer?.kind === 'refused' ? { ...failure, detail: answer.detail } : failure)
       },
     })
     return prober

@@ -1,4 +1,5 @@
 /** What `check` prints below its verdict: everything, or the part that fits a screen. render.ts lays it out. */
+import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
 import { refusedText } from './fact-text.ts'
@@ -106,8 +107,13 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
     const more = Math.max(0, lines.length - maxItems) + omitted
     return [...lines.slice(0, maxItems), ...(more === 0 ? [] : [`and ${count(more, `more ${noun}`)}`])].map(plain)
   }
-  const troubled = nodes
-    .flatMap(({ servers }) => servers.filter(({ state }) => state !== 'up'))
+  const notUp = nodes.flatMap(({ servers }) => servers.filter(({ state }) => state !== 'up'))
+  const unread = notUp.filter(({ kind, state }) => kind === 'controller' && state === 'unknown')
+  const unreadLines = [...groupBy(unread, ({ text }) => text)].map(
+    ([text, same]) => `${fullList(same.map(({ address, name }) => address ?? name))}: ${text}`,
+  )
+  const troubled = notUp
+    .filter((server) => !unread.includes(server))
     .map(({ kind, name, address, text }) => {
       const at = kind === 'broker' && address !== undefined ? ` (${address})` : ''
       return `${capitalize(name)}${at}: ${text}`
@@ -117,6 +123,7 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
   )
   return [
     { title: 'Servers that are not up', items: limited(troubled, 'server') },
+    { title: 'Controllers that the exporter cannot read', items: limited(unreadLines, 'controller') },
     { title: 'Partitions', items: limited(topics, 'topic', moreBrokenTopics + broken.slice(maxItems).length) },
   ]
 }

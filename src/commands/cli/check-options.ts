@@ -18,7 +18,8 @@ Checks a cluster once: whether Kafka is serving and what to do, then what would 
 worse, and how to fix that. It only reads, and needs no running exporter.
 
   --kafka.server=HOST:PORT  A broker. All flags, environment variables and files of the exporter apply, such as
-                            --command-config, --config.file and --zookeeper.server: see ${program} --help-all.
+                            --command-config, --controller-command-config, --config.file and --zookeeper.server:
+                            see ${program} --help-all.
   --verbose                 Explain each risk and step, and list what is not known. Also shows risks in an outage.
   --timeout=TIME            Wait this long in all for late facts (30, 30s, 5m). By default, each cluster gets up to 1m
                             while facts keep arriving. With late facts, the verdict is never OK.

@@ -1,6 +1,7 @@
 /**
  * `--command-config`: reads the client.properties of Kafka's own tools as the lowest layer of the configuration. What
  * the file demands and the exporter cannot do is an error, so that it never connects with less security.
+ * The file of `--controller-command-config` is read in the same way, into a layer of its own.
  */
 import { isInvalid, show, type Invalid } from '../values/invalid.ts'
 import { isEmpty, overlay, readLayer, type Context, type Files, type Layer, type Stored } from '../input/layer.ts'
@@ -21,24 +22,65 @@ type Given = GivenValues['given']
 /** After an error in the file, errors about these options would only be its consequences. */
 const dependentOptions: readonly OptionName[] = ['command-config', 'sasl.enabled', 'sasl.mechanism']
 
-/** As `readLayer`, with the file that `given` names below the options of `given`. */
+interface NamedFile {
+  readonly option: GivenValue
+  readonly path: string
+  readonly isForControllers: boolean
+}
+
+/** As `readLayer`, with the files that `given` names below the options of `given`. */
 export function readLayerWithCommandConfig(given: Given, context: Context, env: NodeJS.ProcessEnv): Layer {
-  const option = given.get('command-config')
-  const path = option && normalize(option, OPTIONS['command-config'].type).given.value
-  if (option === undefined || typeof path !== 'string') return readLayer(given, context)
-  const { problems, warnings } = context.findings
+  const forControllers = fileOf('controller-command-config', given, context)
+  const ofControllers = forControllers && readControllersLayer(forControllers, context, env)
+  const listed = ofControllers?.given.get('kafka.controller')
+  const all = listed === undefined ? given : overlay([new Map([['kafka.controller', listed]]), given])
+  const file = fileOf('command-config', given, context)
+  const layer = file === undefined ? readLayer(all, context) : readFileBelow(file, all, context, env)
+  if (ofControllers === undefined) return layer
+  // krb5.conf belongs to the process.
+  const krb5 = { 'sasl.kerberos-config-path': layer.settings['sasl.kerberos-config-path'] }
+  return { ...layer, ofControllers: { ...ofControllers, settings: { ...ofControllers.settings, ...krb5 } } }
+}
+
+function fileOf(
+  name: 'command-config' | 'controller-command-config',
+  given: Given,
+  { findings }: Context,
+): NamedFile | undefined {
+  const option = given.get(name)
+  const path = option && normalize(option, OPTIONS[name].type).given.value
+  if (option === undefined || typeof path !== 'string') return undefined
+  if (path !== '') return { option, path, isForControllers: name === 'controller-command-config' }
   // An empty path usually comes from an unset shell variable.
-  if (path === '') warnings.push(`${option.origin} has no effect: the value is empty`)
-  if (path === '') return readLayer(given, context)
+  findings.warnings.push(`${option.origin} has no effect: the value is empty`)
+  return undefined
+}
+
+/** No option and no JAAS file of KAFKA_OPTS applies, because they hold the brokers' credentials. */
+function readControllersLayer(file: NamedFile, context: Context, env: NodeJS.ProcessEnv): Layer {
+  const { problems } = context.findings
+  const errorsBefore = problems.length
+  const layer = readFileBelow(file, new Map(), context, { ...env, KAFKA_OPTS: undefined })
+  if (problems.slice(errorsBefore).some((problem) => /--(tls|sasl)\./.test(problem)))
+    problems.push(`${file.option.origin}: correct the file itself: --tls.*, --sasl.* and KAFKA_OPTS do not apply to it`)
+  return layer
+}
+
+function readFileBelow(file: NamedFile, given: Given, context: Context, env: NodeJS.ProcessEnv): Layer {
+  const { option, path, isForControllers } = file
+  const { problems, warnings } = context.findings
   const all = readProperties(path, context.files)
   const properties = new ClientProperties(path, isInvalid(all) ? [] : all)
   if (isInvalid(all)) properties.problem(option, all.problem)
-  else if (all.length === 0) properties.warn(option, `${show(path)} sets no property`)
-  const { options, stored } = isInvalid(all) ? noTranslation : translate(properties, given, context.files, env)
+  else if (all.length === 0 && !isForControllers) properties.warn(option, `${show(path)} sets no property`)
+  const needsServers = !isForControllers && !given.has('kafka.server')
+  const { options, stored } = isInvalid(all)
+    ? noTranslation
+    : translate(properties, given, context.files, env, needsServers)
   problems.push(...properties.findings.problems)
   warnings.push(...properties.findings.warnings)
-  const below = Object.entries(options).filter(([, value]) => value !== undefined) as [OptionName, GivenValue][]
-  const layer = readLayer(overlay([new Map(below), given]), context)
+  const below = Object.entries(options).filter(([, value]) => value !== undefined)
+  const layer = readLayer(overlay([new Map(below as [OptionName, GivenValue][]), given]), context)
   const hasFailed = properties.findings.problems.length > 0
   return { ...layer, stored, bad: new Set([...layer.bad, ...(hasFailed ? dependentOptions : [])]) }
 }
@@ -59,7 +101,13 @@ interface Translation {
 
 const noTranslation: Translation = { options: {}, stored: undefined }
 
-function translate(properties: ClientProperties, given: Given, files: Files, env: NodeJS.ProcessEnv): Translation {
+function translate(
+  properties: ClientProperties,
+  given: Given,
+  files: Files,
+  env: NodeJS.ProcessEnv,
+  needsServers: boolean,
+): Translation {
   const above = aboveOf(given, env)
   warnAboutUnknownKeys(properties)
   const protocol = protocolOf(properties)
@@ -69,7 +117,7 @@ function translate(properties: ClientProperties, given: Given, files: Files, env
   ]
   const verification = tls ? properties.setting('enable.ssl.certificate.verification') : undefined
   const options: Options = {
-    'kafka.server': given.has('kafka.server') ? undefined : bootstrapServers(properties, tls !== undefined),
+    'kafka.server': needsServers ? bootstrapServers(properties, tls !== undefined) : undefined,
     'kafka.controller': given.has('kafka.controller') ? undefined : properties.setting('bootstrap.controllers'),
     'tls.enabled': tls,
     'tls.insecure-skip-tls-verify':

@@ -58,28 +58,4 @@ export function checkBetweenClusters(clusters: ReadonlyMap<string, Config>, find
       for (const value of values) if (!owners.has(value)) owners.set(value, name)
     }
   }
-  findings.problems.push(...kerberosConflicts(clusters))
-}
-
-/** MIT Kerberos takes its ticket cache and krb5.conf from the environment. Only the service name may differ. */
-function kerberosConflicts(clusters: ReadonlyMap<string, Config>): readonly string[] {
-  const [first, ...others] = [...clusters].flatMap(
-    ([
-      name,
-      {
-        kafka: { sasl },
-      },
-    ]) => {
-      if (sasl?.mechanism !== 'gssapi') return []
-      const { principal, password, keytab, configPath } = sasl
-      const login = { principal, keytab: password ? '' : keytab, password: password?.reveal(), 'krb5.conf': configPath }
-      return { name, login: new Map(Object.entries(login)) }
-    },
-  )
-  if (first === undefined) return []
-  return others.flatMap(({ name, login }) => {
-    const what = [...login.keys()].find((key) => login.get(key) !== first.login.get(key))
-    if (what === undefined) return []
-    return `clusters.${name}: the Kerberos ${what} differs from that of the cluster ${first.name}, but a process has only one Kerberos login: run one process for each`
-  })
 }

@@ -28,6 +28,7 @@ export const identifyingOptions: readonly OptionName[] = [
   'kafka.server',
   'kafka.controller',
   'command-config',
+  'controller-command-config',
   'zookeeper.server',
   'zookeeper.admin-server',
   'logs.kafka',
@@ -139,6 +140,7 @@ function inherit(cluster: string, entry: Layer, defaults: Layer): Layer {
     settings,
     bad: new Set([...inherited.bad, ...entry.bad]),
     stored: entry.stored,
+    ofControllers: entry.ofControllers,
   }
 }
 

@@ -18,6 +18,8 @@ export interface Layer {
   /** The options whose value was rejected. */
   readonly bad: ReadonlySet<OptionName>
   readonly stored?: Stored | undefined
+  /** The file of `--controller-command-config`, as `--tls.*` and `--sasl.*` options. */
+  readonly ofControllers?: Layer | undefined
 }
 
 /** What the file of `--command-config` says, and no option can express. */

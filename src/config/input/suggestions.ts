@@ -37,6 +37,7 @@ const otherNames: readonly (readonly [OptionName, string])[] = [
   ['logs.kafka', 'logs logfile logfiles kafkalog kafkalogs'],
   ['config.file', 'c config configuration configfile'],
   ['command-config', 'clientproperties clientconfig consumerconfig producerconfig commandconfigfile properties'],
+  ['controller-command-config', 'controllerconfig controllerproperties kafkacontrollercommandconfig'],
 ]
 
 const maxTypos = 2

@@ -17,7 +17,7 @@ export type Chain = readonly Certificate[]
 /** The labels of the series about certificates. */
 export interface CertificateHolder {
   readonly kind: 'broker' | 'controller' | 'zookeeper' | 'client'
-  /** A broker's id, or `host:port` for other servers and bootstrap servers. For `client`: `kafka` or `zookeeper`. */
+  /** A broker's id, or `host:port` for other servers and bootstrap servers. For `client`: `kafka`, `controller` or `zookeeper`. */
   readonly member: string
 }
 

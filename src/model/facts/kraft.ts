@@ -45,8 +45,14 @@ export type QuorumAnswer =
   | { readonly kind: 'not_leader' }
   /** The controller claims to lead, but may be another cluster's. Its role is unknown until a broker confirms that. */
   | { readonly kind: 'unknown_role' }
-  /** The node responded without a description, because the ACLs deny the request or the node is too old. */
-  | { readonly kind: 'refused'; readonly detail: string; readonly isOtherCluster?: true }
+  /** The node gave no description: it rejects the exporter's connection, the ACLs deny the request, or it is too old. */
+  | {
+      readonly kind: 'refused'
+      readonly detail: string
+      readonly isOtherCluster?: true
+      /** A TLS handshake with the exporter's settings may fail too, and the node would log that. */
+      readonly rejectsHandshakes?: true
+    }
   /** The node has not responded since `since`, in `mono` ms. */
   | { readonly kind: 'silent'; readonly reason: FailureReason; readonly since: number }
 

@@ -4,6 +4,8 @@ export interface ClientFiles {
   readonly ofExporter: string | undefined
   /** Whether all TLS and SASL settings are in the exporter's file, in the syntax of Kafka's Java clients. */
   readonly hasJavaKeys?: boolean
+  /** The exporter's --controller-command-config. */
+  readonly ofControllers?: string | undefined
   /** The name by which commands refer to an administrator's file. Undefined without TLS and SASL. */
   readonly ofTools: string | undefined
   /** The exporter's --config.file, and the cluster's entry in it. Absent if an address is enough to connect. */

@@ -6,6 +6,7 @@
  * ConfigMap or Secret by swapping a symlink, and editors replace a file by renaming another.
  */
 import { readFile, stat } from 'node:fs/promises'
+import { listenersOf } from '../../config/listeners.ts'
 import type { Loaded } from '../../config/load.ts'
 import {
   codeOf,
@@ -115,7 +116,9 @@ export class ConfigFiles {
 
 /** The YAML file and each client.properties. They can name other servers, which only a reload puts to use. */
 export function settingsPaths({ config, clusters }: Valid): readonly string[] {
-  const properties = [...(clusters?.values() ?? [config])].map(({ kafka }) => kafka.commandConfig)
+  const properties = [...(clusters?.values() ?? [config])].flatMap(({ kafka }) =>
+    listenersOf(kafka).map(({ commandConfig }) => commandConfig),
+  )
   return [...new Set([config.reload.file, ...properties])].filter((path) => path !== undefined)
 }
 

@@ -111,7 +111,11 @@ export class Reloader {
   #refusalOf({ contents }: Attempt, loaded: Valid): string | undefined {
     const { loaded: inUse, contents: before } = this.#files
     const path = this.#path
-    const emptied = settingsPaths(loaded).find((file) => isBlank(contents.get(file)) && !isBlank(before.get(file)))
+    // The controllers' file may be empty: that means PLAINTEXT, and sends no credentials.
+    const ofBrokers = [...(loaded.clusters?.values() ?? [loaded.config])].map(({ kafka }) => kafka.commandConfig)
+    const emptied = settingsPaths(loaded)
+      .filter((file) => file === path || ofBrokers.includes(file))
+      .find((file) => isBlank(contents.get(file)) && !isBlank(before.get(file)))
     if (emptied !== undefined) {
       return emptied === path
         ? `--config.file: ${path} is empty; write {} into it to use no setting from it`

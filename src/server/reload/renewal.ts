@@ -5,6 +5,7 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isSame, isSameExceptIdentity } from '../../config/comparison.ts'
 import type { Config, KeyPair, PemFile } from '../../config/config.ts'
+import { listenersOf } from '../../config/listeners.ts'
 import { unknownAdminsProblem } from '../../config/security/roles.ts'
 import { changedPaths, type Attempt, type ConfigFiles, type Contents, type Valid } from './config-files.ts'
 
@@ -39,19 +40,24 @@ function fileGroups(
   const groups = new Map<string, FileGroup>()
   const add = (what: string, paths: readonly string[], cluster?: string): void => {
     const key = JSON.stringify([what, paths])
-    groups.set(key, { what, paths, clusters: [...(groups.get(key)?.clusters ?? []), ...(cluster ? [cluster] : [])] })
+    groups.set(key, {
+      what,
+      paths,
+      clusters: [...new Set([...(groups.get(key)?.clusters ?? []), ...(cluster ? [cluster] : [])])],
+    })
   }
   for (const { name, kafka, zookeeper, alerts, remoteLogs } of clusters?.values() ?? [config]) {
-    const stores = filesOf(kafka.tls?.ca, kafka.tls?.client)
-    const { commandConfig } = kafka
-    // A store and its password in client.properties change together.
-    if (commandConfig !== undefined && changed.has(commandConfig))
-      add(propertiesGroup, [commandConfig, ...stores], name)
-    add(
-      'TLS to Kafka',
-      stores.filter((path) => path !== commandConfig),
-      name,
-    )
+    for (const { tls, commandConfig } of listenersOf(kafka)) {
+      const stores = filesOf(tls?.ca, tls?.client)
+      // A store and its password in client.properties change together.
+      if (commandConfig !== undefined && changed.has(commandConfig))
+        add(propertiesGroup, [commandConfig, ...stores], name)
+      add(
+        'TLS to Kafka',
+        stores.filter((path) => path !== commandConfig),
+        name,
+      )
+    }
     add('TLS to ZooKeeper', filesOf(zookeeper.tls?.ca, zookeeper.tls?.client), name)
     add('TLS to Alertmanager', filesOf(alerts?.access.ca, alerts?.access.client), name)
     add('TLS to the sidecars', filesOf(remoteLogs?.ca, remoteLogs?.client), name)
@@ -66,9 +72,9 @@ function fileGroups(
 
 /** The OAuth token files are left out, because they are read for each authentication. */
 function renewablePaths({ config, clusters }: Valid, contents: Contents): readonly string[] {
-  const tokens = [...(clusters?.values() ?? [config])].map(({ kafka: { sasl } }) =>
-    sasl && 'tokenFile' in sasl ? sasl.tokenFile : undefined,
-  )
+  const tokens = [...(clusters?.values() ?? [config])]
+    .flatMap(({ kafka }) => listenersOf(kafka))
+    .map(({ sasl }) => (sasl && 'tokenFile' in sasl ? sasl.tokenFile : undefined))
   return [...contents.keys()].filter((path) => path !== config.reload.file && !tokens.includes(path))
 }
 

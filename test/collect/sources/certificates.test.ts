@@ -5,7 +5,7 @@ import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { judgeStop } from '../../../src/answers/may-stop/may-stop.ts'
 import { invalidIn, type Certificate, type Chain } from '../../../src/model/facts/certificates.ts'
-import { success, type FailureReason } from '../../../src/model/helpers/result.ts'
+import { failed, success, type FailureReason } from '../../../src/model/helpers/result.ts'
 import { sources } from '../../../src/model/sources.ts'
 import { riskReportOf } from '../../../src/answers/risks/report.ts'
 import { CertificatesSource } from '../../../src/collect/sources/certificates.ts'
@@ -16,6 +16,7 @@ import { noServers } from '../../../src/engine/questions/what-if/processes.ts'
 import { emptyView } from '../../../src/model/view.ts'
 import { dayMs } from '../../support/certificates.ts'
 import { after } from '../../support/polls.ts'
+import { seen, viewOf } from '../../support/views.ts'
 import { pollOf, TestCounters } from '../../support/counters.ts'
 import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { startedAt } from '../../../testbed/scenes/state.ts'
@@ -237,5 +238,36 @@ describe('a slow handshake', () => {
     }
     expect(counts).toEqual([1, 1, 1, 2])
     expect(hosts).toEqual(['prompt', 'slow'])
+  })
+})
+
+describe('controllers that may log each handshake', () => {
+  const address = { host: 'c1', port: 9093 }
+  const rejecting = { kind: 'refused', detail: '', rejectsHandshakes: true } as const
+
+  it.each([
+    ['have a plain listener of their own', { controllerConnection: { tls: undefined } }, emptyView, []],
+    ['reject the probes', {}, viewOf({ quorum: seen({ controllers: new Map([['c1:9093', rejecting]]) }) }), []],
+    ['are not probed, and fail the handshake', {}, emptyView, [0, 300]],
+  ])('%s', async (_, own, view, expected) => {
+    let seconds = 0
+    const handshakes: number[] = []
+    const source = new CertificatesSource({
+      ...own,
+      connection: { tls: {} },
+      zookeeperTls: undefined,
+      bootstrapServers: [],
+      controllers: [address],
+      zookeeperServers: [],
+      clock: () => ({ mono: seconds * 1_000, wall: startedAt.wall }),
+      counters: new TestCounters(),
+      pace: sources.certificates.pace,
+      read: () => {
+        handshakes.push(seconds)
+        return Promise.resolve(failed('closed', 'closed during the TLS handshake'))
+      },
+    })
+    for (; seconds < 400; seconds += 5) await source.observe(pollOf(view))
+    expect(handshakes).toEqual(expected)
   })
 })

@@ -94,3 +94,24 @@ it('a renewal follows client.properties to a store with another name', async () 
   await renewal.check()
   expect(inUse()?.tls?.ca?.pem).toBe(readFileSync(tls.otherCa, 'utf8'))
 })
+
+it("the controllers' file is renewed by itself, and a reload can empty it", async () => {
+  const path = join(temporaryDirectory(), 'controller.properties')
+  writeFileSync(path, login('old', 'p'))
+  const flags = [`--controller-command-config=${path}`, '--kafka.server=b']
+  const files = new ConfigFiles((...disk) => loadConfig(flags, {}, ...disk))
+  const inUse = () => (files.loaded.ok ? files.loaded.config.kafka.controllerSecurity : undefined)
+  const log = (): void => undefined
+  const renewal = new Renewal(files, { apply: log, info: log, warn: log })
+  for (const text of [login('new', 'q'), '']) {
+    writeFileSync(path, text)
+    await renewal.check()
+    expect(inUse()?.sasl).toMatchObject({ username: 'new' })
+  }
+  await new Reloader(files, {
+    logger: { info: log, warn: log, error: log } as unknown as Logger,
+    warningsOf: () => [],
+    apply: () => Promise.resolve({ added: [], changed: [], removed: [], needsRestart: [] }),
+  }).reload('SIGHUP')
+  expect(inUse()).toEqual({ commandConfig: path })
+})

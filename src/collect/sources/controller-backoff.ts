@@ -1,0 +1,101 @@
+/**
+ * Spaces out the probes of one controller that rejects the exporter's connections, because Kafka logs each rejection,
+ * some with a stack trace. Between two probes, an empty connection shows whether the controller still runs. If it does
+ * not, the backoff ends, so that the probe reports the failure, and a restart with another listener is noticed.
+ */
+import type { QuorumAnswer } from '../../model/facts/kraft.ts'
+import { isThrottled } from '../../model/facts/throttling.ts'
+import { isOutOfValidity, type Failure } from '../../model/helpers/result.ts'
+import type { Clock } from '../../model/time/instant.ts'
+
+/** The first pause. It grows only while the settings do not fit, because other rejections can end by themselves. */
+const firstPauseMs = 30_000
+const pauseFactor = 4
+const maxPauseMs = 300_000
+
+/** How often a controller that has responded before may reject a probe without a pause, as one that is stopping does. */
+const toleratedRejections = 2
+
+interface BackoffSetup {
+  readonly clock: Clock
+  /** Probes the controller, and resolves with the failure if there is one. */
+  readonly probe: () => Promise<Failure | undefined>
+  /** See `isListening`. Resolves with undefined if the controller's state is not reported, and so need not be watched. */
+  readonly isListening: () => Promise<boolean | undefined>
+  readonly hasAnswered: () => boolean
+}
+
+export class ControllerBackoff {
+  readonly #setup: BackoffSetup
+  /** The rejected probes in a row. */
+  #rejections = 0
+  /** The end of the pause, in `mono` ms. */
+  #retryAt = -Infinity
+  /** Whether the controller was listening just after it had rejected a probe. */
+  #wasListening: boolean | undefined
+  #running: Promise<void> | undefined
+
+  constructor(setup: BackoffSetup) {
+    this.#setup = setup
+  }
+
+  /** Probes the controller unless a pause forbids it. Joins a call that is still running. */
+  probeIfDue(): Promise<void> {
+    return (this.#running ??= this.#probeIfDue().finally(() => (this.#running = undefined)))
+  }
+
+  reset(): void {
+    this.#rejections = 0
+    this.#retryAt = -Infinity
+    this.#wasListening = undefined
+  }
+
+  /** What to report for a failed probe. Undefined if the failure is not known to be a rejection by a running controller. */
+  answerOf(failure: Failure): QuorumAnswer | undefined {
+    const { reason, detail } = failure
+    if (!isRejected(failure)) return undefined
+    // A proxy in front of a dead controller closes connections too.
+    if (reason === 'closed' && this.#setup.hasAnswered() && this.#wasListening !== true) return undefined
+    const isMisfit = mayBeMisfit(failure) && (reason !== 'closed' || this.#wasListening !== false)
+    return {
+      kind: 'refused',
+      detail: isMisfit ? misfitText(failure) : detail,
+      ...(reason !== 'auth' && !isOutOfValidity(failure) && { rejectsHandshakes: true }),
+    }
+  }
+
+  async #probeIfDue(): Promise<void> {
+    const { clock, probe, isListening, hasAnswered } = this.#setup
+    if (clock().mono < this.#retryAt && (this.#wasListening !== true || (await isListening()) !== false)) return
+    const failure = await probe()
+    if (failure === undefined || !isRejected(failure)) {
+      this.reset()
+      return
+    }
+    const pauses = this.#rejections++ - (hasAnswered() ? toleratedRejections : 0)
+    if (pauses < 0) return
+    const pauseMs = mayBeMisfit(failure) ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs
+    this.#retryAt = clock().mono + pauseMs
+    this.#wasListening = await isListening()
+    // A proxy without servers is probed in every poll, so that the return of its controller shows at once.
+    if (failure.reason === 'closed' && this.#wasListening === false) {
+      this.#rejections--
+      this.#retryAt = -Infinity
+    }
+  }
+}
+
+/** A throttled login is left out, because the probe has its own backoff for it. */
+function isRejected(failure: Failure): boolean {
+  return ['tls', 'auth', 'protocol', 'closed'].includes(failure.reason) && !isThrottled(failure)
+}
+
+/** Whether other TLS or SASL settings could end the failure. They cannot replace an expired certificate or a dead KDC. */
+function mayBeMisfit(failure: Failure): boolean {
+  return failure.reason !== 'protocol' && failure.isExporterSide !== true && !isOutOfValidity(failure)
+}
+
+function misfitText({ detail }: Failure): string {
+  const cause = /:SSL routines:[^:]*:([^:]+)/.exec(detail)?.[1] ?? detail
+  return `the exporter's TLS and SASL settings do not fit this listener (${cause}). Give the controllers' settings in --controller-command-config`
+}

@@ -1,0 +1,102 @@
+import { once } from 'node:events'
+import { createServer, type AddressInfo, type Socket } from 'node:net'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { isListening } from '../../../src/collect/net/listening.ts'
+import { ControllerBackoff } from '../../../src/collect/sources/controller-backoff.ts'
+import type { Failure } from '../../../src/model/helpers/result.ts'
+
+const closed: Failure = { reason: 'closed', detail: 'closed during the TLS handshake' }
+
+class Controller {
+  seconds = 0
+  listens = true
+  hasAnswered = false
+  failure: Failure | undefined
+  /** When it was probed, in seconds. */
+  readonly probes: number[] = []
+  readonly backoff = new ControllerBackoff({
+    clock: () => ({ mono: this.seconds * 1_000, wall: 0 }),
+    probe: () => {
+      this.probes.push(this.seconds)
+      return Promise.resolve(this.failure)
+    },
+    isListening: () => Promise.resolve(this.listens),
+    hasAnswered: () => this.hasAnswered,
+  })
+
+  constructor(failure: Failure) {
+    this.failure = failure
+  }
+
+  async pollUntil(seconds: number): Promise<this> {
+    for (; this.seconds < seconds; this.seconds += 5) await this.backoff.probeIfDue()
+    return this
+  }
+
+  get text(): string | undefined {
+    const answer = this.failure && this.backoff.answerOf(this.failure)
+    return answer?.kind === 'refused' ? answer.detail : undefined
+  }
+}
+
+describe('settings that do not fit', () => {
+  it.each<[string, Failure]>([
+    ['TLS to a plain listener', closed],
+    ['plain to TLS', { reason: 'tls', detail: 'this listener wants TLS', sign: 'wants_tls' }],
+    ['no client certificate', { reason: 'tls', detail: 'sslv3 alert bad certificate' }],
+    ['no SASL', { reason: 'closed', detail: 'closed at the first request: wants SASL?' }],
+    ['SASL to a listener without it', { reason: 'auth', detail: 'no SASL mechanism', sign: 'no_sasl' }],
+  ])('%s is tried less and less often, and names the setting', async (_, failure) => {
+    const { probes, text } = await new Controller(failure).pollUntil(800)
+    expect(probes).toEqual([0, 30, 150, 450, 750])
+    expect(text).toMatch(/do not fit.*--controller-command-config/)
+  })
+
+  it.each(['refused', 'hung'] as const)('hide no controller that is %s, nor its return', async (reason) => {
+    const controller = await new Controller(closed).pollUntil(200)
+    Object.assign(controller, { listens: false, failure: { reason, detail: '' } })
+    expect((await controller.pollUntil(205)).text).toBeUndefined()
+    Object.assign(controller, { listens: true, failure: undefined })
+    expect((await controller.pollUntil(210)).probes.slice(3)).toEqual([200, 205])
+  })
+
+  it('are tried at once after a reset', async () => {
+    const controller = await new Controller(closed).pollUntil(200)
+    controller.backoff.reset()
+    expect((await controller.pollUntil(205)).probes.at(-1)).toBe(200)
+  })
+
+  it('are blamed for a controller that has responded before only at its third rejection', async () => {
+    const controller = Object.assign(new Controller(closed), { hasAnswered: true })
+    expect((await controller.pollUntil(10)).text).toBeUndefined()
+    expect((await controller.pollUntil(45)).text).toContain('do not fit')
+    expect(controller.probes).toEqual([0, 5, 10, 40])
+  })
+})
+
+it.each([
+  [true, undefined],
+  [false, closed.detail],
+])('a proxy without servers is probed in every poll (has responded: %s)', async (hasAnswered, text) => {
+  const controller = await Object.assign(new Controller(closed), { hasAnswered, listens: false }).pollUntil(25)
+  expect([controller.probes, controller.text]).toEqual([[0, 5, 10, 15, 20], text])
+})
+
+it.each<Failure>([
+  { reason: 'tls', detail: 'certificate has expired' },
+  { reason: 'auth', detail: 'no token in time', isExporterSide: true },
+])('"$detail" blames no setting, and is tried every 30 s', async (failure) => {
+  const { probes, text } = await new Controller(failure).pollUntil(100)
+  expect([probes, text]).toEqual([[0, 30, 60, 90], failure.detail])
+})
+
+it.each<[string, (socket: Socket) => unknown, boolean]>([
+  ['a running server', (socket) => socket.resume().on('end', () => socket.end()), true],
+  ['a paused server', (socket) => onTestFinished(() => void socket.destroy()), false],
+  ['a proxy without servers', (socket) => socket.destroy(), false],
+])('an empty connection to %s', async (_, accept, expected) => {
+  const server = createServer({ allowHalfOpen: true }, accept).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  expect(await isListening({ host: '127.0.0.1', port: (server.address() as AddressInfo).port }, 1_000)).toBe(expected)
+})
