@@ -114,7 +114,7 @@ function notKnownTexts(
     !reachesControllers &&
       !wereReached &&
       phase !== 'rollback' &&
-      `No KRaft controller responds to the exporter, so their settings are not known. ${option('kafka.controller')} can name a listener that accepts the brokers' TLS and SASL settings.`,
+      `No KRaft controller responds to the exporter, so their settings are not known. If their listener has other TLS or SASL settings than the brokers', set ${option('controller-command-config')}.`,
     withholding.length > 0 && `${notChecked} ${controllersText(withholding)}. ${whySettingsAreUnread}`,
     withholding.length === 0 && !areBrokersRead && `${notChecked} the controllers: the broker configs cannot be read.`,
   ].filter((text) => text !== false)

@@ -1,7 +1,9 @@
 /** Spells the options that say how to connect to a cluster, for advice that names them. */
 import { shellWord } from './shell.ts'
 
-export type OptionName = (key: `${'kafka' | 'tls' | 'sasl' | 'zookeeper'}.${string}`) => string
+export type OptionName = (
+  key: `${'kafka' | 'tls' | 'sasl' | 'zookeeper'}.${string}` | 'controller-command-config',
+) => string
 
 export const asFlag: OptionName = (key) => `--${key}`
 
