@@ -711,7 +711,7 @@ describe('what explains the verdict', () => {
       .receives('topology', topology({ brokers: [1, 2], topics: many }))
     const status = statusIn(store)
     expect(status.summary).toMatchInlineSnapshot(
-      `"2000 partitions of 2000 topics have no leader. Broker 3 does not answer."`,
+      `"No topic takes writes or reads: all 2000 partitions have no leader. Broker 3 does not answer."`,
     )
     expect([status.broken.length, status.moreBrokenTopics]).toEqual([10, 1_990])
     expect(JSON.stringify(status).length).toBeLessThan(20_000)
