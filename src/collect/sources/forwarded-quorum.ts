@@ -40,6 +40,11 @@ interface Response {
   isReported: boolean
 }
 
+/** `missed`: the poll has ended without a response. */
+interface PollState {
+  state: 'waiting' | 'answered' | 'missed'
+}
+
 export class ForwardedQuorum {
   readonly #setup: TimedBrokerSetup & Triggers
   readonly #pool: Pool
@@ -71,8 +76,10 @@ export class ForwardedQuorum {
     }
     const since = (this.#unansweredSince ??= this.#setup.clock().mono)
     const ended = new AbortController()
-    const send = (broker: AnsweringBroker) => this.#send(broker, ended.signal)
-    await deadline(firstAnswer(this.#candidates(brokers), nextBrokerAfterMs, send, ended.signal), waitMs, signal)
+    const poll: PollState = { state: 'waiting' }
+    const send = (broker: AnsweringBroker) => this.#send(broker, poll)
+    const race = firstAnswer(this.#candidates(brokers), nextBrokerAfterMs, send, ended.signal)
+    poll.state = (await deadline(race, waitMs, signal)) === undefined ? 'missed' : 'answered'
     ended.abort()
     const responseMs = this.#responseMs(brokers)
     const latest = this.#latest
@@ -132,7 +139,7 @@ export class ForwardedQuorum {
     return this.#pool.gates.of(address).lane('quorum')
   }
 
-  async #send(broker: AnsweringBroker, pollEnd: AbortSignal): Promise<Result<QuorumAnswer>> {
+  async #send(broker: AnsweringBroker, poll: PollState): Promise<Result<QuorumAnswer>> {
     const { counters, clock, alert, trigger } = this.#setup
     const [sequence, epochBefore, lane] = [++this.#sentCount, this.#epoch, this.#lane(broker)]
     const described = await this.#pool.request(broker.address, describeQuorumCall, forwardedRequestMs)
@@ -153,9 +160,9 @@ export class ForwardedQuorum {
     this.#latest = { answer: result.value, receivedAt: clock().mono, sequence, isReported: false }
     this.#epoch = epoch ?? this.#epoch
     this.#unansweredSince = undefined
-    if (pollEnd.aborted && isChange) alert()
-    // After an overload, the extra polls bring the response time down at once.
-    else if (pollEnd.aborted || lane.ownResponseMs('DescribeQuorum') > slowResponseMs) trigger()
+    if (poll.state !== 'waiting' && isChange) alert()
+    // A second response to an answered poll is no news. Slow responses are followed up, so that a recovery shows at once.
+    else if (poll.state === 'missed' || lane.ownResponseMs('DescribeQuorum') > slowResponseMs) trigger()
     return result
   }
 }

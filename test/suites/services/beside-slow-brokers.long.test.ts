@@ -108,3 +108,19 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     expect(cluster.view.status().level).toBe('ok')
   })
 })
+
+it('a link with 450 ms does not make the exporter ask for the quorum without a pause', async () => {
+  const cluster = await slowCluster('kraft')
+  let requests = 0
+  cluster.delay(all, ({ api }) => {
+    if (api === 'DescribeQuorum') requests++
+    return 450
+  })
+  cluster.start()
+  await cluster.pass(60)
+  requests = 0
+  await cluster.pass(60)
+  // One poll every 5 s, which asks a further broker every 400 ms.
+  expect(requests).toBeGreaterThanOrEqual(11)
+  expect(requests).toBeLessThanOrEqual(3 * 13)
+})
