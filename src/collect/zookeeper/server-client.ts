@@ -62,6 +62,8 @@ export class ServerClient {
   #adminTimedOutAt = -Infinity
   readonly #wordTime = new ResponseTime()
   readonly #adminTime = new ResponseTime()
+  /** Which of those two times belong to commands that this poll, and the poll before it, have sent. */
+  #used = { now: new Set<ResponseTime>(), before: new Set<ResponseTime>() }
   /** The AdminServer's commands that are under way. */
   readonly #adminReplies = new Map<AdminCommand, Promise<Result<string>>>()
 
@@ -76,11 +78,15 @@ export class ServerClient {
   beginPoll(): void {
     this.isAccepted = false
     this.#hasExecutedWord = false
+    this.#used = { now: new Set(), before: this.#used.now }
   }
 
-  /** The longest of the last three responses to four-letter words, or from the AdminServer, in ms. */
+  /**
+   * The longest of the last three responses to four-letter words, or from the AdminServer, in ms. Each of the two counts
+   * only while the polls use it. Otherwise one slow response to a rare command would keep the server slow for minutes.
+   */
   get responseMs(): number {
-    return Math.max(this.#wordTime.ms, this.#adminTime.ms)
+    return Math.max(0, ...[...this.#used.now, ...this.#used.before].map(({ ms }) => ms))
   }
 
   /** Whether to send this four-letter word. False if the server has refused it recently. */
@@ -106,6 +112,7 @@ export class ServerClient {
   async word(word: FourLetterWord): Promise<Result<string>> {
     const { address, tls, counters, limits, ask = sendWord } = this.setup
     const connected = (): void => void (this.isAccepted = true)
+    this.#used.now.add(this.#wordTime)
     const reply = await this.#exchange(this.#wordTime, (deadlineMs, signal) => {
       counters.sent(word)
       return ask({ address, word, tls, deadlineMs, connectMs: limits().connectMs, connected, signal })
@@ -136,6 +143,7 @@ export class ServerClient {
     const hasTimedOutRecently = clock().mono - this.#adminTimedOutAt < skipAdminAfterTimeoutMs
     if (this.#hasExecutedWord && hasTimedOutRecently)
       return failed('hung', `${server} is skipped after a recent timeout`)
+    this.#used.now.add(this.#adminTime)
     const pending = this.#adminReplies.get(command) ?? this.#sendAdmin(server, command)
     const { adminMs } = limits()
     // The usual wait is shorter than the time from which a server counts as slow.

@@ -95,6 +95,30 @@ function watch(servers: readonly FakeZooKeeper[], adminServers: string[] = []) {
   }
 }
 
+it('one slow response of an AdminServer that only supplies details does not keep the server slow', async () => {
+  const body = JSON.stringify({ server_id: 1, error: null })
+  const admin = http.createServer((_, response) => void setTimeout(() => response.end(body), 2_500))
+  await once(admin.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => admin.close().closeAllConnections())
+  const adminServers = [`http://127.0.0.1:${(admin.address() as AddressInfo).port}`]
+  const { address } = await startServer(healthyResponses('leader', { conf: refuses }))
+  let polls = 0
+  const fact = run<Ensemble>(
+    'zookeeper',
+    (setup) => new ZooKeeperSource({ ...setup, perNamespace: false }),
+    [address],
+    {
+      adminServers,
+      onFact: () => (polls += 1),
+    },
+  )
+  await sleep(60_000)
+  polls = 0
+  await sleep(30_000)
+  const { state, slowMs } = fact()?.servers.get(addressText(address)) ?? {}
+  expect({ state, slowMs, isCalm: polls < 15 }).toEqual({ state: 'leader', slowMs: undefined, isCalm: true })
+})
+
 /** The distinct values during the next `ms`. */
 async function valuesFor<T>(ms: number, value: () => T): Promise<readonly T[]> {
   const values = new Set([value()])
