@@ -37,20 +37,32 @@ function lateRequests({ state }: Observation): readonly TypedFinding[] {
   )
 }
 
-/** The exporter shows a slow broker once that has lasted for 30 s. A check cannot wait for that. */
-function slowBrokers({ state }: Observation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
-  const isShown = (id: number): boolean =>
-    state.judgement.degradation?.brokers.has(id) === true && findings.some(({ kind }) => kind === 'broker_degraded')
-  const slow = [...state.judgement.brokers].flatMap(([id, { state: is, slowness }]) =>
-    is === 'up' && slowness !== undefined && !isShown(id) ? [{ id, times: slowness.times }] : [],
-  )
-  if (slow.length === 0) return []
+/**
+ * The status shows a slow broker only after 30 s, which a check cannot wait for. If the status lacks a slow broker, one
+ * finding about all of them replaces its warning.
+ */
+function withSlowBrokers(findings: readonly TypedFinding[], { state }: Observation): readonly TypedFinding[] {
+  const { judgement } = state
+  const degradedIn = ({ kind, problem }: TypedFinding): readonly number[] =>
+    kind === 'broker_degraded' ? (problem?.brokers ?? []) : []
+  const slowUnlessShown = (shown: readonly TypedFinding[]) =>
+    [...judgement.brokers].flatMap(([id, { state: is, slowness }]) =>
+      is === 'up' && slowness !== undefined && !shown.flatMap(degradedIn).includes(id)
+        ? [{ id, times: slowness.times }]
+        : [],
+    )
+  if (slowUnlessShown(findings).length === 0) return findings
+  const isSlowWarning = (finding: TypedFinding): boolean =>
+    finding.severity === 'warning' &&
+    degradedIn(finding).some((id) => judgement.brokers.get(id)?.degraded?.times !== undefined)
+  const kept = findings.filter((finding) => !isSlowWarning(finding))
+  const slow = slowUnlessShown(kept)
   const ids = slow.map(({ id }) => id).sort((a, b) => a - b)
   const text = `${capitalize(slowClause({ ids, times: slow.map(({ times }) => times) }))}.`
-  const advice = state.judgement.service.isManaged
+  const advice = judgement.service.isManaged
     ? providerAdvice
     : `Check the load of ${brokers(ids)}, and the network from this host.`
-  return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaBrokerDegraded' }]
+  return [...kept, { kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaBrokerDegraded' }]
 }
 
 /** The exporter says after about 20 s whether a replica catches up or is stuck. A check has usually ended by then. */
@@ -88,7 +100,7 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
   const missing = lacksFacts && !isOutage && !isExplained ? [missingFacts(observation)] : []
   // One bootstrap server that is down is no outage while another may still respond.
   if (!isClusterSeen(observation.state) && observation.late.length > 0) return [missingFacts(observation)]
-  return worstFirst([
+  const all = [
     // If the time ran out, that explains the other doubts. Otherwise they explain why facts are missing.
     ...(observation.isCutShort ? missing : []),
     ...unprovenQuorums(observation),
@@ -97,9 +109,9 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
       .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
     ...(observation.isCutShort ? [] : missing),
     ...silentServers(observation),
-    ...slowBrokers(observation, findings),
     ...unwatchedReplicas(observation, findings),
-  ])
+  ]
+  return worstFirst(withSlowBrokers(all, observation))
 }
 
 /**

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { judgeStop } from '../../../../src/answers/may-stop/may-stop.ts'
 import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
+import { finalFindings } from '../../../../src/commands/check/doubts.ts'
 import { responseTimes } from '../../../../src/engine/questions/brokers/response-times.ts'
 import { steadyUntil } from '../../../../src/engine/steady.ts'
 import type { State } from '../../../../src/engine/store.ts'
@@ -31,6 +32,25 @@ function slowObjections({ store }: ReplicatingCluster, id: number): readonly str
     .filter(({ cause }) => cause.startsWith('slow'))
     .map(({ cause, brokers }) => `${cause} ${brokers?.join()}`)
 }
+
+it('`check` has one finding for brokers that became slow one after the other', () => {
+  const cluster = slowOn([1, 2]).run(35)
+  cluster.slow.set(3, overloaded)
+  const { state } = cluster.run(5).store
+  const nothingMissing = {
+    withheld: new Set<never>(),
+    late: [],
+    refused: [],
+    isCutShort: false,
+    hasSparedBrokers: false,
+  }
+  const texts = finalFindings(findingsOf(state), { state, zookeeperServers: [], ...nothingMissing }).map(
+    ({ text }) => text,
+  )
+  expect(texts.filter((text) => text.includes('slowly'))).toEqual([
+    'Brokers 1, 2 and 3 respond slowly (up to 2.6 s for a request).',
+  ])
+})
 
 describe('a slow broker', () => {
   it.each<[why: string, times: SlowResponses, measured: string]>([
