@@ -357,7 +357,7 @@ function countersOf({ movements, controllerChanges, logs, canary }: History): Co
   return { movements, controllerChanges: controllerChanges.count, logs, canary: { totals, lostRecords, lostAt } }
 }
 
-/** Undefined while the only broker that responds is too slow to have answered a probe yet. */
+/** Whether any broker responds. Undefined if a slow broker has answered the handshake, and none has answered a probe yet. */
 function isReachable(liveness: Liveness): boolean | undefined {
   if (probeResponsesOf(liveness).size > 0 || lacksCredentials(liveness)) return true
   return awaitsFirstProbe(liveness) ? undefined : false

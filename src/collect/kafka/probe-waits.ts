@@ -65,7 +65,7 @@ export class ProbeWaits {
       const missedMs = await this.#missedDeadlineMs(response)
       if (missedMs !== undefined) {
         overdue(failed('hung', `no answer to ${call.api} within ${Math.round(missedMs)} ms`))
-        // This wait only lets `unblockedNow` notice the exporter's own stalls.
+        // The exporter's own stalls are measured only while a deadline runs. Keep one running, so that they are subtracted.
         await deadline(response, maxResponseDeadlineMs)
       }
       const frame = await response

@@ -26,7 +26,7 @@ export function longestProbeMs(times: SlowBrokerTimes, ids: Iterable<number>): n
   return Math.max(0, ...Array.from(ids, (id) => times.get(id)?.probeMs ?? 0))
 }
 
-/** The same for all addresses. It needs no metadata, so it also applies to the bootstrap servers. */
+/** The longest time that any address, including a bootstrap server, needs for a probe. 0 if all are prompt. */
 export function slowestProbeMs({ liveness }: Probed): number {
   return Math.max(0, ...Array.from(liveness?.value.slow?.values() ?? [], ({ probeMs = 0 }) => probeMs))
 }

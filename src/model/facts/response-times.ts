@@ -1,6 +1,15 @@
 /**
  * How deadlines and maximum ages follow a server's response time. An overloaded server answers every request, seconds
  * late, and Kafka's clients wait for it. All stretching is worked out in this file. Times are in ms.
+ *
+ *     function              is for                      prompt server   with responses of 2.5 s
+ *     responseDeadlineMs    one response                usual           10 s
+ *     stretchedWaitMs       a few round trips           usual           usual + 10 s
+ *     stretchedNoticeMs     a change to be reported     usual           usual + 30 s
+ *     stretchedDeadlineMs   a poll                      usual*          usual + 54 s
+ *     stretchedMaxAgeMs     a reading, over two polls   usual*          usual + 108 s
+ *
+ * (*) Polls take many round trips, so these two begin to stretch at `ampleResponseMs`.
  */
 
 /** A server that needs longer than this for a probe is slow. */
@@ -28,8 +37,8 @@ export function stretchedWaitMs(usualMs: number, responseMs: number): number {
 }
 
 /**
- * The deadline for one response in a lane. A remote authorizer can need `maxResponseDeadlineMs` for the metadata of all
- * topics, so a lane that has seen such a response leaves a margin above that.
+ * The deadline for one response in a lane. It is 5 s longer once the lane has seen a response of over 30 s, because a
+ * remote authorizer can need 35 s for the metadata of all topics.
  */
 export function laneDeadlineMs(usualMs: number, responseMs: number): number {
   const marginMs = maxResponseDeadlineMs - maxResponseMs
@@ -43,8 +52,8 @@ export function stretchedDeadlineMs(usualMs: number, responseMs: number): number
 }
 
 /**
- * How long it may take until the next response shows a change, if requests follow each other outside of polls. It leaves
- * time for a new connection and its request.
+ * How long a slow server may need to report a change. It allows for the request under way, a new connection, and the next
+ * request.
  */
 export function stretchedNoticeMs(usualMs: number, responseMs = 0): number {
   return usualMs + 3 * responseDeadlineMs(0, responseMs)
@@ -56,8 +65,8 @@ export function stretchedMaxAgeMs(usualMs: number, responseMs: number): number {
 }
 
 /**
- * For a poll that needs many more requests than usual: the response time that gives it room for all of them. Each request
- * counts four times, because it shares its lane with other sources, and its step has only half of the poll's time.
+ * Scales a slow server's response time up, so that the deadline of a poll has room for this many requests. Each request
+ * counts four times: twice because other sources share its lane, and twice because its step gets half of the poll's time.
  */
 export function responseMsForMany(responseMs: number, requests: number): number {
   return responseMs <= slowResponseMs ? responseMs : responseMs * Math.max(1, (4 * requests) / roundTripsPerPoll)

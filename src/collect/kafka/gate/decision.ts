@@ -142,7 +142,7 @@ function decideRepeat(
   const held = countHeld(gate)
   const [hasRoom, mayTakeFourth] = [held < maxUnanswered, held <= maxUnanswered]
 
-  // A symptom holds back none of these three.
+  // The next three kinds of repeat are sent even while the broker shows a symptom.
   if (repeats.length === 0 && hasRoom) return { action: 'repeat', reason: 'first' }
   if (gate.lossEndedAt > lastAt && mayTakeFourth) return { action: 'repeat', reason: 'loss' }
   // The replicas of a restarted broker are behind, and only the offsets lane can show that they advance.

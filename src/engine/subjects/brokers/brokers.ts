@@ -165,7 +165,7 @@ export function receivesRecords(verdict: BrokerVerdict | undefined): boolean {
   return verdict?.state === 'unknown' && verdict.receivesRecords === true
 }
 
-/** Whether a broker is known to run, and only the exporter is known to fail on it. A hang would meet clients too. */
+/** Whether a broker is known to run, and only the exporter fails to reach it. False for a hang, which affects clients too. */
 export function runsUnseen(verdict: BrokerVerdict | undefined): boolean {
   const failure = unseenFailureOf(verdict)
   return failure !== undefined && failure.reason !== 'hung'

@@ -50,7 +50,7 @@ export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failov
 export function isInDoubt(member: LostMember, members: readonly LostMember[]): boolean {
   if (isDoubted(member) || member.confirmation === 'unwitnessed') return true
   const isUndecided = ({ confirmation, hasEnded }: LostMember): boolean => confirmation === 'probable' && !hasEnded
-  // Nothing may ever confirm the loss of a quorum's server, so it waits only for the brokers that were lost with it.
+  // A controller's or ZooKeeper server's failure may never be confirmed, so it is in doubt only while a broker's is.
   return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
 }
 
