@@ -16,7 +16,8 @@ function failureOf({ judgement }: Situation, [id = -1]: readonly number[]): Fail
 export function bySameFailure(situation: Situation, ids: readonly number[]): readonly (readonly number[])[] {
   const keyOf = (id: number): string => {
     const failure = failureOf(situation, [id])
-    return `${situation.judgement.brokers.get(id)?.state} ${failure && accessCauseOf(failure)}`
+    const cause = failure?.sign === 'login_unanswered' ? failure.sign : failure && accessCauseOf(failure)
+    return `${situation.judgement.brokers.get(id)?.state} ${cause}`
   }
   return [...groupBy(ids, keyOf).values()]
 }
@@ -73,7 +74,13 @@ export const linkWords: Words = (step, situation) => {
 export const listenerWords: Words = (step, situation) => {
   const targets = targetsText(step)
   const cautions = [caution('stop', `Do not restart clients: they could not connect to ${targets} again.`, 'clients')]
-  const { reason } = failureOf(situation, idsOf(step)) ?? {}
+  const { reason, sign } = failureOf(situation, idsOf(step)) ?? {}
+  if (sign === 'login_unanswered')
+    return {
+      instruction: `Check the identity provider of ${targets}, such as its LDAP or OAuth server.`,
+      details: ['If that responds, take a thread dump: it shows what the network threads wait for.'],
+      cautions,
+    }
   if (reason === 'tls' || reason === 'protocol')
     return { instruction: `Check the listener and the key store of ${targets} for a recent change.`, cautions }
   const hasOlderConnection = idsOf(step).every((id) => situation.judgement.brokers.get(id)?.state === 'up')

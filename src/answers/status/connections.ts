@@ -14,8 +14,10 @@ const symptoms: Readonly<Partial<Record<FailureReason, string>>> = {
   hung: 'no response after the TCP handshake',
 }
 
-const symptomOf = (failure: Failure | undefined): string =>
-  failure === undefined ? '' : `: ${symptoms[failure.reason] ?? failureText(failure)}`
+function symptomOf(failure: Failure | undefined): string {
+  if (failure?.sign === 'login_unanswered') return ': no response to the authentication'
+  return failure === undefined ? '' : `: ${symptoms[failure.reason] ?? failureText(failure)}`
+}
 
 export function noNewConnectionsText({ judgement }: Situation, ids: readonly number[]): string {
   const broker = judgement.brokers.get(ids[0] ?? -1)

@@ -4,7 +4,8 @@
  */
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
-import { failed, isRejection, type Failure } from '../../model/helpers/result.ts'
+import type { NewConnections } from '../../model/facts/liveness.ts'
+import { isRejection, type Failure } from '../../model/helpers/result.ts'
 import { isLoginWithheld, isThrottled } from '../../model/facts/throttling.ts'
 import { doAllThreadsRespond } from './anonymous-probe.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
@@ -27,7 +28,7 @@ const whileFailingMs = 20_000
 /** Clients wait longer for a new connection than the probe waits for a response. */
 const deadlineFactor = 3
 
-const loginsHang = failed('hung', 'no answer to SaslAuthenticate').failure
+const loginsHang: Failure = { reason: 'hung', detail: 'no answer to SaslAuthenticate', sign: 'login_unanswered' }
 
 export class ConnectionTrial {
   /** Why new connections fail, once that is confirmed. */
@@ -35,6 +36,8 @@ export class ConnectionTrial {
   readonly #address: Address
   readonly #setup: TrialSetup
   #failures = 0
+  /** When the first of the latest unanswered attempts began, in `mono` ms. */
+  #unansweredSince: number | undefined
   #dueAt: number
 
   /** Create it when a new connection has just worked. */
@@ -42,6 +45,16 @@ export class ConnectionTrial {
     this.#address = address
     this.#setup = setup
     this.#dueAt = setup.clock().mono + intervalMs
+  }
+
+  get findings(): NewConnections {
+    const { logins } = this.#setup.connection
+    const isHangConfirmed = this.failure === loginsHang && logins?.isHangConfirmed(this.#address) === true
+    return {
+      ...(this.failure && { newConnectionFailure: this.failure }),
+      ...(logins?.isAnyOverdue(this.#address) === true && { isLoginOverdue: true }),
+      ...(isHangConfirmed && { loginsHangSince: this.#unansweredSince }),
+    }
   }
 
   async runIfDue(): Promise<void> {
@@ -63,7 +76,7 @@ export class ConnectionTrial {
       opened.value.destroy()
       this.#passed()
     } else {
-      this.#noteFailure(opened.failure)
+      this.#noteFailure(opened.failure, startedAt)
     }
     // A withheld login has cost the broker nothing, and has tested nothing.
     const isUntested = !opened.ok && isLoginWithheld(opened.failure)
@@ -73,15 +86,17 @@ export class ConnectionTrial {
   #passed(): void {
     this.failure = undefined
     this.#failures = 0
+    this.#unansweredSince = undefined
   }
 
-  #noteFailure(failure: Failure): void {
+  #noteFailure(failure: Failure, startedAt: number): void {
     if (!isThrottled(failure)) {
       this.#setup.failed(failure)
       if (++this.#failures >= failuresToReport) this.failure = failure
     }
-    // No further logins can confirm a hang, because they are withheld. Any connection's login shows what a client meets.
     const isUnanswered = failure.reason === 'hung' || isLoginWithheld(failure)
+    this.#unansweredSince = isUnanswered ? (this.#unansweredSince ?? startedAt) : undefined
+    // While a login hangs, further ones are withheld, so three failures may never come. The hanging login is enough.
     if (isUnanswered && this.#setup.connection.logins?.areHanging(this.#address) === true) this.failure = loginsHang
   }
 

@@ -49,7 +49,7 @@ interface Login {
   state: 'awaited' | 'overdue' | 'disconnected'
   countsUntil: number
   /** What `checkIfLost` has found out about the broker's network threads. */
-  threads?: 'unknown' | 'free'
+  threads?: 'unknown' | 'free' | 'blocked'
 }
 
 interface Waiter extends Applicant {
@@ -83,6 +83,17 @@ export class Logins {
     return this.#hangingAt(address) !== undefined || (this.#timeouts.get(address) ?? 0) > 1
   }
 
+  /** Whether a login has missed its deadline. It may be slow, lost or blocked. */
+  isAnyOverdue(target: Address): boolean {
+    return this.#overdueAt(addressText(target)).length > 0
+  }
+
+  /** Whether a lost login cannot explain the hang, because a network thread is blocked or a second login is overdue. */
+  isHangConfirmed(target: Address): boolean {
+    const overdue = this.#overdueAt(addressText(target))
+    return overdue.length > 1 || overdue.some(({ threads }) => threads === 'blocked')
+  }
+
   /**
    * A login that the network has lost looks like one that hangs, and must not raise an alert. If all network threads
    * respond, the login blocks none of them, so a second one may find out at once. Each login is checked only once.
@@ -91,7 +102,7 @@ export class Logins {
     const login = this.#hangingAt(addressText(target))
     if (login === undefined || login.threads !== undefined) return
     login.threads = 'unknown'
-    if (await doAllThreadsRespond()) login.threads = 'free'
+    login.threads = (await doAllThreadsRespond()) ? 'free' : 'blocked'
   }
 
   async acquire(target: Address, applicant: Applicant): Promise<Result<LoginPermit>> {
@@ -139,9 +150,11 @@ export class Logins {
 
   #hangingAt(address: string): Login | undefined {
     const sentBefore = unblockedNow() - maxResponseMs
-    return [...this.#unanswered].find(
-      (login) => login.address === address && login.state === 'overdue' && login.sentAt <= sentBefore,
-    )
+    return this.#overdueAt(address).find(({ sentAt }) => sentAt <= sentBefore)
+  }
+
+  #overdueAt(address: string): readonly Login[] {
+    return [...this.#unanswered].filter((login) => login.address === address && login.state === 'overdue')
   }
 
   #awaitedAt(address: string): Login | undefined {

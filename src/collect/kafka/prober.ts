@@ -12,6 +12,7 @@
 import type { Address } from '../../model/helpers/address.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { success, type Failure, type Result } from '../../model/helpers/result.ts'
+import type { NewConnections } from '../../model/facts/liveness.ts'
 import { isRateLimited, isThrottled } from '../../model/facts/throttling.ts'
 import { maxResponseDeadlineMs } from '../../model/facts/response-times.ts'
 import { Backoff } from '../net/backoff.ts'
@@ -24,12 +25,11 @@ import { unauthenticatedFrameLimit } from '../net/framer.ts'
 
 /** The latest response of an address, or the reason why it does not respond. */
 export type ProbeState<V> =
-  | {
+  | (NewConnections & {
       readonly up: true
       readonly view: V
       readonly returnedAt: number | undefined
-      readonly newConnectionFailure?: Failure
-    }
+    })
   | { readonly up: false; readonly failure: Failure; readonly since?: number | undefined }
 
 export interface ProberSetup<V> extends WaitsSetup {
@@ -86,7 +86,7 @@ export class Prober<V> {
   /** The connections that have completed their handshake, and have been sent a probe. */
   readonly #probed = new WeakSet<Connection>()
   readonly #waits: ProbeWaits
-  /** Counts the successful probes and the late rejections. An attempt that one of them has overtaken is outdated. */
+  /** Counts the successful probes and the late rejections. If it grows during an attempt, that attempt's failure is outdated. */
   #responseCount = 0
   readonly #renewal: ProbeRenewal
   #trial: ConnectionTrial | undefined
@@ -386,16 +386,13 @@ export class Prober<V> {
     if (this.#wasDown) this.#returnedAt = this.#setup.clock().mono
     this.#wasDown = false
     const previous = this.state
-    const newConnectionFailure = this.#trial?.failure
-    this.state = {
-      up: true,
-      view,
-      returnedAt: this.#returnedAt,
-      ...(newConnectionFailure && { newConnectionFailure }),
-    }
+    const findings = this.#trial?.findings ?? {}
+    this.state = { up: true, view, returnedAt: this.#returnedAt, ...findings }
     const isSame =
       previous?.up === true &&
-      previous.newConnectionFailure === newConnectionFailure &&
+      previous.newConnectionFailure === findings.newConnectionFailure &&
+      previous.isLoginOverdue === findings.isLoginOverdue &&
+      previous.loginsHangSince === findings.loginsHangSince &&
       this.#setup.same(previous.view, view)
     if (!isSame) this.#setup.changed()
   }

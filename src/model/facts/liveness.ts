@@ -61,16 +61,24 @@ export interface BrokerView {
   readonly brokerId?: number | undefined
 }
 
+/** What new connections to an address meet, while the probe's own connection keeps working. */
+export interface NewConnections {
+  /** Why several new connections in a row have failed. */
+  readonly newConnectionFailure?: Failure | undefined
+  /** An authentication has missed its deadline. That is no failure yet, because it may be slow or lost. */
+  readonly isLoginOverdue?: true | undefined
+  /** When the first hanging authentication began, in `mono` ms. Set once the hang is confirmed. */
+  readonly loginsHangSince?: number | undefined
+}
+
 /** The state of one probed address. A single missed probe does not change the state. */
 export type TargetState =
-  | {
+  | (NewConnections & {
       readonly up: true
       readonly view: BrokerView
       /** When the address last came back up, in `mono` ms. Undefined if it was never down. */
       readonly returnedAt: number | undefined
-      /** Why several new connections in a row have failed, while the probe's own connection kept working. */
-      readonly newConnectionFailure?: Failure
-    }
+    })
   | {
       readonly up: false
       readonly failure: Failure

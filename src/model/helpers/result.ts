@@ -40,6 +40,7 @@ export interface Failure {
     | 'own_certificate'
     | 'local_limit'
     | 'login_withheld'
+    | 'login_unanswered'
   /** With `closed_in_handshake`: the peer had begun the handshake, so it is no proxy without servers. */
   readonly hasPeerResponded?: true
   /** With `hung`: only new connections hung, and no request on an established one. A full listener does that too. */

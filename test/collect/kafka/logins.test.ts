@@ -71,7 +71,7 @@ describe('a hanging identity provider', () => {
       }
       return reasons
     }
-    return { ...scene, reasonsUntil }
+    return { ...scene, trial, reasonsUntil }
   }
 
   it('is reported 35 s after the trial has sent one login, until a login works', async () => {
@@ -105,6 +105,34 @@ describe('a hanging identity provider', () => {
     }
     expect((await reasonsUntil(150)).filter((reason) => reason !== undefined).length).toBeLessThan(4)
   })
+
+  it.each([
+    ['blocks a thread', 45_000],
+    ['blocks no thread', 45_000],
+    ['is lost', undefined],
+  ])(
+    'is overdue within seconds, and confirmed from its start unless it is lost: a login that %s',
+    async (what, since) => {
+      const { broker, hang, trial, reasonsUntil } = await tried()
+      const startedAt = performance.now()
+      const muted = new Set<number>()
+      broker.behaviours.every = (request) => {
+        if (request.api === 'SaslAuthenticate' && (what !== 'is lost' || muted.size === 0))
+          muted.add(request.connection)
+        if (!muted.has(request.connection)) answer(request)
+      }
+      if (what === 'blocks a thread') hang()
+      await reasonsUntil(52)
+      expect(trial.findings).toEqual({ isLoginOverdue: true })
+      const starts = new Set<number | undefined>()
+      for (let second = 53; second <= 89; second++) {
+        await reasonsUntil(second)
+        starts.add(trial.findings.loginsHangSince)
+      }
+      expect([...starts].findLast(Boolean)).toBe(since && startedAt + since)
+      expect(trial.findings.isLoginOverdue).toBe(since === undefined ? undefined : true)
+    },
+  )
 
   it('is not reported if it takes 30 s', async () => {
     const { broker, reasonsUntil } = await tried()

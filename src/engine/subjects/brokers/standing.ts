@@ -46,6 +46,9 @@ export interface Standing {
   readonly slowness?: Slowness | undefined
   /** Why new connections fail, although the broker responds on an older one. */
   readonly newConnectionFailure?: Failure | undefined
+  /** See `NewConnections`. */
+  readonly isLoginOverdue?: true | undefined
+  readonly loginsHangSince?: number | undefined
   readonly unanswered?: Unanswered | undefined
   /** The first reason why the broker cannot take over. */
   readonly doubt: Doubt | undefined
@@ -93,6 +96,8 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
       degraded: degradation?.brokers.get(id),
       slowness: judgeSlowness(evidence.slowPeriods.get(id)),
       newConnectionFailure: target?.up === true ? target.newConnectionFailure : undefined,
+      isLoginOverdue: target?.up === true ? target.isLoginOverdue : undefined,
+      loginsHangSince: target?.up === true ? target.loginsHangSince : undefined,
       unanswered: unansweredOf(evidence, id, verdict),
       doubt,
       canTakeOver: doubt === undefined,

@@ -28,7 +28,8 @@ function readings({ view, judgement }: Measured, ofListener: boolean): readonly 
     // A controlled shutdown has left every ISR, and a load balancer drops the broker long before its port closes.
     const isInNoIsr = standing.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
     if (failure !== undefined && isInNoIsr) return { broker, holds: undefined, restartsTimer: true }
-    if (failure !== undefined && isOfListener(standing, failure) === ofListener) return { broker, holds: true }
+    if (failure !== undefined && isOfListener(standing, failure) === ofListener)
+      return { broker, holds: true, heldSince: standing.loginsHangSince }
     // A broker that is down must not stay excused as the exporter's problem. It takes no connections either.
     const isOver = ofListener ? standing.state === 'up' : standing.state !== 'unknown' || failure !== undefined
     return isOver ? { broker, holds: false } : { broker, holds: undefined, restartsTimer: true }

@@ -44,7 +44,7 @@ export function hasNoOpenFault(question: Question): Evidence | undefined {
   const { situation, stop, running } = question
   const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
   if (running.size === 0 && !stopsVoter) return undefined
-  const blockers = [...blockersOf(situation), loggedShutdowns(situation)]
+  const blockers = [...blockersOf(situation), loggedShutdowns(situation), overdueLogins(situation)]
   const objections = blockers.flatMap((blocker) => objectionOf(question, blocker) ?? [])
   return { objections: [...slowRemaining(question), ...objections] }
 }
@@ -70,6 +70,14 @@ const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   )
   return { blocks: 'reliance', clause: 'shutting down', brokers }
 })
+
+/** It takes over half a minute to confirm that logins hang. Meanwhile, clients may be unable to reach a new leader there. */
+function overdueLogins({ judgement }: GateSituation): Blocker {
+  const brokers = [...judgement.brokers].flatMap(([id, { isLoginOverdue, newConnectionFailure }]) =>
+    isLoginOverdue === true && newConnectionFailure === undefined ? [id] : [],
+  )
+  return { blocks: 'reliance', clause: 'not answering an authentication', brokers }
+}
 
 function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): Objection | undefined {
   const { running } = question

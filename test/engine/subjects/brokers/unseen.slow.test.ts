@@ -3,7 +3,7 @@ import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { isFiring, nextAlerts, type Alert } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../../../src/model/facts/liveness.ts'
 import type { FailureReason } from '../../../../src/model/helpers/result.ts'
-import { headlineOf } from '../../../../src/answers/status/findings.ts'
+import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
 import { unwritableSecondsOf } from '../../../../src/engine/tracking/ledger/ledger.ts'
 import { described, kraftQuorum, replica, silent } from '../../../../testbed/scenes/coordinators.ts'
 import {
@@ -219,6 +219,28 @@ describe('new connections', () => {
       .pass(35, { ...up({ kraft: true }), newConnectionFailure: { reason, detail: '' } })
     expect([scene.outputs, scene.unwritableSeconds]).toEqual([outputs, 0])
     expect(scene.pass(1).outputs).toMatch(/^ok/)
+  })
+
+  it('an overdue login blocks the stops that rely on its broker, and raises no alarm', () => {
+    const scene = new Scene().pass(20).pass(40, { ...up({ kraft: true }), isLoginOverdue: true })
+    const answers = () => ['broker=1', 'broker=3'].map((query) => outcome(scene.store, query))
+    expect([scene.outputs.split(' ')[0], ...answers()]).toEqual(['ok', 'unknown open-fault', 'yes'])
+    scene.pass(1)
+    expect(answers()).toEqual(['yes', 'yes'])
+  })
+
+  it('hanging logins page as soon as they are confirmed, and the step names the identity provider', () => {
+    const scene = new Scene().pass(60)
+    const newConnectionFailure = { reason: 'hung', detail: '', sign: 'login_unanswered' } as const
+    const failing = { ...up({ kraft: true }), newConnectionFailure }
+    const loginsHangSince = scene.store.now.mono - 35_000
+    expect([...scene.pass(4, failing).fired]).toEqual([])
+    expect([...scene.pass(1, { ...failing, loginsHangSince }).fired]).toEqual(['KafkaBrokerNotAcceptingConnections'])
+    const { text, advice } = findingsOf(scene.store.state)[0] ?? {}
+    expect(text).toBe(
+      'Broker 3 takes no new connections: no response to the authentication. Open connections still work.',
+    )
+    expect(advice).toMatch(/^Check the identity provider of broker 3/)
   })
 
   it('without an older connection, nothing is claimed about writes', () => {
