@@ -36,3 +36,11 @@ export function cutQuote(text: string, maxLength: number): string {
 export function truncateQuoting(text: string, maxLength: number): string {
   return text.length > maxLength ? `${startOf(text, maxLength)}...` : text
 }
+
+/** Sidecars up to 1.7.0 cut a quote in its middle. If such a quote has an order, only its start and its exit cause stay. */
+export function withoutSeveredOrder(text: string): string {
+  const [quote = '', ...causes] = text.split(' … ')
+  const cutAt = quote.indexOf('…')
+  if (cutAt < 0 || !order.test(quote.replace('…', '. '))) return text
+  return [`${startOf(quote, cutAt)}…`, causes.join(' … ')].join(' ').trimEnd()
+}
