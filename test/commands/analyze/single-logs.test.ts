@@ -178,7 +178,8 @@ describe('a failure at INFO', () => {
     )
 
   it('is quoted in the verdict if it repeats', async () => {
-    const { verdict } = await analyzeInput([2, 3, 4].map(refused).join('\n'))
+    const { verdict, repeatedFailures } = await analyzeInput([2, 3, 4].map(refused).join('\n'))
+    expect(repeatedFailures).toMatchObject([{ text: 'A failure was logged 3 times', proof: [{ line: 1 }] }])
     expect(verdict).toMatch(
       /^A failure was logged 3 times, at .*"Failed authentication .* SASL handshake\.\)"\. No loss/,
     )

@@ -12,6 +12,12 @@ export interface Finding {
   readonly proof: readonly Proof[]
 }
 
+export const findingOf = (line: Proof & { readonly meaning: string }): Finding => ({
+  at: line.at,
+  text: line.meaning,
+  proof: [line],
+})
+
 /** Resource errors, repeated failures and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
 export function otherFindingsOf({ timeline, reading, severeLines }: Report): Finding[] {
   const sessions = timeline.failovers
@@ -22,11 +28,7 @@ export function otherFindingsOf({ timeline, reading, severeLines }: Report): Fin
       proof: losses.flatMap(({ because }) => because.flatMap(({ proof }) => proof)),
     }))
   const lines = timeline.failovers.length > 0 ? [] : severeLines.lines
-  const severe = [...lines, ...repeatedFailuresOf(reading)].map((line) => ({
-    at: line.at,
-    text: line.meaning,
-    proof: [line],
-  }))
+  const severe = [...lines, ...repeatedFailuresOf(reading)].map(findingOf)
   return [...timeline.resourceErrors, ...sessions, ...severe].sort((a, b) => a.at - b.at)
 }
 

@@ -29,6 +29,8 @@ export interface AnalyzeJson {
   readonly unrecognizedErrors: ErrorsJson
   /** The fatal lines and repeated errors that a rule knows. */
   readonly recognizedErrors: ErrorsJson
+  /** Failures that were logged at INFO several times. */
+  readonly repeatedFailures: readonly FindingJson[]
   /** Controller elections and ISR changes that are no step of a loss. */
   readonly otherChanges: readonly FindingJson[]
   readonly quorum: readonly QuorumJson[]

@@ -4,8 +4,10 @@ import type { Failover, Proof } from '../timeline/types.ts'
 import type { Omissions } from './omissions.ts'
 import { keyDurationsOf } from './durations.ts'
 import type { Finding } from './findings.ts'
+import { findingOf } from './findings.ts'
 import type { ErrorsJson, AnalyzeJson, FindingJson, IncidentJson, IncompleteJson, ProofJson } from './json-types.ts'
 import type { ErrorList } from './unknown-errors.ts'
+import { repeatedFailuresOf } from './repeated-failures.ts'
 import type { Report } from './report.ts'
 
 /** A list that is serialized item by item, because as one string it may exceed the maximum length of a string. */
@@ -86,6 +88,7 @@ function reportJson(report: Report): StreamedJson {
     troubles: longList(timeline.resourceErrors, findingJson),
     unrecognizedErrors: errorsJson(report.errors),
     recognizedErrors: errorsJson(report.errors.recognized),
+    repeatedFailures: longList(repeatedFailuresOf(reading).map(findingOf), findingJson),
     otherChanges: longList(timeline.otherChanges, findingJson),
     quorum: longList(timeline.quorumGaps, ({ system, kind, seenBy, from, until, proof }) => ({
       system,
