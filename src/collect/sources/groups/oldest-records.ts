@@ -24,6 +24,7 @@ import type { Observed, View } from '../../../model/view.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { mayBeTiered } from '../search-rations.ts'
+import { earlierCommits, type PolledCommits } from './earlier-commits.ts'
 import { RecordTimes, type Span } from './record-times.ts'
 import { TimeBudget } from '../time-budget.ts'
 import { RemoteReads } from './remote-reads.ts'
@@ -113,7 +114,7 @@ export class OldestRecords {
   /** Indexed like the topology's partitions. */
   #partitions: (PartitionInfo | undefined)[] = []
   #ends: readonly LogEnds[] = []
-  #last: Pick<Commits, 'layout' | 'committed'> | undefined
+  #last: PolledCommits | undefined
   /** Topic -> when to retry it, in `mono` ms. Each denial adds a line to the broker's authorizer log. */
   readonly #unreadable = new Map<string, number>()
   /** Broker id -> the time at which the broker's quota stops throttling the exporter, in `mono` ms. */
@@ -162,7 +163,7 @@ export class OldestRecords {
       const partition = this.#partitionAt(row)
       if (!partition.times.observe(end, mono)) partition.positions = partition.index = undefined
     })
-    const last = this.#last?.layout === commits.layout ? this.#last : undefined
+    const earlier = earlierCommits(this.#last, commits)
     this.#last = { layout: commits.layout, committed: commits.committed }
     const rows = commits.committed.length
     const columns = {
@@ -183,9 +184,9 @@ export class OldestRecords {
       const i = (first + n) % rows
       const query = this.#fillRow(columns, commits, i, mono)
       if (query === undefined) return
-      if (this.#isWorthFetching(query, last?.committed[i] === commits.committed[i], mono)) wanted.push(i)
-      // A new group or topic renumbers the rows, so only the next poll shows which offsets are stalled.
-      else if (last === undefined && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
+      if (this.#isWorthFetching(query, earlier[i] === commits.committed[i], mono)) wanted.push(i)
+      // The offset is seen for the first time, so only the next poll shows whether it is stalled.
+      else if (Number.isNaN(earlier[i]) && this.#awaitsFetch(query)) columns.awaitsFetch.add(i)
     })
     const budget = new TimeBudget(this.#setup, 1 / 4)
     for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)

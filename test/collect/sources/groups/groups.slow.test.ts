@@ -243,6 +243,19 @@ describe('the age of the oldest unconsumed record', () => {
     expect((await setup.poll())?.commits.awaitsFetch).toEqual(new Set([0, 1]))
   })
 
+  it('is fetched for a stalled group although every poll finds a new group', async () => {
+    const { broker, fake, setup } = await laggingGroups({ 40: { secondsAgo: 0 } }, [40, 40])
+    let groups: Groups | undefined
+    for (const [poll, end] of [40n, 45n, 45n].entries()) {
+      broker.offsetOf = () => ({ offset: end })
+      fake.listed = [...fake.listed, { id: `zebra-${poll}` }]
+      groups = await setup.poll()
+      setup.now += 15_000
+    }
+    expect(broker.count('Fetch')).toBe(1)
+    expect(groups?.commits.awaitsFetch).toEqual(new Set())
+  })
+
   it.each([29, 76])('is not fetched again in every poll after a permanent error: %i', async (error) => {
     const { ages, broker } = await laggingGroups({ 40: { error }, 50: { error } })
     expect(await ages()).toEqual([Number.NaN, Number.NaN])

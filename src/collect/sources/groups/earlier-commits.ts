@@ -1,0 +1,26 @@
+/** Finds each committed offset in the previous poll, whose rows differ once a group or a topic has come or gone. */
+import type { Commits } from '../../../model/facts/groups.ts'
+import { mapRows } from '../../../model/facts/topology.ts'
+
+export type PolledCommits = Pick<Commits, 'layout' | 'committed'>
+
+/** For each row of `now`, the offset that its group had committed in its partition `before`. NaN: none was seen. */
+export function earlierCommits(before: PolledCommits | undefined, now: PolledCommits): Float64Array {
+  if (before?.layout === now.layout) return before.committed
+  const earlier = new Float64Array(now.committed.length).fill(Number.NaN)
+  if (before === undefined) return earlier
+  const [from, to] = [before.layout, now.layout]
+  const partitionsBefore = mapRows(from.partitions, to.partitions)
+  // Both layouts are sorted by group id, and then by partition.
+  for (let row = 0, old = 0; row < earlier.length; row++) {
+    const id = to.ids[to.groupOf[row] ?? -1] ?? ''
+    const partition = partitionsBefore[to.partitionOf[row] ?? -1] ?? -1
+    for (; old < before.committed.length; old++) {
+      const oldId = from.ids[from.groupOf[old] ?? -1] ?? ''
+      const oldPartition = from.partitionOf[old] ?? -1
+      if (oldId === id && oldPartition === partition) earlier[row] = before.committed[old] ?? Number.NaN
+      if (oldId === id ? oldPartition >= partition : oldId > id) break
+    }
+  }
+  return earlier
+}
