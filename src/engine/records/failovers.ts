@@ -97,7 +97,7 @@ export interface Failover {
   readonly cost: FailoverCost
   /** The part of `cost.unwritableMs` that lies before the failure, as when a stalling broker is killed. */
   readonly earlierImpactMs?: number | undefined
-  /** The exporter restarted during the failover, so the totals lack the time in which it was away. */
+  /** The exporter restarted or got no metadata during the failover, so the totals lack that time. */
   readonly hasGap?: boolean | undefined
   /** A loss in this failover was confirmed. The members keep only their last loss. */
   readonly isConfirmed?: boolean | undefined

@@ -98,10 +98,14 @@ const firstPollsMs = 5_000
 /** No server starts and fails again in less time. */
 const minRestartMs = 5_000
 
-/** An end that was noticed right after a gap may lie anywhere in that gap, so only the time before the gap is certain. */
-function seenMs(from: number, until: number, { kind, gaps }: Incident): number {
-  const hidesEnd = (gap: Span): boolean =>
-    gap.from > from && until >= gap.from && until <= (gap.until ?? until) + firstPollsMs
+/**
+ * An end that was noticed right after a gap may lie anywhere in that gap, so only the time before the gap is certain.
+ * That does not apply to the end of an impact that was still seen after the gap.
+ */
+function seenMs(from: number, until: number, { kind, gaps, impactPeriods }: Incident): number {
+  const isImpactEnd = impactPeriods.some((period) => period.until === until)
+  const hidesEnd = ({ from: gapFrom, until: gapUntil = until }: Span): boolean =>
+    gapFrom > from && until >= gapFrom && until <= gapUntil + (isImpactEnd ? 0 : firstPollsMs)
   const gap = kind === 'unconfirmed' ? undefined : gaps.find(hidesEnd)
   return Math.max(0, (gap?.from ?? until) - from)
 }
@@ -123,7 +127,9 @@ export function lengthText(span: Span, incident: Incident, now: number): string 
 function wholeLengthText(incident: Incident, now: number): string {
   const { from, until, origin, isLowerBound } = incident
   const mayBeLonger = isLowerBound && origin === 'exporter' && until !== undefined
-  return mayBeLonger ? atLeast(seenMs(from, until, incident)) : lengthText(incident, incident, now)
+  return mayBeLonger
+    ? atLeast(Math.max(seenMs(from, until, incident), incident.impactMs))
+    : lengthText(incident, incident, now)
 }
 
 /** A server may have run while nothing was observed, so that time is no part of a lower bound. */

@@ -45,6 +45,8 @@ export class WatchedCluster {
   /** Whether the high watermark of `orders` stands still. */
   isStalled = false
   isKraft = false
+  /** The brokers respond to probes, but the exporter gets no metadata that it can use. */
+  lacksMetadata = false
   /** Above 0, the cluster is a Kafka 2.6: its Metadata shows a grown ISR this many seconds late. */
   isrDelaySeconds = 0
   /** Whether a follower outside the ISR has all records. */
@@ -184,7 +186,7 @@ export class WatchedCluster {
       return reason === undefined ? up({ brokerIds, controllerId, kraft: this.isKraft }) : down(reason)
     }
     this.store.receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
-    if (!ids.some((id) => probe(id).up)) return
+    if (this.lacksMetadata || !ids.some((id) => probe(id).up)) return
     const isShown = (id: number): boolean =>
       this.isrDelaySeconds === 0 ||
       this.#second - (this.#upSince.get(id) ?? -Infinity) >= catchUpSeconds + this.isrDelaySeconds

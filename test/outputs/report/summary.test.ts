@@ -81,6 +81,14 @@ it.each<[string, Partial<Incident>, string]>([
 
 it.each<[string, Incident, string]>([
   ['the start was not seen', foundBroken, 'At least 90 s.'],
+  [
+    'the impact outlasted a late gap',
+    sampleIncident({
+      ...{ until: after(72), isLowerBound: true, gaps: [{ from: after(69), until: after(70) }] },
+      ...{ impactPeriods: [{ from: after(0), until: after(71) }], impactMs: 71_000 },
+    }),
+    'At least 71 s.',
+  ],
   ['it is open', ongoingOutage(), '3 min so far.'],
   ['logs that end early', { ...incidentFromLogs(), until: undefined }, 'At least 3 min.'],
 ])('the whole incident: %s', (_, incident, text) => {

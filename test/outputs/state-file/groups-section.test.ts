@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
 import { groupSection, maxSavedPartitions } from '../../../src/outputs/state-file/groups-section.ts'
 import { withGroups } from '../../../testbed/scenes/consumer-groups.ts'
+import { down, liveness, topology } from '../../../testbed/scenes/facts.ts'
+import { blockedGroups } from '../../../src/engine/questions/groups/blocked.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { expiredGroup } from '../../engine/subjects/groups/story.ts'
 
@@ -21,6 +23,18 @@ it('keeps every group, and the partitions of those that are behind first', () =>
 it('keeps expired offsets, before and after the consumers skip records', () => {
   const story = expiredGroup().restart(true).run(15).with({ exists: true }).resume().run(30).restart(true).run(15)
   expect(story.loss).toMatchObject({ expired: [0, 1].map((partition) => ({ partition, offset: 10_060 })) })
+})
+
+it('knows which groups are blocked after a restart in a total outage', () => {
+  const before = withGroups(new TestStore(), [{ id: 'billing', offsets: [{ lag: 0 }] }])
+  const groups: unknown = JSON.parse(
+    JSON.stringify([...(sectionOf(before).write()?.parts['groups'] as Iterable<unknown>)]),
+  )
+  const store = new TestStore().receives('topology', topology({ topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }))
+  sectionOf(store).read({ groups }, store.now.wall)
+  expect(blockedGroups(store.state)).toBeUndefined()
+  store.pass(1_000).receives('liveness', liveness({ 1: down('refused'), 2: down('refused'), 3: down('refused') }))
+  expect(blockedGroups(store.state)).toEqual([{ id: 'billing' }])
 })
 
 it('reads a row of 1.1.0 whole', () => {

@@ -23,7 +23,8 @@ export function blockedGroups({
   judgement,
 }: Pick<Situation, 'history' | 'judgement'>): readonly BlockedGroup[] | undefined {
   const { health, stalledGroups } = judgement
-  if (health === undefined || history.groups === undefined) return stalledGroups
+  // An exporter that starts in a total outage cannot read the groups, but knows from its state file what they consume.
+  if (health === undefined || (history.groups === undefined && judgement.reachable !== false)) return stalledGroups
   const isAnyUnwritable = health.waiting + health.leaderless + health.unreachableLeader > 0
   const blocked = isAnyUnwritable ? withWaiting(history.groupUses, health, stalledGroups) : stalledGroups
   const isJudged = health.unjudged === 0 && health.unreachableIsr !== undefined

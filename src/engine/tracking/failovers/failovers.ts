@@ -358,6 +358,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
     members,
     ...(members.some(({ confirmation }) => confirmation === 'confirmed') && { isConfirmed: true }),
     ...(totalSilence && { totalSilence }),
+    ...(!current.ledger.isKnown && current.ledger.unwritable.count > 0 && { hasGap: true }),
     quorumLostMs: quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
     ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
     quorumElectedAt: record.quorumElectedAt ?? electedSince(record.from, current),

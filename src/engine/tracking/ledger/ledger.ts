@@ -6,7 +6,6 @@
  */
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
-import { sources } from '../../../model/sources.ts'
 import { truncate } from '../../../model/text/text.ts'
 import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { leavesWithinMs } from '../failovers/departure.ts'
@@ -116,7 +115,7 @@ function advance(before: Ledger, last: Moment, current: Moment): Ledger {
   // Metadata from before a pause may show a fault that is over.
   const isOutdated =
     resumedAt !== undefined && judgement.reachable !== false && (history.topologyAt?.last ?? -Infinity) < resumedAt
-  const isKnown = !isOutdated && isAvailabilityKnown(current)
+  const isKnown = !isOutdated && isAvailabilityKnown(before, current)
   const isContinuous = before.isKnown && !wasPaused
   const now = before.now + (isContinuous ? current.at.mono - last.at.mono : 0)
   return {
@@ -130,13 +129,21 @@ function advance(before: Ledger, last: Moment, current: Moment): Ledger {
 }
 
 /**
- * Availability normally needs fresh metadata. There are two exceptions: no broker responds, or a broker has just come
- * back and new metadata is on its way.
+ * How long an outage is taken to go on between a broker's return and its first metadata. The value is a choice: with
+ * less, an ordinary recovery would have a gap. With more, time in which clients were served could count as impact.
  */
-function isAvailabilityKnown({ at, view, history, judgement }: Moment): boolean {
+const firstMetadataMs = 2_000
+
+/**
+ * Availability normally needs fresh metadata, and after a total outage new metadata. There are two exceptions: no broker
+ * responds, or a broker has just come back and the metadata is on its way.
+ */
+function isAvailabilityKnown({ booked, isKnown }: Ledger, { at, view, history, judgement }: Moment): boolean {
   if (view.liveness === undefined || judgement.health === undefined) return false
-  const isChanging = at.mono - history.changedAt.liveness <= sources.topology.pace.maxAgeMs
-  return view.topology !== undefined || judgement.reachable === false || isChanging
+  if (judgement.reachable === false) return true
+  const wereAllDown = booked !== undefined && booked.down.size > 0 && booked.down.size >= judgement.brokers.size
+  if (view.topology !== undefined && (!wereAllDown || isMetadataCurrent({ history }))) return true
+  return isKnown && at.mono - history.changedAt.liveness <= firstMetadataMs
 }
 
 function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {

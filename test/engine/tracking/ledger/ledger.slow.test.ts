@@ -100,15 +100,15 @@ describe('partition-seconds', () => {
       [2, 600],
     ],
     [
-      'the first broker that is back needs a while to return metadata',
+      'the first broker that is back returns no metadata: 2 s later, the next poll stops the count',
       () =>
         story()
           .lasts(100, { dead: [1, 2, 3] })
           .lasts(9, { dead: [2, 3], silent: true })
           .lasts(10, healthy),
-      218,
-      218,
-      [2, 218],
+      206,
+      206,
+      [2, 206],
     ],
     [
       'brokers answer but return no metadata: after 15 s the leaders are unknown',
