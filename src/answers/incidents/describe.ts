@@ -307,7 +307,7 @@ function symptomOf({ dataLoss, impact }: IncidentRecord): string {
   if (dataLoss.records + dataLoss.canaryRecords > 0) return 'Committed records were lost'
   if (dataLoss.check === 'unclean_election') return 'Unclean leader election'
   const worst = worstRun(impact)
-  return worst === undefined ? 'A voter was missing from the quorum' : titles[worst.severity]
+  return worst === undefined ? 'The cluster was not healthy' : titles[worst.severity]
 }
 
 // Data loss

@@ -58,7 +58,7 @@ function recoveryOf(record: RecordFacts): Change | undefined {
   const { losses } = record
   const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
   if (last === undefined || losses.every(({ overAt = Infinity }) => overAt < last.until))
-    return last?.until === Infinity ? undefined : last && clearingOf(last)
+    return last?.until === Infinity ? undefined : last && clearingOf(last, record)
   // An unconfirmed loss is also over once the server proves to run, although it may still be out of reach.
   const real = losses.filter((loss) => loss.isRemoved === true || howLost(loss, record).cause !== 'unconfirmed')
   if (real.length === 0) return { kind: 'unknown', text: `nothing confirmed that ${serversWere(losses)} down` }
@@ -69,8 +69,16 @@ function recoveryOf(record: RecordFacts): Change | undefined {
   return { kind: 'server_back', text: `${serversWere(back)} back${hadToCatchUp ? ' and in sync' : ''}` }
 }
 
-function clearingOf(suspect: Suspect): Change {
-  const text = traitsOf(suspect).ended(serversByKindText(suspect.servers))
+/** Brokers that were degraded alike and at the same time recover in any order, so the last one is not singled out. */
+function clearingOf(suspect: Suspect, record: RecordFacts): Change {
+  const isAlike = ({ kind, from, until }: Suspect): boolean =>
+    suspect.degraded !== undefined &&
+    kind === suspect.kind &&
+    from < suspect.until &&
+    until > suspect.from &&
+    until <= suspect.until + briefMs
+  const alike = diagnose(record).roots.filter((root) => isAlike(root) && !endsInLoss(root, record))
+  const text = traitsOf(suspect).ended(serversByKindText([suspect, ...alike].flatMap(({ servers }) => servers)))
   return { kind: suspect.kind === 'quorum_lost' ? 'quorum_back' : 'fault_cleared', text }
 }
 
@@ -114,7 +122,7 @@ function settingRestored(record: RecordFacts, period: Period): Change | undefine
   const setting = diagnose(record).roots.find(
     (root) => traitsOf(root).about === 'setting' && isAtEnd(period, root.until, briefMs),
   )
-  return setting && clearingOf(setting)
+  return setting && clearingOf(setting, record)
 }
 
 /** The failover that had to wait for the quorum takes its usual time afterwards. */
@@ -197,19 +205,20 @@ function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): Chang
  * symptom that disappeared because its broker went down is no recovery.
  */
 function faultGone(record: RecordFacts, period: Period): Change | undefined {
-  const { roots, suspects } = diagnose(record)
-  const endsInLoss = (fault: Suspect): boolean =>
-    suspects.some(
-      (other) =>
-        other.loss !== undefined && shareServer(fault, other) && other.from <= fault.until && other.until > fault.until,
-    )
-  const gone = roots.findLast(
+  const gone = diagnose(record).roots.findLast(
     (root) =>
       root.loss === undefined &&
       root.kind !== 'quorum_lost' &&
       root.from < period.until &&
       Math.abs(root.until - period.until) <= briefMs &&
-      !endsInLoss(root),
+      !endsInLoss(root, record),
   )
-  return gone && clearingOf(gone)
+  return gone && clearingOf(gone, record)
+}
+
+function endsInLoss(fault: Suspect, record: RecordFacts): boolean {
+  return diagnose(record).suspects.some(
+    (other) =>
+      other.loss !== undefined && shareServer(fault, other) && other.from <= fault.until && other.until > fault.until,
+  )
 }

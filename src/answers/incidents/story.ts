@@ -394,9 +394,9 @@ const consequenceTexts: Readonly<Record<ConsequenceKind, string>> = {
   all_brokers_down: 'all brokers were down',
 }
 
-/** The last cause before the consequence that can have brought it about. */
+/** The last cause before the consequence that can have brought it about. Slow responses alone explain none. */
 function causeOf({ at, involves }: Consequence, causes: readonly Cause[]): Cause | undefined {
-  const candidates = causes.filter(({ servers }) => servers.some(involves))
+  const candidates = causes.filter(({ kind, servers }) => kind !== 'slow' && servers.some(involves))
   if (at === undefined) return causes.length === 1 ? candidates[0] : undefined
   return candidates.findLast((cause) => cause.at < at + simultaneousWithinMs)
 }
@@ -437,6 +437,7 @@ function beginningOf({ causes, kind, origin, isTest }: FactsWithImpact, first: C
     return `The cause is not known: ${text}, and the other servers did not confirm a failure`
   if (causes.every((cause) => cause.kind === 'unconfirmed'))
     return `The cause is not known: the exporter saw only that ${text}`
+  if (causes.length === 1 && first.kind === 'slow') return `Why ${text} is not known`
   if (first.isStartUnseen === true) return `How it began is not known: ${text}`
   const isUnordered = causes.some((cause) => !isTogether(first, cause) && mayPrecede(cause, first))
   return isUnordered ? `Which fault came first is not known: ${text}` : `It began when ${text}`

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { endingOf } from '../../../src/answers/incidents/ending.ts'
 import type { IncidentRecord } from '../../../src/answers/incidents/record.ts'
 import type { Ending } from '../../../src/model/records/incident.ts'
-import { crash, fault, noWrites, notWriting, recordOf, span, stop } from './records.ts'
+import { crash, fault, noWrites, notWriting, recordOf, span, stop, told } from './records.ts'
 
 const stalled = { degraded: [notWriting(3, 0, 200)] }
 
@@ -91,4 +91,12 @@ it.each<[why: string, losses: IncidentRecord['losses'], kind: Ending['kind'], te
 ])('a broker that only the exporter missed is not said to be back: %s', (_, losses, kind, text) => {
   const record = recordOf([], { losses, unconfirmed: [span(100, 104)] })
   expect(endingOf(record, 300_000, false)).toMatchObject({ kind, text })
+})
+
+it('tells an overload without a cause, and singles out no broker', () => {
+  const degraded = [90, 70, 85].map((until, i) => ({ ...notWriting(i + 1, 0, until), reason: 'slow' as const }))
+  expect(told([], { degraded }).summary).toMatchObject({
+    cause: 'Why brokers 1, 2 and 3 were slow is not known.',
+    end: 'It ended when brokers 1, 2 and 3 worked normally again.',
+  })
 })
