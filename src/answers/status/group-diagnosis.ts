@@ -26,7 +26,7 @@ import { commitsOutsideLog } from '../../engine/subjects/groups/outside-log.ts'
 import type { Position } from '../../engine/subjects/groups/skips.ts'
 import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
 import { pausedMs } from '../../engine/subjects/groups/times.ts'
-import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import { withoutAbandoned, type GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
@@ -90,7 +90,9 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
         )
       return said(
         `Kafka deleted unread records of ${topicText(diagnosis.topic)}, so the group ${diagnosis.isInferred ? 'probably ' : ''}misses ${records(diagnosis.records)} or more.`,
-        "To prevent further loss, raise the topic's retention if the disks have room. The consumers log each reset of their position.",
+        diagnosis.wasAtRetention === true
+          ? "The records had reached the topic's retention. If the disks have room, raise it."
+          : "Check what deleted them: the topic's retention.ms or retention.bytes, old timestamps from the producer, or DeleteRecords.",
       )
     case 'offsets_expired':
       return said(
@@ -100,7 +102,7 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
     case 'not_ready':
       return said(
         'Kafka assigns no tasks to this streams group. Usually a source topic or an internal topic is missing or has the wrong number of partitions.',
-        "The application's log names the topic. Check that it exists, and that the application may create its internal topics.",
+        "Check the application's log, that its source topics exist, and that it may create its internal topics.",
       )
     case 'missing':
       if ((verdict.group?.members ?? 0) > 0)
@@ -166,8 +168,8 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
   const { idleMs, trend, hadMembers } = activityOf(verdict.use)
   const name = `${topicText(topic)}-${partition}`
   const names = partitions === 1 ? name : `${name} and ${count(partitions - 1, 'more partition')}`
-  const failover = worst.past.beganAtFailover
-    ? " The pause began when the partition's leader or the group's coordinator changed, so the client may not have recovered from that."
+  const failover = worst.past.followsFailover
+    ? " The partition's leader or the group's coordinator had changed just before."
     : ''
   const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.${failover}`
   const isUnmoved = unmovedMs >= pausedMs
@@ -250,12 +252,14 @@ function rateText(perSecond: number): string {
 }
 
 /** A partition has only one consumer, except in a share group. */
-function speedText({ group, totals }: GroupVerdict): string {
-  if (group === undefined || group.type === 'share') return 'Speed up the consumers, or add more.'
+function speedText({ group, topics }: GroupVerdict): string {
+  if (group?.type === 'share') return 'Speed up the consumers, or add more.'
+  // Kafka shows neither how many consumers use assign(), nor would it give a partition to another one.
+  if (!group?.members) return 'Speed up the consumers.'
+  const partitions = withoutAbandoned(topics).reduce((sum, { totals }) => sum + totals.topicPartitions, 0)
   const members = membersOf(group)
   const idle = members.filter(({ assignment = [] }) => [...assignment].every(([, numbers]) => numbers.length === 0))
-  const hasOneEach = (group.members ?? 0) >= totals.known
-  if (hasOneEach)
+  if (group.members >= partitions)
     return 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
   return idle.length > 0 && idle.length < members.length
     ? `Speed up the consumers, or check the assignor: it leaves ${count(idle.length, 'member')} without a partition, so more consumers would not help.`
@@ -320,14 +324,14 @@ const unknownTexts: Readonly<Record<UnknownReason, (verdict: GroupVerdict) => st
       : `The lag stays at one record in ${count(partitions, 'partition')}. Either the consumer commits the last offset instead of the next, or it is stuck on that record. The next record shows which.`,
   timestamps: () =>
     'The unread records have old timestamps. Either the group is behind, or the producer sets old timestamps. The next commits show which.',
-  gap: () => 'Its coordinator has just come back, and the consumers have not committed since.',
+  gap: () => 'Until just now, the group was stalled or could not be read. The consumers have not committed since.',
 }
 
 function stallText({ offsetsPartition, since, cause }: StalledGroup): string {
   const why = {
     unwritable: `__consumer_offsets-${offsetsPartition} accepts no writes`,
     loading: 'its coordinator is loading the offsets',
-    not_loaded: 'its coordinator has failed to load the offsets',
+    not_loaded: `the leader of __consumer_offsets-${offsetsPartition} responds with NOT_COORDINATOR`,
   }[cause]
   return `Cannot commit or rebalance since ${timeOfDay(new Date(since).toISOString())}: ${why}.`
 }

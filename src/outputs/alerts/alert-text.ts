@@ -98,13 +98,10 @@ const rows: Readonly<Record<AlertName, Row>> = {
     () => 'hanging transaction',
     'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
   ),
-  KafkaConsumerGroupBehind: alone(
-    (group) => `high lag of ${group}`,
-    "The group's page says whether Kafka or the application holds it up.",
-  ),
+  KafkaConsumerGroupBehind: alone((group) => `high lag of ${group}`, "The group's page shows its diagnosis."),
   KafkaRecordsLost: alone(
     (group) => `possible loss of unread records of ${group}`,
-    "If the disks have room, raise the topic's retention, then find the cause of the lag.",
+    'Check what deleted the records, and why the group had not read them.',
   ),
   KafkaRecordsAboutToBeLost: alone((group) => `lag of ${group} close to the retention`, hazardAdvice.near_retention),
   KafkaCommitsBeyondEnd: alone(

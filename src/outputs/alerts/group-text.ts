@@ -17,7 +17,7 @@ const kinds: Readonly<Partial<Record<AlertName, HazardKind | 'lag' | 'loss'>>> =
 
 export const hazardAdvice: Readonly<Record<HazardKind, string>> = {
   near_retention: 'If the disks have room, raise retention.ms or retention.bytes until the group has caught up.',
-  beyond_end: 'Stop its consumers, then reset the offsets as the runbook describes.',
+  beyond_end: 'Check whether the topic was recreated or has lost records. The runbook says how to reset the offsets.',
   never_committed: "Check the consumer's log for a failing record.",
 }
 

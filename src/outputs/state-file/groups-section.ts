@@ -189,6 +189,7 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
     excess: amount,
     isToEnd: z.boolean(),
     isInferred: z.boolean(),
+    wasAtRetention: z.boolean().optional(),
     at: time,
   })
   const positions = arrayOf(z.object({ partition: amount, offset: amount, end: amount.optional() }))
@@ -260,7 +261,15 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
     lost: amount,
     lostAt: time.optional(),
     skipped: arrayOf(
-      z.object({ topic: z.string(), partition: amount, records: amount, isInferred: z.boolean(), expired, at: time }),
+      z.object({
+        topic: z.string(),
+        partition: amount,
+        records: amount,
+        isInferred: z.boolean(),
+        wasAtRetention: z.boolean().optional(),
+        expired,
+        at: time,
+      }),
     ),
     skippedTotal: amount.default(0),
     resets: arrayOf(

@@ -271,6 +271,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
       elapsedMs: Math.max(0, nowMs - before.seenAt),
       excusedMs,
       groupIntervalMs: before.intervalMs ?? Number.NaN,
+      observedMs: nowMs - (earlier?.observedSince ?? nowMs),
       hasNewCoordinator: (before.coordinator ?? group.coordinator) !== group.coordinator,
       hasFirstMembers: !before.hadMembers && before.isIdle && (group.members ?? 0) > 0,
       haveMembersLeft: before.hadMembers && before.isIdle && group.members === 0,

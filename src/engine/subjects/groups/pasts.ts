@@ -53,6 +53,8 @@ export class Past {
   isLost = false
   /** The group had no consumers when they were deleted. */
   isLossCertain = false
+  /** The deleted records were about as old as the topic's retention when the first of them was deleted. */
+  wasAtRetention = false
 
   /** For how long the offset has stayed the same although there were records to read. */
   get waitedMs(): number {
@@ -92,9 +94,13 @@ export class Past {
     return this.deleted > 0 && !this.isLost
   }
 
-  /** The pause began at about the time at which the partition's leader or the group's coordinator changed. */
-  get beganAtFailover(): boolean {
-    return Math.abs(this.sinceFailoverMs - this.waitedMs) <= 1.5 * pollMs
+  /**
+   * The partition's leader or the group's coordinator changed shortly before the oldest unread record was written. A
+   * change that was seen any later may have followed the consumer's stop.
+   */
+  get followsFailover(): boolean {
+    const leadMs = this.sinceFailoverMs - this.ageMs
+    return leadMs >= 0 && leadMs <= 1.5 * pollMs
   }
 
   /**
@@ -140,6 +146,7 @@ const flag = {
   isLossCertain: 16,
   isPeriodic: 32,
   mayBeAborted: 64,
+  wasAtRetention: 128,
 } as const
 export const cellsPerRow = Object.keys(cell).length
 
@@ -201,6 +208,7 @@ export function readPast({ offsets, cells }: Pasts, row: number, past = new Past
   past.mayBeAborted = (flags & flag.mayBeAborted) !== 0
   past.isLost = (flags & flag.isLost) !== 0
   past.isLossCertain = (flags & flag.isLossCertain) !== 0
+  past.wasAtRetention = (flags & flag.wasAtRetention) !== 0
   return past
 }
 
@@ -227,5 +235,6 @@ export function writePast({ cells }: Pasts, row: number, past: Past): void {
     (past.mayTrail ? flag.mayTrail : 0) |
     (past.mayBeAborted ? flag.mayBeAborted : 0) |
     (past.isLost ? flag.isLost : 0) |
+    (past.wasAtRetention ? flag.wasAtRetention : 0) |
     (past.isLossCertain ? flag.isLossCertain : 0)
 }

@@ -7,7 +7,17 @@ import { isPurgedBy, type Commits, type Group } from '../../../model/facts/group
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
 import { hasCounted, mayHaveReadAll, rowsInDoubt } from './aborted.ts'
 import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
-import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Position, type Skip } from './skips.ts'
+import {
+  hasBacklog,
+  isAtRetention,
+  isUnread,
+  jumpOf,
+  skipOf,
+  type Jump,
+  type LossFacts,
+  type Position,
+  type Skip,
+} from './skips.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
 
 /** What is kept of a group's progress in one topic. */
@@ -36,6 +46,8 @@ export interface Movement extends TopicProgress {
 export interface ProgressFacts extends LossFacts {
   readonly group: Group
   readonly topic: string
+  /** For how long the exporter has seen the group's offsets in this topic. */
+  readonly observedMs: number
   readonly hasNewCoordinator: boolean
   /** Members have joined a group that was only seen empty. So it had no consumers that use assign(). */
   readonly hasFirstMembers: boolean
@@ -51,6 +63,9 @@ export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 
  * 300 s would be late. Nearer to 1, a consumer that has become faster would keep its long allowance for more commits.
  */
 const decay = 0.8
+const yearMs = 365 * 86_400_000
+/** An age from a timestamp alone is not believed beyond this. A timestamp in seconds instead of ms dates from 1970. */
+const maxCredibleAgeMs = 10 * yearMs
 
 export class Progress {
   /** The poll's columns, in which the ages and losses that the past refutes are corrected. */
@@ -117,14 +132,19 @@ export class Progress {
     // A consumer that wakes up first commits the batch that it had fetched. If that is 500 of 10,000 deleted records,
     // the other 9,500 are still lost.
     past.isLost &&= step >= 0 && step < past.deleted
+    const wasDeleted = past.deleted > 0
+    const formerAgeMs = past.ageMs
     this.#countDeleted(past, row, step, facts)
     const isInDoubt = this.#rowsInDoubt.has(row) && !(step > 0) && !hasCounted(past, facts.maxLagMs)
     this.#date(past, row, step, facts)
     if (!Number.isNaN(lag)) past.mayBeAborted = isInDoubt && mayHaveReadAll(past, lag)
     if (past.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)
+    // The age goes on growing after the deletion, so only the first poll that shows the deletion can judge it.
+    if (past.deleted === 0) past.wasAtRetention = false
+    else if (!wasDeleted) past.wasAtRetention = isAtRetention(Math.max(past.ageMs || 0, formerAgeMs || 0), facts)
     this.#judgeDeleted(past, row, facts)
     // A late commit after a rebalance also goes back, but only by one record or a few seconds.
-    if (step < -1 && !(past.ageMs < settledMs)) {
+    if (step < -1 && !(past.isDated && past.ageMs < settledMs)) {
       movement.rewind ??= { records: 0, former: [] }
       movement.rewind.records -= step
       movement.rewind.former.push({ partition: past.partition, offset: past.offset })
@@ -196,14 +216,23 @@ export class Progress {
    *
    * Example: the age was 85 s at the poll 15 s ago, so it is at most 100 s now. A reported age of up to 135 s (1.2 *
    * 100 + 15) is accepted. One of 3 days is corrected to 100 s.
+   *
+   * Without an earlier age, one of over a year is unknown until the group has had 22.5 s to commit past the record.
+   * One of over ten years is never believed, and the age counts from this poll instead.
    */
-  #date(past: Past, row: number, step: number, { nowMs, elapsedMs }: ProgressFacts): void {
+  #date(past: Past, row: number, step: number, { nowMs, elapsedMs, observedMs }: ProgressFacts): void {
     const lag = this.#polled.lag[row] ?? Number.NaN
     const boundMs = step >= 0 ? past.ageMs + elapsedMs : Number.NaN
     // Of a lag that may trail, only the records that have arrived since the last move have an age.
     const grownMs = step === 0 && (past.ageMs > 0 || lag > past.lag) ? boundMs : 0
     const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
     const reportedMs = past.mayTrail ? grownMs : polledMs
+    if (reportedMs > yearMs && Number.isNaN(boundMs) && (observedMs < 1.5 * pollMs || reportedMs > maxCredibleAgeMs)) {
+      this.#correct('writtenAt', row, Number.NaN)
+      past.isDated = false
+      past.ageMs = reportedMs > maxCredibleAgeMs ? 0 : Number.NaN
+      return
+    }
     const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
     // The earlier age may have been an estimate. Without the margin, one that was too low could never be corrected.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs

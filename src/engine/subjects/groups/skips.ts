@@ -20,6 +20,8 @@ export interface Skip {
   readonly records: number
   /** The consumer was running, so it may have fetched some of the records before their deletion. */
   readonly isInferred: boolean
+  /** The records were about as old as the topic's retention, so a longer one would have kept them. */
+  readonly wasAtRetention?: boolean | undefined
   /** Set if the cause is that Kafka has expired these offsets. A reset to them recovers what retention has kept. */
   readonly expired?: readonly Position[] | undefined
 }
@@ -50,6 +52,7 @@ export interface Jump {
   /** As after auto.offset.reset=latest, which also skips records that still exist. */
   readonly isToEnd: boolean
   readonly isInferred: boolean
+  readonly wasAtRetention?: boolean | undefined
   /** `mono` ms. */
   readonly at: number
 }
@@ -66,6 +69,19 @@ export interface LossFacts {
   readonly maxLagMs: number
   /** undefined if it is not known, or if the log's size can delete records sooner. */
   readonly retentionMs: number | undefined
+}
+
+/** Kafka's default of segment.ms. Retention deletes whole segments, so a record can outlive it by this time. */
+const segmentMs = 7 * 86_400_000
+
+/**
+ * Whether retention.ms explains the deletion of a record of this age. A younger record was deleted for its timestamp,
+ * for the log's size or on request. A far greater age comes from a wrong timestamp.
+ *
+ * Example: with a retention of 1 h, this holds from an age of about 54 min up to 7 days and 2 h.
+ */
+export function isAtRetention(ageMs: number, { retentionMs = Infinity }: LossFacts): boolean {
+  return ageMs + pollMs >= 0.9 * retentionMs && ageMs <= 2 * retentionMs + segmentMs
 }
 
 /**
@@ -123,18 +139,18 @@ export function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infi
  *   would take an extra commit between two polls for a jump, and larger ones would miss small skips.
  */
 export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undefined {
-  const { elapsedMs, retentionMs = 0, nowMs } = facts
+  const { elapsedMs, retentionMs = 0 } = facts
   const wasOvertaken = past.deleted > 0
   // In a long gap, the consumer may have read the records before their deletion.
   const isLongGap = elapsedMs > settledMs
   // A consumer may itself delete what it has read. Retention spares such young records.
   if (!wasOvertaken && (isLongGap || past.ageMs + elapsedMs + pollMs < retentionMs)) return undefined
   if (past.isLossCertain || hasStopped(past, past.waitedMs + Math.min(elapsedMs, pollMs), facts)) {
-    if (wasOvertaken) return step >= past.deleted ? jumpFrom(past, past.deleted, false, nowMs) : undefined
-    return retentionMs > 0 ? jumpFrom(past, step, false, nowMs) : undefined
+    if (wasOvertaken) return step >= past.deleted ? jumpFrom(past, past.deleted, false, facts) : undefined
+    return retentionMs > 0 ? jumpFrom(past, step, false, facts) : undefined
   }
   if (past.isLost && (isLongGap || !hasBacklog(past, facts)))
-    return step >= past.deleted ? jumpFrom(past, past.deleted, false, nowMs) : undefined
+    return step >= past.deleted ? jumpFrom(past, past.deleted, false, facts) : undefined
   // A consumer that has just resumed catches up faster than its usual pace.
   if (isLongGap || !hasBacklog(past, facts) || (past.wasLate && !wasOvertaken)) return undefined
   // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
@@ -144,11 +160,13 @@ export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undef
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
   // A step of 7,500 from a lag of 10,000 counts as a reset to the log end, which may have come before the last poll,
   // when the log was shorter. A smaller share would take more resets to the log start for resets to its end.
-  return isJump ? jumpFrom(past, excess, step >= 0.75 * past.lag, nowMs) : undefined
+  return isJump ? jumpFrom(past, excess, step >= 0.75 * past.lag, facts) : undefined
 }
 
-function jumpFrom({ partition, offset, isLossCertain }: Past, excess: number, isToEnd: boolean, at: number): Jump {
-  return { partition, from: offset, excess, isToEnd, isInferred: !isLossCertain, at }
+function jumpFrom(past: Past, excess: number, isToEnd: boolean, facts: LossFacts): Jump {
+  const { partition, offset, isLossCertain } = past
+  const wasAtRetention = past.deleted > 0 ? past.wasAtRetention : isAtRetention(past.ageMs + facts.elapsedMs, facts)
+  return { partition, from: offset, excess, isToEnd, isInferred: !isLossCertain, wasAtRetention, at: facts.nowMs }
 }
 
 /**
@@ -158,9 +176,9 @@ function jumpFrom({ partition, offset, isLossCertain }: Past, excess: number, is
  * deleted records, or all 8,000 if it jumped to the log end.
  */
 export function skipOf(jump: Jump, topic: string, logStart: number): Skip | undefined {
-  const { partition, from, excess, isToEnd, isInferred } = jump
+  const { partition, from, excess, isToEnd, isInferred, wasAtRetention } = jump
   const deleted = logStart - from
   return deleted > 1
-    ? { topic, partition, records: isToEnd ? excess : Math.min(deleted, excess), isInferred }
+    ? { topic, partition, records: isToEnd ? excess : Math.min(deleted, excess), isInferred, wasAtRetention }
     : undefined
 }

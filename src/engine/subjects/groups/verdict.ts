@@ -8,6 +8,7 @@ import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.t
 import type { Bounds, LimitOf } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
+import { Past, readPast, type PastRows } from './pasts.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { isLaterThan, newsMs, pausedMs, settledMs } from './times.ts'
@@ -276,11 +277,19 @@ function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowM
   const isNews = nowMs - (use.lostAt ?? use.observedSince) < newsMs
   // Running consumers may have fetched the records before the deletion.
   const isInferred = group?.members !== 0 || !use.hadMembers
-  const ahead = topics.flatMap(({ topic, totals }): Skip | [] => {
+  const ahead = topics.flatMap(({ topic, totals, use: rows }): Skip | [] => {
     const records = isUnused ? totals.deleted : totals.lost
-    return isNews && records > 0 ? { topic, partition: -1, records, isInferred } : []
+    return isNews && records > 0
+      ? { topic, partition: -1, records, isInferred, wasAtRetention: wasAnyAtRetention(rows) }
+      : []
   })
   return [...groupBy([...use.skipped, ...ahead], ({ topic }) => topic)]
     .map(([topic, skips]): Loss => ({ ...skips.reduce(sumOfSkips), kind: 'records_skipped', limit: limitOf(topic) }))
     .sort((a, b) => b.records - a.records)
+}
+
+function wasAnyAtRetention({ pasts, firstRow, endRow }: PastRows): boolean {
+  const past = new Past()
+  for (let row = firstRow; row < endRow; row++) if (readPast(pasts, row, past).wasAtRetention) return true
+  return false
 }

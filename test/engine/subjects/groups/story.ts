@@ -171,6 +171,11 @@ export class Story {
     store.receives('offsets', offsets).receives('groups', { groups, commits, knownIds, deniedCount: 0, omitted: 0 })
   }
 
+  /** In `mono` ms. During a poll, `state` still has the time of the previous one. */
+  get nowMs(): number {
+    return this.#exporter.store.now.mono
+  }
+
   get state() {
     return this.#exporter.store.state
   }
