@@ -521,7 +521,7 @@ groups:
     annotations:
       summary: A consumer group has high lag.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. The group's page shows its diagnosis.{{ end }}
       <<: &texts-of-group
         problem: |-
           {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='problem'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
@@ -545,7 +545,7 @@ groups:
     annotations:
       summary: A consumer group may have lost unread records.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Check what deleted the records, and why the group had not read them.{{ end }}
       <<: *texts-of-group
 
   # The exporter fires this when a group is over 2 hours behind, and has yet to read over 80 % of a partition.
@@ -573,7 +573,7 @@ groups:
     annotations:
       summary: A committed offset is beyond the log end. Records were lost.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check whether the topic was recreated or has lost records. The runbook says how to reset the offsets.{{ end }}
       <<: *texts-of-group
 
   # The exporter fires this when records have waited for at least an hour in a partition without a commit, while the group commits in others.

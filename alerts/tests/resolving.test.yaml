@@ -138,7 +138,7 @@ tests:
               problem: ''
               ended: ''
               steps_at: ''
-              description: 'k: A consumer group has high lag. ("g") This may be out of date: no exporter has details now. The group''s page says whether Kafka or the application holds it up.'
+              description: 'k: A consumer group has high lag. ("g") This may be out of date: no exporter has details now. The group''s page shows its diagnosis.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
   - name: 'alerts do not resolve when things get worse: the quorum is lost, the broker with the failed disk stops, no broker responds'

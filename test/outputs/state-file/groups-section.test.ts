@@ -30,7 +30,10 @@ it('knows which groups are blocked after a restart in a total outage', () => {
   const groups: unknown = JSON.parse(
     JSON.stringify([...(sectionOf(before).write()?.parts['groups'] as Iterable<unknown>)]),
   )
-  const store = new TestStore().receives('topology', topology({ topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }))
+  const store = new TestStore().receives(
+    'topology',
+    topology({ topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }),
+  )
   sectionOf(store).read({ groups }, store.now.wall)
   expect(blockedGroups(store.state)).toBeUndefined()
   store.pass(1_000).receives('liveness', liveness({ 1: down('refused'), 2: down('refused'), 3: down('refused') }))
