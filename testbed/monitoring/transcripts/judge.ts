@@ -200,21 +200,22 @@ function* lifeCycleFaults(receiver: string, messages: readonly Message[], facts:
   for (const name of open.keys()) yield { check: 'resolves', text: `${name} never resolves for ${receiver}` }
 }
 
-/** An alert that one receiver knows as resolved must not fire again, unless something was broken in between. */
+/**
+ * An alert that one receiver knows as resolved must not fire again, unless something was broken since. That can be
+ * shortly before the end arrives, because the end was already on its way.
+ */
 function* returnsAfterEnd(messages: readonly Message[], { acts }: Facts): Iterable<Finding> {
-  const firstFiredAt = new Map<string, number>()
-  const ended = new Set<string>()
+  const faults = acts.filter((played) => !isRepair(played))
+  const endedAt = new Map<string, number>()
   for (const message of messages) {
     for (const name of message.firing.map((labels) => nameOf({ labels }))) {
-      const since = firstFiredAt.get(name) ?? message.at
-      const hasNewFault = acts.some(
-        (played) => !isRepair(played) && since < played.beganAt && played.beganAt < message.at,
-      )
-      const hasReturned = ended.delete(name)
-      if (hasReturned && !hasNewFault) yield { check: 'resolves', text: `${name} fires again after its end`, message }
-      firstFiredAt.set(name, hasReturned ? message.at : since)
+      const end = endedAt.get(name)
+      endedAt.delete(name)
+      if (end !== undefined && !faults.some(({ beganAt }) => end - DELIVERED_MS < beganAt && beganAt < message.at))
+        yield { check: 'resolves', text: `${name} fires again after its end`, message }
     }
-    for (const labels of message.resolved) ended.add(nameOf({ labels }))
+    for (const name of message.resolved.map((labels) => nameOf({ labels })))
+      endedAt.set(name, endedAt.get(name) ?? message.at)
   }
 }
 
