@@ -23,13 +23,20 @@ export const sessionAliveText = (state: Judged, subject: string): string =>
 const isControllerSilent = (situation: Situation): boolean => shownFaults(situation, ['controller_silent']).length > 0
 const ifControllerWorks = 'only if the active controller works, but it does not respond: check the controller first.'
 
-/** For the recovery of a broker while the quorum is lost or unproven. The start of a combined node may restore it. */
+/**
+ * For the recovery of a broker while the quorum is lost or unproven. A broker cannot start without ZooKeeper,
+ * but a KRaft broker may be a voter whose start restores the quorum.
+ */
 export const noFailoverWords: Words = (step, situation) => {
   if (lostQuorum(situation) !== undefined)
     return { ...plainAction(step), because: 'without a quorum, no new leaders can be elected' }
   const needsLook = isQuorumSuspect(situation) && combinedVoters(situation) === undefined
+  const withLook =
+    situation.judgement.mode === 'kraft'
+      ? `${clauseOf(step)}, and check that ${hasQuorumText(situation)}`
+      : `make sure that ${hasQuorumText(situation)}, then ${clauseOf(step)}`
   return {
-    clause: `${needsLook ? `make sure that ${hasQuorumText(situation)}, then ` : ''}${clauseOf(step)}`,
+    clause: needsLook ? withLook : clauseOf(step),
     because: 'a failover needs a quorum, and none is confirmed',
     cautions: [],
   }

@@ -73,7 +73,9 @@ function readFileBelow(file: NamedFile, given: Given, context: Context, env: Nod
   const properties = new ClientProperties(path, isInvalid(all) ? [] : all)
   if (isInvalid(all)) properties.problem(option, all.problem)
   else if (all.length === 0 && !isForControllers) properties.warn(option, `${show(path)} sets no property`)
-  const needsServers = !isForControllers && !given.has('kafka.server')
+  // An earlier problem, such as a misspelled --kafka.server, may be why no address is given.
+  const mayBeMisspelled = problems.length > 0 && !properties.has('bootstrap.servers')
+  const needsServers = !isForControllers && !given.has('kafka.server') && !mayBeMisspelled
   const { options, stored } = isInvalid(all)
     ? noTranslation
     : translate(properties, given, context.files, env, needsServers)

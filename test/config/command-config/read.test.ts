@@ -257,6 +257,11 @@ it.each([
   })
 })
 
+it('a misspelled flag for the address is one error', () => {
+  const loaded = load('', { argv: ['--bootstrap-server=b:9092'], files: { 'c.properties': 'security.protocol=SSL' } })
+  expect(loaded).toEqual({ ok: false, message: '--bootstrap-server: unknown flag; did you mean --kafka.server?' })
+})
+
 it('a damaged file never shows its secrets, and never sends the password without TLS', () => {
   const text = `${scram('\\\n username="u" \\\n password="geheim";')}ssl.truststore.password=geheim\nssl.key.password=geheim\n`
   const edit = fc.tuple(fc.nat(text.length), fc.nat(2), fc.constantFrom('', '\\', '\n', ' ', '"', "'", '#', '=', ';'))

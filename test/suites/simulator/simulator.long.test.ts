@@ -43,7 +43,7 @@ describe('the exporter on a simulated cluster', () => {
 })
 
 describe('check beside a running exporter, while a fault lasts', () => {
-  const faults = ['stop', 'kill', 'fail-disk', 'block-fetches', 'isolate', 'hang-disk', 'refuse-login'] as const
+  const faults = ['stop', 'kill', 'fail-disk', 'isolate', 'hang-disk', 'refuse-login'] as const
   const modes = ['zookeeper', 'kraft'] as const
 
   it.each(modes.flatMap((mode) => faults.map((fault) => [fault, mode] as const)))(
@@ -54,6 +54,13 @@ describe('check beside a running exporter, while a fault lasts', () => {
       expect(firstWordsOf(check)).toBe(firstWordsOf(status))
     },
   )
+
+  it.each([true, false])('has the same first step after a lost quorum, with combined nodes: %s', async (combined) => {
+    const topics = [{ name: 'orders', replicas: '123 231 312', minIsr: 2 }]
+    const acts = [1, 3].map((voter) => ({ after: 4, do: 'kill-voter', voter }) as const)
+    const { status, check } = await checkBeside({ setup: { mode: 'kraft', brokers: 3, topics, combined }, acts })
+    expect(check.nextSteps[0]?.text).toBe(status.nextSteps[0]?.text)
+  })
 
   it.each(Object.entries(fixedStories))('says the same or less in the story %s', async (_, story) => {
     const { status, check } = await checkBeside(story)

@@ -2,10 +2,11 @@
  * Relates the voters of a KRaft quorum, which Kafka knows by node id, to the addresses at which the exporter queries
  * controllers, and to the brokers that run in the same process (combined nodes).
  */
-import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
+import { addressText, parseAddressText, type Address } from '../../../model/helpers/address.ts'
 import type { Situation } from '../../situation.ts'
 import { quorumServers } from './quorum-servers.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
+import { isRefused, isUnasked } from '../../subjects/quorum/kraft.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 
 type ViewAndHistory = Pick<Situation, 'view' | 'history'>
@@ -20,15 +21,30 @@ export interface KraftVoter {
   readonly isCombined: boolean
 }
 
-/** The last known voters. undefined if the quorum has never been described. */
+/** The last known voters. undefined if the quorum has never been described, and the brokers' configs do not help. */
 export function kraftVoters({ view, history }: ViewAndHistory): readonly KraftVoter[] | undefined {
   const { voters, last } = history.quorums.kraft ?? {}
-  return voters?.map((id) => {
-    const listener = last?.addresses?.get(id)
+  const configured = voters === undefined ? configuredVoters({ view, history }) : undefined
+  return (voters ?? (configured && [...configured.keys()]))?.map((id) => {
+    const listener = (configured ?? last?.addresses)?.get(id)
     const broker = view.knownBrokers.get(id)
     const host = (listener ?? broker?.address)?.host ?? ''
     return { id, address: listener && addressText(listener), host, isCombined: broker !== undefined }
   })
+}
+
+/**
+ * The voters in controller.quorum.voters, if all brokers agree on them. A process that starts while the quorum is lost,
+ * as `check` does, cannot learn them from a leader.
+ */
+function configuredVoters({ view, history }: ViewAndHistory): ReadonlyMap<number, Address> | undefined {
+  const quorum = view.quorum?.value
+  if (history.mode !== 'kraft' || quorum === undefined || isRefused(quorum) || isUnasked(quorum)) return undefined
+  const brokers = [...(view.configs?.value.brokers.values() ?? [])]
+  const [setting = '', ...others] = new Set(brokers.map(({ values }) => values.get('controller.quorum.voters')))
+  const entries = [...setting.matchAll(/(\d{1,10})@([^,\s]+)/g)]
+  if (entries.length === 0 || others.length > 0) return undefined
+  return new Map(entries.map(([, id, address = '']) => [Number(id), parseAddressText(address)]))
 }
 
 /** The ids of the voters, if all of them are combined nodes. */
