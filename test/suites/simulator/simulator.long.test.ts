@@ -62,10 +62,21 @@ describe('check beside a running exporter, while a fault lasts', () => {
     expect(check.nextSteps[0]?.text).toBe(status.nextSteps[0]?.text)
   })
 
-  it.each(Object.entries(fixedStories))('says the same or less in the story %s', async (_, story) => {
-    const { status, check } = await checkBeside(story)
-    expect(agreementOf(status, check), `${firstWordsOf(status)}\n${firstWordsOf(check)}`).not.toBe('different')
-  })
+  /** In these stories the levels differ, because the exporter has seen the fault begin. docs/topics/check.md says so. */
+  const needHistory = [
+    'failed-starts-of-a-combined-node',
+    'link-fails-after-a-follower-was-lost',
+    'recovery-while-the-exporter-restarts',
+    'replica-catches-up-beside-a-stuck-one',
+  ]
+
+  it.each(Object.entries(fixedStories).filter(([name]) => !needHistory.includes(name)))(
+    'says the same or less in the story %s',
+    async (_, story) => {
+      const { status, check } = await checkBeside(story)
+      expect(agreementOf(status, check), `${firstWordsOf(status)}\n${firstWordsOf(check)}`).not.toBe('different')
+    },
+  )
 })
 
 describe('the simulator', () => {
