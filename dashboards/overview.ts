@@ -61,10 +61,13 @@ const verdictTexts: Readonly<Record<Verdict, Texts[string]>> = {
   writes_rejected: ['WRITES REJECTED', 'red'],
   partly_down: ['PARTLY DOWN', 'red'],
   no_broker_responds: ['NO BROKER RESPONDS', 'red'],
-  no_topic_writable: ['NO TOPIC WRITABLE', 'red'],
 }
-/** By the value of `kafka_ha_verdict`. */
-export const serves: Texts = Object.fromEntries(allVerdicts.map((name, value) => [value, verdictTexts[name]]))
+const partlyDown = allVerdicts.indexOf('partly_down')
+/** By the value of `verdictNow`. */
+export const serves: Texts = {
+  ...Object.fromEntries(allVerdicts.map((name, value) => [value, verdictTexts[name]])),
+  [partlyDown + 0.5]: ['NO TOPIC WRITABLE', 'red'],
+}
 
 const brokerTexts: Readonly<Record<(typeof brokerVerdicts)[number], Texts[string]>> = {
   up: ['up', 'green'],
@@ -76,7 +79,15 @@ const brokerTexts: Readonly<Record<(typeof brokerVerdicts)[number], Texts[string
 export const brokerStates: Texts = Object.fromEntries(brokerVerdicts.map((name, value) => [value, brokerTexts[name]]))
 export const brokerState = maxOf('kafka_ha_broker_verdict', 'broker')
 
-export const verdictNow = maxOf('kafka_ha_verdict')
+/**
+ * `kafka_ha_verdict`, plus a half if "partly down" would understate the outage. The gauge itself has no value for that,
+ * because the dashboards of earlier releases would show it as a bare number.
+ */
+export const verdictNow = over(
+  'max',
+  [],
+  `(${select('kafka_ha_verdict')} == ${partlyDown}) + 0.5 * ${select('kafka_ha_no_topic_writable')}\nor ${select('kafka_ha_verdict')}`,
+)
 export const unavailablePartitions = maxOf('kafka_ha_unavailable_partitions')
 export const brokersDown = maxOf('kafka_ha_down_brokers')
 const stalledWrites = maxOf('kafka_ha_stalled_write_partitions')

@@ -20,6 +20,7 @@ export const contract: readonly string[] = `
 
   kafka_ha_cluster_info gauge cluster_id mode version
   kafka_ha_verdict gauge
+  kafka_ha_no_topic_writable gauge
   kafka_ha_alert_state gauge alertname kind broker problem topic address log_dir consumergroup source routing_id agreement
   kafka_ha_alert_planned gauge alertname kind broker problem topic address log_dir consumergroup source routing_id agreement
   kafka_ha_alert_all_checked gauge alertname

@@ -1,5 +1,4 @@
 /** The headline of the status as one word, for dashboards. */
-import { isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
 import type { State } from '../../engine/store.ts'
 import type { TypedFinding } from './finding.ts'
 import { findingsOf } from './findings.ts'
@@ -18,7 +17,6 @@ export const verdicts = [
   'writes_rejected',
   'partly_down',
   'no_broker_responds',
-  'no_topic_writable',
 ] as const
 
 export type Verdict = (typeof verdicts)[number]
@@ -45,9 +43,7 @@ export function verdictOf(state: State): Verdict | undefined {
   if (level === 'unknown') return undefined
   if (level === 'note') return state.judgement.stalls === undefined ? 'writes_not_checked' : 'serving'
   const worst = findings.filter(({ severity }) => severity === level).map(verdictOfFinding)
-  const found = verdicts.findLast((verdict) => worst.includes(verdict))
-  // Only "partly" would be wrong. `writes_stalled` and `writes_rejected` are true of a whole cluster too.
-  return found === 'partly_down' && isNoTopicWritable(state) ? 'no_topic_writable' : found
+  return verdicts.findLast((verdict) => worst.includes(verdict))
 }
 
 function verdictOfFinding({ kind, severity }: TypedFinding): Verdict {

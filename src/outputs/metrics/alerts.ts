@@ -6,6 +6,7 @@ import { alertStates, noDecisions, type Decision } from '../../engine/tracking/a
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 import type { State } from '../../engine/store.ts'
+import { isNoTopicWritable } from '../../engine/questions/partitions/extent.ts'
 import { verdictOf, verdicts } from '../../answers/status/verdict.ts'
 import { alertNames, isAboutGroup, subjectLabels, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'
@@ -49,6 +50,11 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
         const verdict = verdictOf(state)
         return verdict && verdicts.indexOf(verdict)
       },
+    ),
+    scalarGauge(
+      'kafka_ha_no_topic_writable',
+      `1 while it is known that no application topic takes writes with acks=all. Absent otherwise. ${aggregation.max}`,
+      (state) => (isNoTopicWritable(state) ? 1 : undefined),
     ),
     gauge(
       'kafka_ha_alert_state',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOf } from '../../../src/answers/status/findings.ts'
 import { statusFindings } from '../../../src/answers/status/status.ts'
-import { verdictOf } from '../../../src/answers/status/verdict.ts'
+import { isNoTopicWritable } from '../../../src/engine/questions/partitions/extent.ts'
 import type { State } from '../../../src/engine/store.ts'
 import { writeStates } from '../../../src/engine/subjects/partitions/health.ts'
 import { affectedText } from '../../../src/outputs/alerts/affected.ts'
@@ -18,7 +18,7 @@ describe('"no topic"', () => {
   const said = (state: State) => [
     statusFindings(state, { version: '', changes: [] })[0]?.text.startsWith('No topic takes writes'),
     affectedText(state, findingsOf(state)).includes('no topic takes writes'),
-    verdictOf(state),
+    isNoTopicWritable(state),
   ]
   const withJudgement = (state: State, changes: Partial<State['judgement']>): State => ({
     ...state,
@@ -37,21 +37,21 @@ describe('"no topic"', () => {
     return withJudgement(state, { health: { ...health, writes, unwritableSince } })
   }
 
-  it('is in the first line, the alerts and the verdict', () => {
-    expect(said(twoKilled().store.state)).toEqual([true, true, 'no_topic_writable'])
+  it('is in the first line, the alerts and the gauge', () => {
+    expect(said(twoKilled().store.state)).toEqual([true, true, true])
   })
 
   it('is not said if ACLs hide a topic', () => {
-    expect(said(withJudgement(twoKilled().store.state, { hidesTopics: true }))).toEqual([false, false, 'partly_down'])
+    expect(said(withJudgement(twoKilled().store.state, { hidesTopics: true }))).toEqual([false, false, false])
   })
 
   it.each(['ok', 'unknown', 'never'] as const)('is not said if the writes of one partition are %s', (name) => {
-    expect(said(withWrites(twoKilled().store.state, false, name))).toEqual([false, false, 'partly_down'])
+    expect(said(withWrites(twoKilled().store.state, false, name))).toEqual([false, false, false])
   })
 
   it("is said of the applications' topics if an internal partition still takes writes", () => {
     const { state } = new SimulatedCluster({ brokers: 3 }).run(4).kill(2).run(4).store
-    expect(said(withWrites(state, true, 'ok'))).toEqual([false, true, 'no_topic_writable'])
+    expect(said(withWrites(state, true, 'ok'))).toEqual([false, true, true])
     expect(statusFindings(withWrites(state, true, 'ok'), { version: '', changes: [] })[0]?.text).toMatch(
       /^No topic of yours takes writes with acks=all, and 33 of 98 partitions cannot be read/,
     )
@@ -59,7 +59,7 @@ describe('"no topic"', () => {
 
   it('is not said if a dead broker has no replica of some partitions', () => {
     const { state } = new SimulatedCluster({ brokers: 6 }).run(4).kill(2).run(4).store
-    expect(said(state)).toEqual([false, false, 'partly_down'])
+    expect(said(state)).toEqual([false, false, false])
   })
 })
 
