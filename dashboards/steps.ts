@@ -2,7 +2,7 @@
  * The panel "Next steps". It turns the labels of `kafka_ha_next_step` into sentences with Grafana's value mappings,
  * because a sentence in a label would start a new series whenever its wording changed.
  */
-import type { Action, Reason } from '../src/answers/advice/recovery.ts'
+import type { Action, StepReason } from '../src/answers/advice/recovery.ts'
 import { reasons as stepReasons } from '../src/answers/advice/reasons.ts'
 import { clusterTitles, list, type AnyPanel, type Texts } from './panels.ts'
 import { maxOf } from './queries.ts'
@@ -33,7 +33,7 @@ const byAction: Readonly<Record<Action, string>> = {
 }
 
 /** The steps whose action alone would mislead. The reasons of a row are alternatives. */
-const byReason: readonly (readonly [Action, readonly (Reason | 'old_session')[], string])[] = [
+const byReason: readonly (readonly [Action, readonly (StepReason | 'old_session')[], string])[] = [
   ['repair', ['standalone'], 'Check the server list of $1, and read the runbook before it rejoins.'],
   ['check_broker', ['wait_overdue'], 'Look for progress in the log of $1.'],
   ['wait', ['unclean_election'], 'Do not start $1 yet.'],

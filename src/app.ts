@@ -20,7 +20,7 @@ import type { ConfigFiles, Valid } from './server/reload/config-files.ts'
 import { Reloader, watchIntervalMs, type Applied, type ReloaderDeps } from './server/reload/reloader.ts'
 import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
-import { portRules, rolesText, type Access } from './outputs/web/http/access.ts'
+import { portRules, rolesText, type AccessPolicy } from './outputs/web/http/access.ts'
 import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
 import { createWebPort, type WebPort } from './server/web-port.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
@@ -280,7 +280,7 @@ function listeners(config: Config, logger: Logger, { server, service, ...handler
   }
 }
 
-function accessOf({ web, evictions }: Config, newest: Config): Access {
+function accessOf({ web, evictions }: Config, newest: Config): AccessPolicy {
   return {
     ...newest.web.roles,
     checksPasswords: web.users !== undefined,

@@ -1,6 +1,6 @@
 /** Generates docs/reference/log-events.md from the tables of log rules. */
 import { eventClasses } from '../../src/model/facts/log-event.ts'
-import type { Rule } from '../../src/collect/logs/rules/rule.ts'
+import type { LogRule } from '../../src/collect/logs/rules/rule.ts'
 import { allRules } from '../../src/collect/logs/rules/all.ts'
 
 const head = `# Log events
@@ -13,11 +13,11 @@ rates a single line; alerts and \`analyze\` judge lines in context. Events of se
 This page is generated from \`src/collect/logs/rules/\` by \`npm run docs\`.
 `
 
-function row({ component, event, severity, meaning }: Rule): string {
+function row({ component, event, severity, meaning }: LogRule): string {
   return `| \`${event}\` | ${component} | ${severity} | ${meaning.replaceAll('|', '\\|')} |`
 }
 
-function table(rules: readonly Rule[]): string {
+function table(rules: readonly LogRule[]): string {
   return ['| event | component | severity | meaning |', '| --- | --- | --- | --- |', ...rules.map(row)].join('\n')
 }
 

@@ -2,7 +2,7 @@
  * Collects errors and warnings about options that are valid individually but conflict. Messages spell each option as
  * the user did: as a flag, a variable or a YAML key.
  */
-import type { Files, Findings, Layer, Once, Stored } from './input/layer.ts'
+import type { Files, ConfigFindings, Layer, Once, Stored } from './input/layer.ts'
 import type { Settings } from './input/settings.ts'
 import { optionNamed, type OptionName } from './options.ts'
 import { isAbsent, readBytes, readSecretText, readText, type IsDirectory } from './input/read-file.ts'
@@ -34,7 +34,7 @@ export const mountsPath = '/proc/self/mountinfo'
 export function createValidator(
   { settings, given, bad, stored, ofControllers }: Layer,
   files: Files,
-  findings: Findings,
+  findings: ConfigFindings,
 ): Validator {
   const { readFile, isDirectory, once } = files
   const { problems, warnings, aboutUnused } = findings

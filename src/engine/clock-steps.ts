@@ -3,7 +3,7 @@ import { clockStepMs, type Instant } from '../model/time/instant.ts'
 import type { ClockStep } from '../model/time/time-shift.ts'
 
 /** The time in which no exporter ran. No monotonic clock spans it, so its ends come from the system clock. */
-interface Downtime {
+interface ExporterDowntime {
   readonly writtenAt: number
   /** The start of this process, by the system clock as it is set now. */
   readonly startedAt: number
@@ -12,7 +12,7 @@ interface Downtime {
 }
 
 export class ClockSteps {
-  #downtime: Downtime | undefined
+  #downtime: ExporterDowntime | undefined
 
   /** A state file from the future shows that the clock was set back while no exporter ran. */
   sinceWriting(writtenAt: number, now: Instant): ClockStep | undefined {

@@ -20,8 +20,8 @@ import { noHandovers, type Handovers } from './subjects/brokers/handovers.ts'
 import { noRegistrations, type RegistrationHistory } from './subjects/brokers/registrations.ts'
 import { noSessions, type SessionHistory } from './subjects/brokers/sessions.ts'
 import { noSlowPeriods, type SlowPeriods } from './subjects/brokers/slowness.ts'
-import { noneUnseen, type UnseenHistory } from './subjects/brokers/unseen.ts'
-import type { UnsettledBrokers } from './subjects/brokers/unsettled.ts'
+import { noneRunningUnreachable, type RunningUnreachableHistory } from './subjects/brokers/unseen.ts'
+import type { UndecidedBrokers } from './subjects/brokers/unsettled.ts'
 import { noCanaryHistory, type CanaryHistory } from './subjects/canary/history.ts'
 import {
   noDisagreements,
@@ -32,14 +32,14 @@ import {
 import type { HeldGroups } from './subjects/held/lag.ts'
 import type { HeldOffsets } from './subjects/held/offsets.ts'
 import type { Memo } from './subjects/memo.ts'
-import { noDepartures, type Departures, type EligibleMemory } from './subjects/partitions/elr.ts'
+import { noDeregistrations, type Deregistrations, type EligibleMemory } from './subjects/partitions/elr.ts'
 import type { EpochHistory } from './subjects/data-loss/epoch-history.ts'
-import { noGroupUses, type GroupUses } from './subjects/groups/use.ts'
+import { noGroupUsages, type GroupUsages } from './subjects/groups/use.ts'
 import type { StalledGroup } from './subjects/groups/stalled-groups.ts'
 import { noMovements, type Movements } from './subjects/partitions/leader-changes.ts'
 import type { PartitionVerdicts } from './subjects/partitions/partitions.ts'
 import type { LagSample } from './subjects/partitions/replica-lag.ts'
-import { noSilentFollowers, type SilentFollowers } from './subjects/partitions/silent-followers.ts'
+import { noUnresponsiveFollowers, type UnresponsiveFollowers } from './subjects/partitions/silent-followers.ts'
 import { noStallHistory, type StallHistory } from './subjects/partitions/stalls.ts'
 import { noUncleanTopics, type UncleanTopics } from './subjects/data-loss/unclean-topics.ts'
 import type { LeaderEnds } from './subjects/data-loss/leader-ends.ts'
@@ -55,7 +55,7 @@ import {
 import { noOverdueElections, type OverdueElections } from './subjects/quorum/overdue-elections.ts'
 import { nothingRecognized, type Recognition } from './subjects/service/recognition.ts'
 import { noMigration, type MigrationMemory } from './subjects/migration/memory.ts'
-import type { Lives } from './subjects/lives/life.ts'
+import type { ServerLifecycles } from './subjects/lives/life.ts'
 import type { ServerLog } from './subjects/lives/server-logs.ts'
 
 /** The state accumulated from all facts so far. It is immutable: each new fact produces a new history. */
@@ -78,8 +78,8 @@ export interface History extends Coordination {
    * A copy of `brokers` that is replaced only when a broker's state changes. A new failure reason does not replace it.
    */
   readonly brokerStates: BrokerVerdicts
-  readonly unseen: UnseenHistory
-  readonly unsettled: UnsettledBrokers
+  readonly runningUnreachable: RunningUnreachableHistory
+  readonly undecidedBrokers: UndecidedBrokers
   readonly slowPeriods: SlowPeriods
   readonly addresses: AddressProblems
   /** The rack with which each expected broker last registered. */
@@ -94,7 +94,7 @@ export interface History extends Coordination {
   readonly quorumLostAt: number | undefined
   readonly controllerChanges: ControllerChanges
   readonly elections: OverdueElections
-  readonly departures: Departures
+  readonly deregistrations: Deregistrations
   readonly handovers: Handovers
   /** The partitions of the last known topology, judged against the current state of the brokers. */
   readonly partitions: PartitionVerdicts | undefined
@@ -117,20 +117,20 @@ export interface History extends Coordination {
   /** Replica lag at each recent poll, the newest last. */
   readonly lags: readonly LagSample[]
   readonly stalls: StallHistory
-  readonly silentFollowers: SilentFollowers
+  readonly unresponsiveFollowers: UnresponsiveFollowers
   readonly degradation: DegradationHistory
   readonly canary: CanaryHistory
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
   readonly logs: Logs | undefined
   readonly serverLogs: readonly ServerLog[]
   /** The store advances these with each judgement, because their evidence includes verdicts. */
-  readonly lives: Lives
+  readonly lives: ServerLifecycles
   /**
    * The newest list of consumer groups. It is kept however old it is, because it is the only way to name the stalled
    * groups while their coordinators are down.
    */
   readonly groups: Groups | undefined
-  readonly groupUses: GroupUses
+  readonly groupUsages: GroupUsages
   readonly stalledGroups: Memo<readonly StalledGroup[] | undefined> | undefined
   /** The last offsets and consumer lag, for /metrics only. No verdict may read them. */
   readonly heldOffsets: HeldOffsets | undefined
@@ -155,8 +155,8 @@ export function firstHistory(now: Instant): History {
     topologyAt: undefined,
     brokers: new Map(),
     brokerStates: new Map(),
-    unseen: noneUnseen,
-    unsettled: new Map(),
+    runningUnreachable: noneRunningUnreachable,
+    undecidedBrokers: new Map(),
     slowPeriods: noSlowPeriods,
     addresses: new Map(),
     racks: new Map(),
@@ -168,7 +168,7 @@ export function firstHistory(now: Instant): History {
     quorumLostAt: undefined,
     controllerChanges: { last: undefined, count: 0, recent: [] },
     elections: noOverdueElections,
-    departures: noDepartures,
+    deregistrations: noDeregistrations,
     handovers: noHandovers,
     partitions: undefined,
     leaderEnds: undefined,
@@ -186,12 +186,12 @@ export function firstHistory(now: Instant): History {
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
     stalls: noStallHistory,
-    silentFollowers: noSilentFollowers,
+    unresponsiveFollowers: noUnresponsiveFollowers,
     logs: undefined,
     serverLogs: [],
     lives: new Map(),
     groups: undefined,
-    groupUses: noGroupUses,
+    groupUsages: noGroupUsages,
     stalledGroups: undefined,
     heldOffsets: undefined,
     heldGroups: undefined,
@@ -208,11 +208,11 @@ export function forgetCluster(history: History): History {
     uncleanTopics: noUncleanTopics,
     topologyAt: undefined,
     slowPeriods: noSlowPeriods,
-    unseen: noneUnseen,
+    runningUnreachable: noneRunningUnreachable,
     quorums: forgetKraftVoters(history.quorums),
     migration: noMigration,
     elections: noOverdueElections,
-    departures: noDepartures,
+    deregistrations: noDeregistrations,
     handovers: noHandovers,
     registrations: noRegistrations,
     disks: noDisks,
@@ -221,12 +221,12 @@ export function forgetCluster(history: History): History {
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
     stalls: noStallHistory,
-    silentFollowers: noSilentFollowers,
+    unresponsiveFollowers: noUnresponsiveFollowers,
     partitions: undefined,
     leaderEnds: undefined,
     epochHistory: undefined,
     groups: undefined,
-    groupUses: noGroupUses,
+    groupUsages: noGroupUsages,
     stalledGroups: undefined,
     heldOffsets: undefined,
     heldGroups: undefined,

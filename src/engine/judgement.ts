@@ -10,14 +10,14 @@ import { awaitsFirstProbe, probeResponsesOf, lacksCredentials, type Liveness } f
 import type { Logs } from '../model/facts/logs.ts'
 import type { View } from '../model/view.ts'
 import { hasRealIsr, type Service } from '../model/facts/service.ts'
-import { judgeAccess, type Access } from './subjects/brokers/access.ts'
+import { judgeAccess, type HiddenResources } from './subjects/brokers/access.ts'
 import { settledProblems, type AddressProblem } from './subjects/brokers/addresses.ts'
 import { judgeDegradation, type Degradation } from './subjects/brokers/degraded.ts'
 import { judgeDisks, type DiskProblem } from './subjects/brokers/disks.ts'
 import type { ServerExit } from './subjects/brokers/exit-causes.ts'
 import { liveSessions, type LiveSessions } from './subjects/brokers/live-sessions.ts'
 import { judgeRegistrations, type Registrations } from './subjects/brokers/registrations.ts'
-import { judgeStandings, type Brokers } from './subjects/brokers/standing.ts'
+import { judgeBrokerDetails, type Brokers } from './subjects/brokers/standing.ts'
 import { judgeCanary, type CanaryVerdict } from './subjects/canary/canary.ts'
 import type { CanaryHistory } from './subjects/canary/history.ts'
 import { settledDisagreements, type DisagreementKind } from './subjects/disagreements.ts'
@@ -111,7 +111,7 @@ export interface Judgement {
   /** Brokers that respond but do not work, and replicas that make no progress. */
   readonly degradation: Degradation | undefined
   readonly canary: CanaryVerdict | undefined
-  readonly access: Access
+  readonly access: HiddenResources
   /** Broker id -> the broker's live ZooKeeper session. */
   readonly sessions: LiveSessions
   readonly disagreements: ReadonlyMap<DisagreementKind, number>
@@ -121,11 +121,11 @@ export interface Judgement {
   readonly exitCauses: ReadonlyMap<number, ServerExit>
   /** Lost records and unclean leader elections. */
   readonly dataLoss: DataLoss
-  readonly counters: Counters
+  readonly counters: ProcessCounters
 }
 
 /** What this process has counted. The counts stay when their facts go stale, because a counter must not decrease. */
-export interface Counters {
+export interface ProcessCounters {
   readonly movements: Movements
   readonly controllerChanges: number
   readonly logs: Logs | undefined
@@ -159,10 +159,10 @@ export function judge(view: View, history: History, now: Instant): Judgement {
   const disks = judgeDisks(history.disks, brokers, now, history.lives)
   const exitCauses = exitCausesOf(history)
   const degradation = degradationOf(view, history, canary, now)
-  const standings = standingsOf(view, history, { quorums, sessions, degradation, exitCauses }, now)
+  const brokerDetails = brokerDetailsOf(view, history, { quorums, sessions, degradation, exitCauses }, now)
 
   // What the next failure would cost.
-  const replicas = partitions && judgeReplicas(partitions, { brokers: standings, degradation })
+  const replicas = partitions && judgeReplicas(partitions, { brokers: brokerDetails, degradation })
   const stalled = unexplainedStalls({ stalls, health, canary, partitions })
   const hasCurrentIsrs = hasMetadata && hasIsr && known !== undefined
   const margins = hasCurrentIsrs ? marginsOf(view, history, { replicas, health, quorums }, stalled) : undefined
@@ -180,12 +180,12 @@ export function judge(view: View, history: History, now: Instant): Judgement {
     hidesTopics: (topology?.deniedTopics.length ?? 0) > 0,
     stalledElections: history.elections.stalled,
     lostQuorums: history.quorums.lost,
-    brokers: standings,
+    brokers: brokerDetails,
     partitions,
     replicas,
     addresses: settledProblems(history.addresses, now.mono),
     quorums,
-    controller: controllerOf(history, standings),
+    controller: controllerOf(history, brokerDetails),
     health,
     leaderless: health?.leaderless === 0 && mayHideOfflinePartitions(view) ? undefined : health?.leaderless,
     replication,
@@ -242,10 +242,10 @@ function trustedPartitions(
  * overdue-elections.ts decides.
  */
 function controllerOf({ controller }: History, brokers: Brokers): Controller | undefined {
-  const isInDoubt =
+  const isUncertain =
     controller?.up === true &&
     [...brokers.values()].some(({ session, presence }) => session.isFencingOverdue && presence === 'unknown')
-  return isInDoubt ? { ...controller, up: undefined } : controller
+  return isUncertain ? { ...controller, up: undefined } : controller
 }
 
 function mayHideOfflinePartitions({ service, offsets }: View): boolean {
@@ -293,7 +293,7 @@ export function degradationOf(
   return judgeDegradation(degradation, { view, brokers, replication, lags, canary, slowPeriods }, now)
 }
 
-export function standingsOf(
+export function brokerDetailsOf(
   view: View,
   history: History,
   {
@@ -304,7 +304,7 @@ export function standingsOf(
   }: Pick<Judgement, 'quorums' | 'sessions' | 'degradation' | 'exitCauses'>,
   now: Instant,
 ): Brokers {
-  return judgeStandings({
+  return judgeBrokerDetails({
     at: now,
     view,
     mode: history.mode,
@@ -313,8 +313,8 @@ export function standingsOf(
     brokers: history.brokers,
     racks: history.racks,
     slowPeriods: history.slowPeriods,
-    unseen: history.unseen,
-    departures: history.departures,
+    runningUnreachable: history.runningUnreachable,
+    deregistrations: history.deregistrations,
     handovers: history.handovers,
     registrations: history.registrations,
     degradation,
@@ -352,7 +352,7 @@ function configRisksOf(view: View, { topology, racks, quorums }: History): Judge
   return judgeConfigRisks(topology.partitions, racks, configs?.value, quorums.brokerServers, canaryTopic, service)
 }
 
-function countersOf({ movements, controllerChanges, logs, canary }: History): Counters {
+function countersOf({ movements, controllerChanges, logs, canary }: History): ProcessCounters {
   const { totals, lostRecords, lostAt } = canary
   return { movements, controllerChanges: controllerChanges.count, logs, canary: { totals, lostRecords, lostAt } }
 }

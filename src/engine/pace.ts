@@ -1,5 +1,5 @@
 /** Decides how often the sources poll (the pace: calm or alert), and which sources a change triggers immediately. */
-import { factNames, sources, type Change, type FactName } from '../model/sources.ts'
+import { factNames, sources, type PollTrigger, type FactName } from '../model/sources.ts'
 import type { Topology } from '../model/facts/topology.ts'
 import type { History } from './history.ts'
 
@@ -29,7 +29,7 @@ export function bulkPaceMode(name: FactName, history: History, alertedAt: number
   const isSettling = now - lastChangeAt(history, alertedAt) < settlesWithinMs
   // After a start, no poll is timed for the scrapes yet.
   const isStarting = now - history.startedAt < alertPaceDurationMs
-  const followsStalls = stallSources.includes(name) && areStallsUnsettled(history, now)
+  const followsStalls = stallSources.includes(name) && areStallsChanging(history, now)
   return isSettling || isStarting || followsStalls ? paceMode(history, alertedAt, now) : 'calm'
 }
 
@@ -39,7 +39,7 @@ function lastChangeAt({ changedAt, sessions }: History, alertedAt: number): numb
 }
 
 /** No trigger announces that a stall has ended, or that a leader reports its offsets again. */
-function areStallsUnsettled({ stalls: { stalls, unread, changedAt } }: History, now: number): boolean {
+function areStallsChanging({ stalls: { stalls, unread, changedAt } }: History, now: number): boolean {
   return (stalls?.rows.length ?? 0) > 0 || unread.length > 0 || now - changedAt < settlesWithinMs
 }
 
@@ -47,7 +47,7 @@ function areStallsUnsettled({ stalls: { stalls, unread, changedAt } }: History, 
 export function triggered(before: History, after: History): ReadonlySet<FactName> {
   const changed = (kind: keyof History['changedAt']): boolean => before.changedAt[kind] !== after.changedAt[kind]
   const due = after.epochHistory?.queries
-  const changes: Readonly<Record<Change, boolean>> = {
+  const changes: Readonly<Record<PollTrigger, boolean>> = {
     liveness: changed('liveness'),
     broker_back: changed('liveness') && isAnyBrokerBack(before, after),
     topology: changed('topology'),
@@ -62,8 +62,8 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
   // After a start, scrapes wait for the groups of the brokers that have only just been probed.
   const hasProbedMore = (after.liveness?.targets.size ?? 0) > (before.liveness?.targets.size ?? 0)
   if (hasProbedMore && after.topology !== undefined) byTable.push('groups')
-  for (const [id, { isDue }] of after.unsettled)
-    if (isDue === true && before.unsettled.get(id)?.isDue !== true) byTable.push('topology')
+  for (const [id, { isDue }] of after.undecidedBrokers)
+    if (isDue === true && before.undecidedBrokers.get(id)?.isDue !== true) byTable.push('topology')
   return new Set([...byTable, ...triggeredByStalls(before, after)])
 }
 

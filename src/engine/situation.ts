@@ -14,7 +14,7 @@ import type { Judgement } from './judgement.ts'
 import type { ConditionName, ConditionState } from './records/faults.ts'
 import type { FailoverRecords } from './records/failovers.ts'
 import type { SourceStatus } from '../model/source-status.ts'
-import type { Complaint } from './subjects/complaints.ts'
+import type { RepeatedError } from './subjects/complaints.ts'
 
 export interface Situation {
   readonly at: Instant
@@ -31,8 +31,8 @@ export interface Situation {
   readonly sources?: ReadonlyMap<string, SourceStatus>
   /** Undefined while the store is still judging. */
   readonly failovers?: FailoverRecords
-  /** What the faulty servers keep logging, by `lifeKey`. */
-  readonly complaints?: ReadonlyMap<string, Complaint> | undefined
+  /** What the faulty servers keep logging, by `lifecycleKey`. */
+  readonly repeatedErrors?: ReadonlyMap<string, RepeatedError> | undefined
   readonly clientFiles?: ClientFiles | undefined
 }
 
@@ -60,7 +60,7 @@ export function hasLastedAMinute({ conditions, at }: Situation, name: ConditionN
 /** The failed probe of a broker's advertised address, if that failure is the reason why the broker is not up. */
 export function brokerFailure({ judgement, view, history }: Situation, id: number): Failure | undefined {
   const verdict = judgement.brokers.get(id)
-  if (verdict?.state === 'unknown' && verdict.unseen !== undefined) return verdict.unseen
+  if (verdict?.state === 'unknown' && verdict.runningUnreachable !== undefined) return verdict.runningUnreachable
   const address = view.knownBrokers.get(id)?.address
   const target = address === undefined ? undefined : history.liveness?.targets.get(addressText(address))
   if (target?.up !== false) return undefined

@@ -16,7 +16,7 @@ import type { Topology } from '../model/facts/topology.ts'
 import type { Turn } from '../model/records/turns.ts'
 import { emptyView, factNames, type FactName, type Facts, type Observed, type View } from '../model/view.ts'
 import type { ServiceName } from '../model/facts/service.ts'
-import type { Report } from '../collect/sources/runner.ts'
+import type { PollReport } from '../collect/sources/runner.ts'
 import { SourceCounters } from '../collect/sources/source-status.ts'
 import { judge, type Judgement } from './judgement.ts'
 import { firstHistory, forgetSource, type History } from './history.ts'
@@ -43,8 +43,8 @@ import { ClockSteps } from './clock-steps.ts'
 import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
 import type { ConditionState } from './records/faults.ts'
 import { applyNewFact } from './update/apply-fact.ts'
-import { nextLives } from './tracking/lives/lives.ts'
-import { nextComplaints } from './tracking/complaints.ts'
+import { nextLifecycles } from './tracking/lives/lives.ts'
+import { nextRepeatedErrors } from './tracking/complaints.ts'
 import type { Situation } from './situation.ts'
 
 export interface State extends WithClockSteps {
@@ -63,7 +63,7 @@ export interface State extends WithClockSteps {
   readonly clientFiles?: ClientFiles | undefined
   /** Source name -> status, in the order in which the sources were added. */
   readonly sources: ReadonlyMap<string, SourceStatus>
-  readonly complaints?: Situation['complaints']
+  readonly repeatedErrors?: Situation['repeatedErrors']
 }
 
 export interface StoreOptions {
@@ -314,7 +314,7 @@ export class Store {
     this.#alertedAt = this.#options.clock().mono
   }
 
-  accept<Name extends FactName>(name: Name, report: Report<Facts[Name]>): void {
+  accept<Name extends FactName>(name: Name, report: PollReport<Facts[Name]>): void {
     const now = this.#now()
     const { fact, startedAt } = report
     const last = this.#postponed.get(name)?.observed ?? this.#state.view[name]
@@ -349,7 +349,7 @@ export class Store {
   tick(): void {
     this.#change(({ view, history }, now) => {
       // Partitions are judged only with a fact, and a crash must not stay unknown until the next one arrives.
-      const isDue = view.liveness !== undefined && isAnyWaitOver(history.unsettled, now.mono)
+      const isDue = view.liveness !== undefined && isAnyWaitOver(history.undecidedBrokers, now.mono)
       return isDue ? applyNewFact(history, view, 'liveness', now, this.#options) : { view, history }
     })
   }
@@ -419,7 +419,7 @@ export class Store {
     this.#steadyUntil = -Infinity
     const fresh = this.#withoutStaleFacts(known.view, at)
     const sources = new Map([...this.#counters].map(([name, counters]) => [name, counters.status]))
-    const { history, judgement } = judgeWithLives(before, fresh, known.history, at)
+    const { history, judgement } = judgeWithLifecycles(before, fresh, known.history, at)
     const facts = { at, view: fresh, history, judgement }
     const turns = nextTurns(currentTurns, facts)
     const isNeeded = (kind: 'zookeeper' | 'kraft'): boolean => decidesFailover({ history }, kind)
@@ -444,8 +444,8 @@ export class Store {
     const ledger = nextLedger(before.ledger, before, situation)
     const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
     const judged = { ...before, ...situation, failovers, ledger, sources }
-    const complaints = nextComplaints(judged)
-    this.#state = complaints === before.complaints ? judged : { ...judged, complaints }
+    const repeatedErrors = nextRepeatedErrors(judged)
+    this.#state = repeatedErrors === before.repeatedErrors ? judged : { ...judged, repeatedErrors }
     for (const listener of this.#listeners) listener(this.#state, before)
     // Set last, so that after an exception the next tick judges again.
     if (this.mode === 'calm' && !isStarting) this.#steadyUntil = postponableUntil(this.#state)
@@ -463,15 +463,15 @@ export class Store {
 }
 
 /** The servers' records need the verdicts, and an exit cause in turn proves that a broker is down. */
-function judgeWithLives(before: State, view: View, known: History, at: Instant) {
-  const { conditions, turns, podRestarts, failovers, complaints } = before
+function judgeWithLifecycles(before: State, view: View, known: History, at: Instant) {
+  const { conditions, turns, podRestarts, failovers, repeatedErrors } = before
   const judgement = judge(view, known, at)
-  const lives = nextLives(
-    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers, complaints },
+  const lifecycles = nextLifecycles(
+    { at, view, history: known, judgement, conditions, turns, podRestarts, failovers, repeatedErrors },
     before.judgement,
   )
-  if (lives === known.lives) return { history: known, judgement }
-  const history = { ...known, lives }
+  if (lifecycles === known.lives) return { history: known, judgement }
+  const history = { ...known, lives: lifecycles }
   return { history, judgement: judge(view, history, at) }
 }
 

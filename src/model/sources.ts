@@ -66,7 +66,7 @@ export function paceForSize(pace: Pace, partitions: number): Pace {
  * - `knownBrokers`: the known brokers changed.
  * - `epoch_queries`: a verdict needs the end offset of a leader epoch.
  */
-export type Change =
+export type PollTrigger =
   | 'liveness'
   | 'broker_back'
   | 'topology'
@@ -79,7 +79,7 @@ export type Change =
 
 interface SourceRecord<Fact> {
   readonly pace: Pace
-  readonly triggeredBy: readonly Change[]
+  readonly triggeredBy: readonly PollTrigger[]
   /** Its values are offsets, which age quickly, so a poll precedes each regular scrape (collect/sources/scrape-rhythm.ts). */
   readonly precedesScrapes?: true
   /**

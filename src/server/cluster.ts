@@ -46,7 +46,7 @@ import { hostsOfPod, runsServer } from '../answers/may-stop/server-names.ts'
 import { SharedTurns } from '../answers/may-stop/shared-turns.ts'
 import { restartPlanOf } from '../answers/may-stop/answers.ts'
 import {
-  doubts,
+  uncertaintyTexts,
   foreignEntries,
   turnRequests,
   type EvictionTurns,
@@ -248,7 +248,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     lease,
     shortenCanaryInterval: (intervalMs, durationMs) => running.canary?.shortenInterval(intervalMs, durationMs),
     noteScrape: (scraper) => running.noteScrape(scraper),
-    doubt() {
+    uncertainty() {
       if (clock().mono - failedAt < distrustMs) return 'error'
       if (isStopped) return 'stopping'
       return running.isHandingOver ? 'reload' : undefined
@@ -457,7 +457,8 @@ export function viewOf(
   const trustedState = (): State => {
     const state = currentState()
     if (currentConfig().name === undefined) return state
-    if (effects.doubt?.() === 'error' && statusAt(state).level !== 'critical') throw new Error(doubts.error)
+    if (effects.uncertainty?.() === 'error' && statusAt(state).level !== 'critical')
+      throw new Error(uncertaintyTexts.error)
     return state
   }
   const turns = turnRequests(store, effects)

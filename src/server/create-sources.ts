@@ -27,7 +27,7 @@ import type { KerberosUser } from '../model/settings/kerberos-user.ts'
 import { selectorOf } from '../model/settings/name-filter.ts'
 import { sources, type FactName, type Facts, type Pace } from '../model/sources.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
-import { fleetCapacity, type Allowance } from '../collect/sources/capacity.ts'
+import { fleetCapacity, type CapacityShare } from '../collect/sources/capacity.ts'
 import { CertificatesSource } from '../collect/sources/certificates.ts'
 import { ConfigsSource } from '../collect/sources/configs/configs.ts'
 import { CoordinatorLoadsSource } from '../collect/sources/groups/coordinator-loads.ts'
@@ -87,7 +87,7 @@ const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown
   configs: ({ exportedTopicKeys }) => exportedTopicKeys,
   znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
   canary: ({ canary }) => canary,
-  // `Access` passes on any other change of the remote logs, so that a reload forgets nothing that was read.
+  // `ClusterAccess` passes on any other change of the remote logs, so that a reload forgets nothing that was read.
   logs: ({ logs, remoteLogs }) => [logs, remoteLogs !== undefined],
 }
 
@@ -130,12 +130,12 @@ function sharedKerberos(sasl: KerberosUser, warn: SourceDeps['warn']): KerberosA
  * How the sources of one cluster connect. Every new connection reads these objects, so renewed certificates and
  * passwords apply without a restart of any source.
  */
-export class Access {
+export class ClusterAccess {
   readonly brokers: ListenerAccess
   zookeeperTls: ConnectionOptions['tls']
   remoteLogs: RemoteLogsSettings
   /** Only in a fleet. They outlive a restart of a source, so that a reload neither shrinks nor multiplies them. */
-  readonly allowance: Allowance | undefined
+  readonly capacityShare: CapacityShare | undefined
   readonly frameBudget: FrameBudget | undefined
   readonly #warn: SourceDeps['warn']
   #config: Config
@@ -151,7 +151,7 @@ export class Access {
     this.#controllers = own && new ListenerAccess(own, warn)
     this.zookeeperTls = zookeeperTls(config.zookeeper)
     const capacity = config.name === undefined ? undefined : fleetCapacity
-    this.allowance = capacity?.join()
+    this.capacityShare = capacity?.join()
     this.frameBudget = capacity?.frameBudget()
   }
 
@@ -194,7 +194,7 @@ class ListenerAccess {
     this.options = this.#connectionOptions()
   }
 
-  /** See `Access.update`. */
+  /** See `ClusterAccess.update`. */
   update(settings: AccessSettings): void {
     const before = this.#settings
     this.#settings = settings
@@ -248,11 +248,11 @@ export function createLogins(config: () => Config, view: () => View): Logins {
 }
 
 /** Returns a factory for each source. Keep `settingsOf` in agreement with it. */
-export function creators(config: Config, access: Access, deps: SourceDeps): Creators {
+export function creators(config: Config, access: ClusterAccess, deps: SourceDeps): Creators {
   const { kafka, zookeeper, logs, canary, topics, groups } = config
   const { clock, trigger, alert, isZooKeeperLost, warn } = deps
   const { servers: bootstrapServers, controllers } = kafka
-  const { allowance, frameBudget } = access
+  const { capacityShare, frameBudget } = access
   const { tickets } = access.brokers
   const { kerberosService } = zookeeper
   const kerberos = tickets && kerberosService ? (host: string) => tickets(host, kerberosService) : undefined
@@ -280,7 +280,7 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
         bootstrapServers,
         counters,
         warn,
-        allowance,
+        capacityShare,
       }),
     // When the topology is outdated, request one poll (`trigger`) without switching to alert pace. Otherwise a broker
     // that keeps returning NOT_LEADER_OR_FOLLOWER would keep every source at alert pace.

@@ -40,7 +40,7 @@ export class Fleet {
   readonly #directories = new Map<string, DiskSlots>()
   readonly #sharedTurns = new SharedTurns()
   readonly #podReader: ClusterDeps['podReader']
-  #members: ReadonlyMap<string, Member> = new Map()
+  #members: ReadonlyMap<string, FleetMember> = new Map()
   #clusters: ReadonlyMap<string, FleetCluster> = new Map()
   #isStopped = false
 
@@ -103,9 +103,9 @@ export class Fleet {
   }
 
   #setMembers(configs: ReadonlyMap<string, Config>): void {
-    const memberOf = (name: string, config: Config): Member =>
+    const memberOf = (name: string, config: Config): FleetMember =>
       this.#members.get(name) ??
-      new Member(name, config, this.#logger, {
+      new FleetMember(name, config, this.#logger, {
         build: this.#build,
         disk: this.#slotsFor(config),
         sharedTurns: this.#sharedTurns,
@@ -120,12 +120,12 @@ function namesOf(members: readonly { readonly name: string }[]): readonly string
   return members.map(({ name }) => name)
 }
 
-function startStaggered(members: readonly Member[]): void {
+function startStaggered(members: readonly FleetMember[]): void {
   members.forEach((member, i) => member.start((i * startStepMs) % startWindowMs))
 }
 
 /** One name in the fleet. Its cluster is replaced if a reload points the name at another Kafka cluster. */
-class Member {
+class FleetMember {
   readonly name: string
   readonly view: FleetCluster
   readonly #logger: Logger

@@ -12,7 +12,7 @@ import { BrokerSource } from '../collect/sources/broker-source.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
 import {
-  Access,
+  ClusterAccess,
   createCatchUp,
   createGates,
   createLogins,
@@ -22,8 +22,8 @@ import {
   type SourceDeps,
 } from './create-sources.ts'
 import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
-import { Runner, type Report } from '../collect/sources/runner.ts'
-import { PollsBeforeScrapes, ScrapeRhythms } from '../collect/sources/scrape-rhythm.ts'
+import { Runner, type PollReport } from '../collect/sources/runner.ts'
+import { PollsBeforeScrapes, ScrapeSchedules } from '../collect/sources/scrape-rhythm.ts'
 import type { SourceCounters } from '../collect/sources/source-status.ts'
 import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.ts'
 import { triggered } from '../engine/pace.ts'
@@ -45,14 +45,14 @@ type AnyRunner = Refreshable & { start(firstBeatAt: number): void; trigger(): vo
 export class RunningSources {
   readonly #store: Store
   readonly #deps: RunningSourcesDeps
-  readonly #access: Access
+  readonly #access: ClusterAccess
   readonly #gates: SourceDeps['gates']
   readonly #catchUp = createCatchUp()
   readonly #logins: SourceDeps['logins']
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
-  readonly #rhythms = new ScrapeRhythms()
+  readonly #schedules = new ScrapeSchedules()
   #config: Config
   #canary: CanarySource | undefined
   #handover: ProbeHandover | undefined
@@ -63,7 +63,7 @@ export class RunningSources {
     this.#config = config
     this.#store = store
     this.#deps = deps
-    this.#access = new Access(config, deps.warn)
+    this.#access = new ClusterAccess(config, deps.warn)
     this.#gates = createGates(
       deps,
       () => store.state.view,
@@ -101,7 +101,7 @@ export class RunningSources {
 
   async stop(): Promise<void> {
     this.#phase = 'stopped'
-    this.#access.allowance?.release()
+    this.#access.capacityShare?.release()
     const stopped = [...this.#runners.values()].reverse().map((runner) => runner.stop())
     this.#gates.close()
     this.#logins.close()
@@ -114,7 +114,7 @@ export class RunningSources {
 
   /** Notes a scrape. It causes no poll, but a regular scraper's later visits are preceded by one. */
   noteScrape(scraper: Scraper): void {
-    this.#rhythms.visit(scraper, performance.now())
+    this.#schedules.visit(scraper, performance.now())
   }
 
   /** Polls the sources whose facts a change has probably outdated, and notes which replicas advance. */
@@ -195,12 +195,12 @@ export class RunningSources {
       isScraped,
       responseMs: () => counters.responseMs,
       quotaWaitMs: () => (source instanceof BrokerSource ? source.quotaWaitMs : 0),
-      beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#rhythms),
+      beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#schedules),
       takeBusyMs: () => counters.takeBusyMs(),
       report: (report) => {
         const current = handover()
         if (current === undefined) store.accept(name, report)
-        else this.#handOver(current, report as Report<Liveness>)
+        else this.#handOver(current, report as PollReport<Liveness>)
       },
       onUnexpectedError: (error) => this.#deps.onError(name, error),
     })
@@ -208,7 +208,7 @@ export class RunningSources {
     if (this.#phase === 'running') runner.start(this.#startedAt)
   }
 
-  #handOver(handover: ProbeHandover, report: Report<Liveness>): void {
+  #handOver(handover: ProbeHandover, report: PollReport<Liveness>): void {
     const outcome = report.fact && handover.take(report.fact)
     if (outcome === undefined) this.#store.accept('liveness', report)
     else if (outcome.kind === 'fact') this.#store.accept('liveness', { ...report, fact: outcome.fact })

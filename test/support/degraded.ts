@@ -8,7 +8,7 @@ import type { CanaryCause, CanaryVerdict } from '../../src/engine/subjects/canar
 import { writeStates } from '../../src/engine/subjects/partitions/health.ts'
 import { judgeMargins } from '../../src/engine/subjects/redundancy/margins.ts'
 import { judgeReplicas } from '../../src/engine/subjects/redundancy/replicas.ts'
-import { standingsOf } from '../../src/engine/judgement.ts'
+import { brokerDetailsOf } from '../../src/engine/judgement.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
 
 export interface Symptoms extends Partial<Omit<Degradation, 'brokers'>> {
@@ -69,7 +69,7 @@ export function withSymptoms({ state }: TestStore, symptoms: Symptoms): State {
     canary,
     health: health && writes && { ...health, writes },
   }
-  const standings = standingsOf(state.view, state.history, judgement, state.at)
+  const standings = brokerDetailsOf(state.view, state.history, judgement, state.at)
   const replicas = partitions && judgeReplicas(partitions, { brokers: standings, degradation })
   const margins = judgement.margins && replicas && judgeMargins(replicas, failsOver, new Set())
   return { ...state, judgement: { ...judgement, brokers: standings, replicas, margins } }

@@ -8,7 +8,7 @@ import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.
 import type { QuorumKind } from '../../src/engine/subjects/quorum/quorum.ts'
 import type { ExitCause } from '../../src/model/facts/exit-lines.ts'
 import type { ServerExit } from '../../src/engine/subjects/brokers/exit-causes.ts'
-import { nextLives } from '../../src/engine/tracking/lives/lives.ts'
+import { nextLifecycles } from '../../src/engine/tracking/lives/lives.ts'
 
 /** The state with these verdicts, and with the conditions that follow from them. */
 export function withJudgement(state: State, verdicts: Partial<Judgement>): State {
@@ -37,6 +37,6 @@ export function withExitCauses(state: State, causes: Readonly<Record<number, Exi
     lives.set(`broker ${id}`, { ...life, outage: { ...life.outage, ownCause: { exit } } })
     exitCauses.set(Number(id), exit)
   }
-  const history = { ...state.history, lives: nextLives({ ...state, history: { ...state.history, lives } }) }
+  const history = { ...state.history, lives: nextLifecycles({ ...state, history: { ...state.history, lives } }) }
   return { ...state, history, judgement: { ...state.judgement, exitCauses } }
 }

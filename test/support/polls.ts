@@ -1,6 +1,6 @@
 import { vi } from 'vitest'
 import { emptyView } from '../../src/model/view.ts'
-import { Runner, type Report, type RunnerDeps } from '../../src/collect/sources/runner.ts'
+import { Runner, type PollReport, type RunnerDeps } from '../../src/collect/sources/runner.ts'
 import type { Poll, Source } from '../../src/collect/sources/source.ts'
 
 type Observe = (poll: Poll, n: number) => Promise<string | undefined>
@@ -16,7 +16,7 @@ interface SourceOptions {
 export class Polls {
   /** When each poll began, in ms after the start. */
   readonly starts: number[] = []
-  readonly reports: Report<string>[] = []
+  readonly reports: PollReport<string>[] = []
   readonly runner: Runner<string>
   mode: 'calm' | 'alert' = 'calm'
   busyMs = 0

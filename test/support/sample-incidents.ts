@@ -1,6 +1,13 @@
 /** Made-up incidents and lanes, for tests of whatever shows them. */
 import { ongoing, tellStory } from '../../src/answers/incidents/story.ts'
-import type { Incident, Lane, Segment, ServerEpisode, Story, TopicImpact } from '../../src/model/records/incident.ts'
+import type {
+  Incident,
+  TimelineRow,
+  Segment,
+  ServerEpisode,
+  Story,
+  TopicImpact,
+} from '../../src/model/records/incident.ts'
 
 /** 2026-12-26 03:12:04 UTC. */
 export const sampleStart = Date.UTC(2026, 11, 26, 3, 12, 4)
@@ -14,7 +21,11 @@ export const sampleNow = after(7_200)
 type Change = readonly [seconds: number, state: Segment['state'], label?: string]
 
 /** A lane that is healthy from 10 min before `sampleStart`, and then changes. Its last segment has no end. */
-export function laneOf(name: string, changes: readonly Change[] = [], kind: Lane['kind'] = 'server'): Lane {
+export function laneOf(
+  name: string,
+  changes: readonly Change[] = [],
+  kind: TimelineRow['kind'] = 'server',
+): TimelineRow {
   const all: readonly Change[] = [[-600, 'ok'], ...changes]
   const segments = all.map(([seconds, state, label = ''], index) => {
     const next = all[index + 1]
@@ -98,7 +109,7 @@ export function sampleIncident(changes: Partial<Incident> = {}): Incident {
   return { ...story, isProvisional: until === undefined, ...facts }
 }
 
-function crashLane(id: number, from: number, until: number, label = 'crashed'): Lane {
+function crashLane(id: number, from: number, until: number, label = 'crashed'): TimelineRow {
   return laneOf(`broker ${id}`, [
     [from, 'critical', label],
     [until - 12, 'warning', 'catching up'],

@@ -45,9 +45,9 @@ try {
   await stopConsumer()
   for (const each of playable.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
     console.log(`\n${each.name}: ${each.title}`)
-    const { seconds, failedStarts, acknowledged, lost, complaints } = await play(cluster, each, command)
-    for (const complaint of complaints) console.log(`FAILED: ${complaint}`)
-    if (failedStarts + lost + complaints.length > 0) process.exitCode = 1
+    const { seconds, failedStarts, acknowledged, lost, repeatedErrors } = await play(cluster, each, command)
+    for (const complaint of repeatedErrors) console.log(`FAILED: ${complaint}`)
+    if (failedStarts + lost + repeatedErrors.length > 0) process.exitCode = 1
     rows.push(`| ${each.name} | ${Math.round(seconds)} s | ${failedStarts} | ${lost} of ${acknowledged} |`)
   }
 } finally {

@@ -7,7 +7,7 @@ const INVASIVE = new Set(['kill', 'stop', 'restart', 'replace_disk', 'elect_lead
 
 export class EagerOperator {
   /** Harmful steps, and acts that failed. */
-  readonly complaints = new Set<string>()
+  readonly repeatedErrors = new Set<string>()
   readonly #cluster: Cluster
   readonly #print: (text: string) => void
   readonly #acts = new Map<string, Promise<unknown>>()
@@ -24,7 +24,7 @@ export class EagerOperator {
     for (const step of nextSteps) {
       const { action, notBeforeSeconds = 0, targets, needed } = step
       if (action === 'wait' || notBeforeSeconds > 0) return
-      if (INVASIVE.has(action)) this.complaints.add(`a harmful step: ${step.text}`)
+      if (INVASIVE.has(action)) this.repeatedErrors.add(`a harmful step: ${step.text}`)
       for (const target of targets.slice(0, needed)) {
         const { role, node } = this.#serverOf(step, target)
         if (action === 'start') this.#act('start', `${role}${node}`)
@@ -52,7 +52,7 @@ export class EagerOperator {
     const done = this.#cluster.act(verb, unit)
     this.#acts.set(
       name,
-      done.catch((error: unknown) => this.complaints.add(`${name}: ${String(error)}`)),
+      done.catch((error: unknown) => this.repeatedErrors.add(`${name}: ${String(error)}`)),
     )
   }
 }

@@ -26,7 +26,7 @@ export interface Outcome {
   readonly failedStarts: number
   readonly acknowledged: number
   readonly lost: number
-  readonly complaints: readonly string[]
+  readonly repeatedErrors: readonly string[]
 }
 
 /** The testbed repeats a start that came too early, so only the logs show it. */
@@ -88,6 +88,6 @@ export async function play(
     failedStarts: countFailedStarts(cluster) - failedBefore,
     acknowledged: producer.acknowledged,
     lost: await producer.countLost(cluster),
-    complaints: [...operator.complaints],
+    repeatedErrors: [...operator.repeatedErrors],
   }
 }

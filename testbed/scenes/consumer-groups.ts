@@ -1,9 +1,9 @@
 /** Builds the fact of the source `groups` from a few words per group, for the tests of the status and its views. */
 import type { Group, Groups } from '../../src/model/facts/groups.ts'
-import { nextGroupUses } from '../../src/engine/subjects/groups/history.ts'
-import { readPast, writePast } from '../../src/engine/subjects/groups/pasts.ts'
+import { nextGroupUsages } from '../../src/engine/subjects/groups/history.ts'
+import { readCommitHistory, writeCommitHistory } from '../../src/engine/subjects/groups/pasts.ts'
 import { pollMs } from '../../src/engine/subjects/groups/times.ts'
-import type { GroupUse } from '../../src/engine/subjects/groups/use.ts'
+import type { GroupUsage } from '../../src/engine/subjects/groups/use.ts'
 import { layoutOf } from './facts.ts'
 import type { TestStore } from './state.ts'
 
@@ -22,7 +22,7 @@ export interface OffsetSpec {
 }
 
 export interface GroupSpec
-  extends Partial<Group>, Partial<Pick<GroupUse, 'advancedAt' | 'observedSince' | 'rebalances'>> {
+  extends Partial<Group>, Partial<Pick<GroupUsage, 'advancedAt' | 'observedSince' | 'rebalances'>> {
   readonly id: string
   readonly offsets: readonly OffsetSpec[]
 }
@@ -82,21 +82,21 @@ export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Parti
 export function withGroups(store: TestStore, specs: readonly GroupSpec[], more: Partial<Groups> = {}): TestStore {
   const value = groupsOf(specs, store.now.mono, more)
   const { view, history } = store.state
-  const fresh = nextGroupUses(
-    { ...history.groupUses, byId: new Map() },
+  const fresh = nextGroupUsages(
+    { ...history.groupUsages, byId: new Map() },
     { ...view, groups: { value, at: store.now } },
     true,
   ).byId
-  const byId = new Map(history.groupUses.byId)
+  const byId = new Map(history.groupUsages.byId)
   for (const spec of specs) {
     const use = fresh.get(spec.id)
     if (use !== undefined) byId.set(spec.id, withPast(use, byId.get(spec.id), spec))
   }
-  store.store.restoreHistory({ groupUses: { ...history.groupUses, byId } })
+  store.store.restoreHistory({ groupUsages: { ...history.groupUsages, byId } })
   return store.receives('groups', value)
 }
 
-function withPast(fresh: GroupUse, known: GroupUse | undefined, spec: GroupSpec): GroupUse {
+function withPast(fresh: GroupUsage, known: GroupUsage | undefined, spec: GroupSpec): GroupUsage {
   const { seenAt } = fresh
   const hourAgo = seenAt - 3_600_000
   const { advancedAt, observedSince = hourAgo, rebalances } = { advancedAt: seenAt, ...spec }
@@ -105,12 +105,12 @@ function withPast(fresh: GroupUse, known: GroupUse | undefined, spec: GroupSpec)
     const { pasts, firstRow, endRow, committed, partitions } = use
     const offsets = spec.offsets.filter(({ topic = 'orders' }) => topic === use.topic)
     for (const [i, { unmovedMs = 0, lost = 0 }] of offsets.entries()) {
-      const past = Object.assign(readPast(pasts, firstRow + i), rhythm, {
+      const past = Object.assign(readCommitHistory(pasts, firstRow + i), rhythm, {
         unmovedMs,
         isLost: lost > 1,
-        mayTrail: false,
+        mayLagBeProcessed: false,
       })
-      writePast(pasts, firstRow + i, past)
+      writeCommitHistory(pasts, firstRow + i, past)
     }
     const earlier = known?.topics.find(({ topic }) => topic === use.topic)
     return { ...(earlier ?? use), pasts, firstRow, endRow, committed, partitions, observedSince }

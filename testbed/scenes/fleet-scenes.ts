@@ -1,5 +1,5 @@
 /** Simulated fleets for the tests and pictures of the fleet's routes. */
-import type { Lane, Segment } from '../../src/model/records/incident.ts'
+import type { TimelineRow, Segment } from '../../src/model/records/incident.ts'
 import { dayMs } from '../../src/outputs/report/time.ts'
 import type { WebDeps } from '../../src/outputs/web/contract.ts'
 import type { FleetCluster, FleetDeps } from '../../src/outputs/web/fleet-contract.ts'
@@ -46,7 +46,7 @@ type Earlier = readonly [state: Segment['state'], fromHoursAgo: number, untilHou
 function withEarlierHours(deps: WebDeps, earlier: readonly Earlier[]): WebDeps {
   const at = (hoursAgo: number): number => deps.now() - (hoursAgo * dayMs) / 24
   const segments = earlier.map(([state, from, until]) => ({ state, label: '', from: at(from), until: at(until) }))
-  const lane: Lane = { kind: 'writes', name: 'earlier', segments }
+  const lane: TimelineRow = { kind: 'writes', name: 'earlier', segments }
   return { ...deps, lanes: (windowMs) => [lane, ...deps.lanes(windowMs)] }
 }
 

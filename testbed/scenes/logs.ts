@@ -1,4 +1,4 @@
-import type { EventFields, LogEvent, Severity, EventClass } from '../../src/model/facts/log-event.ts'
+import type { EventFields, LogEvent, LogSeverity, EventClass } from '../../src/model/facts/log-event.ts'
 import type { LogFile, Logs } from '../../src/model/facts/logs.ts'
 
 /** A log file that is up and fully read. */
@@ -8,7 +8,7 @@ export function logFile(path: string, more: Partial<LogFile> = {}): LogFile {
 
 export function logEvent(
   event: string,
-  more: Partial<Omit<LogEvent, 'fields'>> & { fields?: EventFields; severity?: Severity; class?: EventClass } = {},
+  more: Partial<Omit<LogEvent, 'fields'>> & { fields?: EventFields; severity?: LogSeverity; class?: EventClass } = {},
 ): LogEvent {
   return {
     at: undefined,

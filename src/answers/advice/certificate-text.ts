@@ -10,7 +10,7 @@ import {
 import { caution, type Caution } from './sentences.ts'
 import type { Words } from './step-words.ts'
 
-type Verdicts = readonly CertificateVerdict[]
+type CertificateVerdicts = readonly CertificateVerdict[]
 
 const maxSentences = 3
 const serverWords = { broker: 'bootstrap server', controller: 'controller', zookeeper: 'ZooKeeper server' } as const
@@ -24,7 +24,7 @@ const isOwn = ({ kind }: CertificateVerdict): boolean => kind === 'client'
 
 const isOutdatedCopy = ({ certificate }: CertificateVerdict): boolean => certificate.isOutdatedCopy === true
 
-function holdersText(verdicts: Verdicts): string {
+function holdersText(verdicts: CertificateVerdicts): string {
   const ids = verdicts.flatMap(({ broker }) => broker ?? []).sort((a, b) => a - b)
   const others = groupBy(
     verdicts.filter(({ broker }) => broker === undefined),
@@ -39,7 +39,7 @@ function holdersText(verdicts: Verdicts): string {
 }
 
 /** One noun phrase for each CA, for each of the exporter's certificates, and for the servers that are in one state. */
-function subjectsOf(verdicts: Verdicts) {
+function subjectsOf(verdicts: CertificateVerdicts) {
   const groups = groupBy(
     verdicts.toSorted((a, b) => a.certificate.notAfter - b.certificate.notAfter),
     (each) =>
@@ -64,12 +64,12 @@ function subjectsOf(verdicts: Verdicts) {
 }
 
 /** Which certificates end when, and the effect. */
-export function certificateProblemText(verdicts: Verdicts): string {
+export function certificateProblemText(verdicts: CertificateVerdicts): string {
   const statements = subjectsOf(verdicts).map(({ statement }) => `${capitalize(statement)}.`)
   return [...statements, effectText(verdicts)].join(' ')
 }
 
-function effectText(verdicts: Verdicts): string {
+function effectText(verdicts: CertificateVerdicts): string {
   if (verdicts.every(({ isCurrent }) => !isCurrent)) return 'A renewal cannot be checked at the moment.'
   if (verdicts.some(({ isRejected }) => isRejected))
     return 'Clients that check it cannot open new connections. Open connections keep working.'
@@ -83,11 +83,11 @@ function effectText(verdicts: Verdicts): string {
     : 'Clients that verify certificates cannot open new connections.'
 }
 
-export function renewalSentences(verdicts: Verdicts, isManaged: boolean): readonly string[] {
+export function renewalSentences(verdicts: CertificateVerdicts, isManaged: boolean): readonly string[] {
   return [...howToRenew(verdicts, isManaged), ...renewalCautions(verdicts, isManaged).map(({ text }) => text)]
 }
 
-function renewalCautions(verdicts: Verdicts, isManaged: boolean): readonly Caution[] {
+function renewalCautions(verdicts: CertificateVerdicts, isManaged: boolean): readonly Caution[] {
   const needsNewFiles = (each: CertificateVerdict): boolean =>
     each.isCurrent && each.isRejected && each.state !== 'not_yet_valid' && !isOwn(each) && !isOutdatedCopy(each)
   return !isManaged && verdicts.some(needsNewFiles)
@@ -102,8 +102,8 @@ function renewalCautions(verdicts: Verdicts, isManaged: boolean): readonly Cauti
 }
 
 /** The instruction, followed by its explanations. */
-function howToRenew(verdicts: Verdicts, isManaged: boolean): readonly string[] {
-  const namesOf = (some: Verdicts): string => list(subjectsOf(some).map(({ name }) => name))
+function howToRenew(verdicts: CertificateVerdicts, isManaged: boolean): readonly string[] {
+  const namesOf = (some: CertificateVerdicts): string => list(subjectsOf(some).map(({ name }) => name))
   const outdated = verdicts.filter(isOutdatedCopy)
   if (outdated.length > 0) {
     const others = verdicts.filter(

@@ -1,34 +1,34 @@
 /** Quotes what a faulty server has logged. The quote may be noise, so it stands beside the check, and never replaces it. */
-import { lifeOf } from '../../engine/questions/servers/exits.ts'
+import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { complaintQuote, isRepeated } from '../../engine/subjects/complaints.ts'
-import { lifeKey, type Life } from '../../engine/subjects/lives/life.ts'
+import { repeatedErrorQuote, isRepeated } from '../../engine/subjects/complaints.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../engine/subjects/lives/life.ts'
 import { serverText } from '../../model/records/turns.ts'
-import { isRecovery, type Reason, type Step } from './recovery.ts'
+import { isRecovery, type StepReason, type Step } from './recovery.ts'
 import type { StepWords } from './step-words.ts'
 
-type Server = Pick<Life, 'kind' | 'id'>
+type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
 
 /** One quote is enough to begin with, and servers that fail together mostly log the same. */
-function firstComplaint(situation: Situation, servers: readonly Server[]) {
+function firstRepeatedError(situation: Situation, servers: readonly ServerKey[]) {
   for (const server of servers) {
-    const { line, leader } = situation.complaints?.get(lifeKey(server)) ?? {}
+    const { line, leader } = situation.repeatedErrors?.get(lifecycleKey(server)) ?? {}
     if (line === undefined) continue
     const writer = leader === undefined ? serverText(server) : `its leader, broker ${leader},`
-    const quote = complaintQuote(line)
+    const quote = repeatedErrorQuote(line)
     return { quote, sentence: `The log of ${writer} ${isRepeated(line) ? 'repeats' : 'has'}: ${quote}.` }
   }
   return undefined
 }
 
 /** For advice that is no step. */
-export function withQuote(advice: string, situation: Situation, servers: readonly Server[]): string {
-  const complaint = firstComplaint(situation, servers)
-  return complaint === undefined ? advice : `${advice} ${complaint.sentence}`
+export function withQuote(advice: string, situation: Situation, servers: readonly ServerKey[]): string {
+  const repeatedError = firstRepeatedError(situation, servers)
+  return repeatedError === undefined ? advice : `${advice} ${repeatedError.sentence}`
 }
 
 /** These reasons are symptoms. The others name a cause, or say nothing about what is wrong with the server. */
-const symptoms: ReadonlySet<Reason> = new Set([
+const symptoms: ReadonlySet<StepReason> = new Set([
   'not_writing',
   'not_replicating',
   'not_fetched_from',
@@ -54,22 +54,22 @@ const symptoms: ReadonlySet<Reason> = new Set([
   'wait_overdue',
 ])
 
-export function complaintOfStep(step: Step, situation: Situation) {
+export function repeatedErrorOfStep(step: Step, situation: Situation) {
   const { kind, targets, reason, action, error } = step
   if (kind === 'topic') return undefined
-  const servers = targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? [])
+  const servers = targets.flatMap(({ id }) => lifecycleOf(situation, kind, id) ?? [])
   const isUnexplained =
     isRecovery(step) && servers.every(({ state, outage }) => state !== 'cannot_start' && outage?.cause === undefined)
   const isSymptom = symptoms.has(reason) || isUnexplained || (kind === 'controller' && reason === 'catching_up')
   const hasOwnError = error !== undefined && reason !== 'quorum_timeout'
   // These follow a check of the same server, which has the quote.
   const isFollowUp = action === 'restart' || (action === 'check_settings' && reason !== 'start_interrupted')
-  return isSymptom && !isFollowUp && !hasOwnError ? firstComplaint(situation, servers) : undefined
+  return isSymptom && !isFollowUp && !hasOwnError ? firstRepeatedError(situation, servers) : undefined
 }
 
 /** undefined if there is nothing to quote. */
-export function withComplaint(words: StepWords, step: Step, situation: Situation): StepWords | undefined {
-  const sentence = complaintOfStep(step, situation)?.sentence
+export function withRepeatedError(words: StepWords, step: Step, situation: Situation): StepWords | undefined {
+  const sentence = repeatedErrorOfStep(step, situation)?.sentence
   if (sentence === undefined) return undefined
   const { details = [] } = words
   // The quote follows the check, which may be in the details.

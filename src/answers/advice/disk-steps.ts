@@ -10,8 +10,8 @@ import { logDirProblems } from '../../engine/questions/brokers/log-dirs.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
-import { brokerStep, failedDirAction, recoverBrokers, type Action, type Reason, type Step } from './recovery.ts'
-import type { Cause } from '../../engine/questions/what-if/objections.ts'
+import { brokerStep, failedDirAction, recoverBrokers, type Action, type StepReason, type Step } from './recovery.ts'
+import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 import { degradedAdvice, stopsBroker } from './replication-faults.ts'
 
 /** Why the restart of a broker with an offline log directory has to wait. */
@@ -51,7 +51,10 @@ export function diskAdvice(situation: Situation): readonly DiskAdvice[] {
   )
   return all.map((disk): DiskAdvice => {
     const { broker, path, state, error, usableBytes } = disk
-    const step = (action: Action, reason: Reason): Step => ({ ...brokerStep(action, [broker], reason), detail: path })
+    const step = (action: Action, reason: StepReason): Step => ({
+      ...brokerStep(action, [broker], reason),
+      detail: path,
+    })
     if (state === 'filling') {
       const lastFreeBytes = brokers.get(broker)?.state === 'down' ? usableBytes : undefined
       return { disk, steps: [{ ...step('make_room', 'disk_filling'), lastFreeBytes }], deferral: undefined }
@@ -95,13 +98,13 @@ function deferralsOf(
  * other replicas, or whose other replicas are all in offline log directories. Its cost has another cause, and does not
  * defer the restart.
  */
-const avoidableCosts: readonly Cause[] = ['leaderless', 'unwritable', 'faulty_replica']
+const avoidableCosts: readonly ObjectionCause[] = ['leaderless', 'unwritable', 'faulty_replica']
 
 /**
  * A stall casts doubt on the other replicas, but only for as long as Kafka needs to remove a faulty one from the ISR. If
  * this broker's directory still stalls writes after that, the restart is the cure.
  */
-function doubtsOf(situation: Situation, broker: number): readonly Cause[] {
+function uncertainCausesOf(situation: Situation, broker: number): readonly ObjectionCause[] {
   const { logDirs, lastedMs } = stallCauses(situation)
   const isCause = logDirs.some((disk) => disk.broker === broker) && lastedMs >= maxIsrShrinkMs(situation, broker)
   return isCause ? ['silent_replica'] : ['stalled', 'canary_failing', 'silent_replica']
@@ -112,7 +115,7 @@ function deferralOf(situation: Situation, broker: number): Deferral | undefined 
   const all = costsOfStopping(situation, broker)
   const costs = all.filter(({ cause }) => avoidableCosts.includes(cause))
   if (costs.length === 0)
-    return all.some(({ cause }) => doubtsOf(situation, broker).includes(cause))
+    return all.some(({ cause }) => uncertainCausesOf(situation, broker).includes(cause))
       ? { until: 'others_replicate' }
       : undefined
   const isDown = (id: number): boolean => situation.judgement.brokers.get(id)?.state === 'down'

@@ -3,13 +3,13 @@
  * reason justifies none until it is listed here.
  */
 import type { Situation } from '../../engine/situation.ts'
-import type { Action, Reason, Step } from './recovery.ts'
+import type { Action, StepReason, Step } from './recovery.ts'
 
 /** Other brokers or the canary show these faults, so they never rest on the exporter's probe alone. */
-const brokenReplication: readonly Reason[] = ['not_writing', 'not_replicating', 'not_fetched_from', 'isolated']
+const brokenReplication: readonly StepReason[] = ['not_writing', 'not_replicating', 'not_fetched_from', 'isolated']
 
 /** What a stop or an election would cost is ruled out where the step is planned, because that decides what to do instead. */
-export const justifiedBy: Readonly<Record<Action, readonly Reason[] | 'any'>> = {
+export const justifiedBy: Readonly<Record<Action, readonly StepReason[] | 'any'>> = {
   kill: brokenReplication,
   stop: brokenReplication,
   restart: [

@@ -81,7 +81,7 @@ export const sessionAliveWords: Words = (step, state) => {
   const cure = state.judgement.service.isManaged
     ? 'open a support case'
     : hangs
-      ? silenceCheck(targetsText(step))
+      ? connectionLimitCheck(targetsText(step))
       : `check that advertised.listeners has the right address${advertisedText(step, state)}`
   // Without a quorum, clients can fail whatever the state of this broker is.
   const otherwise = state.judgement.lostQuorums.size > 0 ? '' : `; if not, ${cure}`
@@ -128,12 +128,12 @@ function otherwiseText(step: Step, state: Judged): readonly string[] {
   // Brokers also hang while they wait for a quorum.
   const premise = state.judgement.quorums.size > 0 ? '' : ` and ${hasQuorumText(state)}`
   return [
-    `A broker that does not respond can keep its session: if clients still fail in 30 s${premise}, ${silenceCheck(brokers(hung))}.`,
+    `A broker that does not respond can keep its session: if clients still fail in 30 s${premise}, ${connectionLimitCheck(brokers(hung))}.`,
   ]
 }
 
 /** A broker that accepts no new connections looks to the exporter like one that hangs, but serves its other clients. */
-function silenceCheck(servers: string): string {
+function connectionLimitCheck(servers: string): string {
   return `look in the log of ${servers} for a connection or open file limit, and check whether the disk hangs`
 }
 
@@ -143,8 +143,8 @@ function advertisedText(step: Step, { judgement }: Judged): string {
 }
 
 function noChangeText(state: Judged): string {
-  const suspect = state.judgement.quorums.size > 0 ? "the active controller's log" : `that ${hasQuorumText(state)}`
-  return `If nothing has changed in a minute, check ${suspect}.`
+  const whatToCheck = state.judgement.quorums.size > 0 ? "the active controller's log" : `that ${hasQuorumText(state)}`
+  return `If nothing has changed in a minute, check ${whatToCheck}.`
 }
 
 export function hasQuorumText(state: Judged): string {

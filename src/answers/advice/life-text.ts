@@ -1,5 +1,5 @@
 /** The words for the state of a server that is down. The status, the alerts and may-stop share them. */
-import { withoutStartMs, lifeOf } from '../../engine/questions/servers/exits.ts'
+import { withoutStartMs, lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
@@ -8,7 +8,7 @@ import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { detailOf } from '../../engine/subjects/brokers/exit-causes.ts'
 
 export function failureCause(situation: Situation, { kind, id }: ServerName): string | undefined {
-  const { state, outage } = lifeOf(situation, kind, id) ?? {}
+  const { state, outage } = lifecycleOf(situation, kind, id) ?? {}
   if (outage?.cause !== undefined) return exitCauseText[outage.cause.cause](detailOf(outage.cause))
   if (outage?.phase === 'interrupted') return exitCauseText.start_interrupted()
   return state === 'cannot_start' ? exitCauseText.start_failed() : undefined
@@ -16,13 +16,13 @@ export function failureCause(situation: Situation, { kind, id }: ServerName): st
 
 /** `cannot start: port already in use`, or `exited: out of memory`. undefined if neither is known. */
 export function failureClause(situation: Situation, server: ServerName): string | undefined {
-  const [state, why] = [lifeOf(situation, server.kind, server.id)?.state, failureCause(situation, server)]
+  const [state, why] = [lifecycleOf(situation, server.kind, server.id)?.state, failureCause(situation, server)]
   if (why === undefined) return undefined
   if (state === 'cannot_start') return `cannot start: ${why}`
   return state === 'down' ? `exited: ${why}` : undefined
 }
 
-export function silentStartAdvice(server: ServerName): string {
+export function unloggedStartAdvice(server: ServerName): string {
   return `If ${serverText(server)} was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
 }
 
@@ -32,7 +32,7 @@ export function missingStartText(situation: Situation, servers: readonly ServerN
     const minutes = Math.floor((withoutStartMs(situation, server) ?? 0) / 60_000)
     if (minutes === 0 || unreachableHostOf(situation, server) !== undefined) continue
     const text = `${capitalize(serverText(server))} has been down for over ${durationText(60 * minutes)}.`
-    return { text, advice: silentStartAdvice(server) }
+    return { text, advice: unloggedStartAdvice(server) }
   }
   return undefined
 }

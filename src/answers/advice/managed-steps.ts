@@ -2,7 +2,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { list, truncate } from '../../model/text/text.ts'
-import type { Action, Reason, Step } from './recovery.ts'
+import type { Action, StepReason, Step } from './recovery.ts'
 import { caution } from './sentences.ts'
 import { targetsText, type Words } from './step-words.ts'
 
@@ -11,7 +11,7 @@ type IsForUser = (step: Step, service: ServiceTraits) => boolean
 const never: IsForUser = () => false
 const ifReassignable: IsForUser = ({ reason }, { reassignments }) => reason === 'throttled' && reassignments !== 'no'
 const onlyFor =
-  (...reasons: readonly Reason[]): IsForUser =>
+  (...reasons: readonly StepReason[]): IsForUser =>
   ({ reason }) =>
     reasons.includes(reason)
 

@@ -12,7 +12,7 @@ import { compareSettings } from '../../engine/questions/migration/settings.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { settingEffects, settingText } from './controller-settings.ts'
 import type { Action, Step } from './recovery.ts'
-import { caution, code, withCommand, type Caution, type Line } from './sentences.ts'
+import { caution, code, withCommand, type Caution, type AdviceLine } from './sentences.ts'
 import type { Words } from './step-words.ts'
 import { saslHint, zookeeperShell } from './zookeeper-shell.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
@@ -35,7 +35,7 @@ interface Row {
   /** The problem, as a clause. */
   readonly clause: (phrases: Phrases) => string
   /** The instruction, then its details. */
-  readonly lines: (phrases: Phrases) => readonly [Line, ...Line[]]
+  readonly lines: (phrases: Phrases) => readonly [AdviceLine, ...AdviceLine[]]
   readonly cautions?: readonly Caution[]
 }
 
@@ -282,7 +282,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
 }
 
 /** The first step of a rollback stops the controllers, which looks like their loss. */
-export function rollbackLines(situation: Situation): readonly Line[] {
+export function rollbackLines(situation: Situation): readonly AdviceLine[] {
   const { phase, brokers: modes, controllers = [] } = migrationOf(situation) ?? {}
   const areAllOnZookeeper = modes?.kraft.length === 0 && modes.unknown.length === 0
   if (phase !== 'hybrid' || !areAllOnZookeeper || controllers.some(({ wasReady }) => wasReady === false)) return []

@@ -4,10 +4,10 @@ import { combinedVoters, storageFormat } from '../../engine/questions/servers/co
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault } from './commands.ts'
 import { idsOf, type Step } from './recovery.ts'
-import { caution, withCommand, type Line } from './sentences.ts'
+import { caution, withCommand, type AdviceLine } from './sentences.ts'
 import type { StepWords } from './step-words.ts'
 
-export function newDiskText(steps: readonly Step[], situation: Situation): readonly Line[] {
+export function newDiskText(steps: readonly Step[], situation: Situation): readonly AdviceLine[] {
   const ids = steps.filter(({ action }) => action === 'replace_disk').flatMap(idsOf)
   if (ids.length === 0) return []
   const look = 'Check dmesg first: a volume that was only detached needs no new disk.'
@@ -20,7 +20,7 @@ export function newDiskText(steps: readonly Step[], situation: Situation): reado
 }
 
 /** A KRaft server exits at startup if one of its log directories is not formatted. */
-export function formatText(situation: Situation, lead: string): readonly Line[] {
+export function formatText(situation: Situation, lead: string): readonly AdviceLine[] {
   const format = storageFormat(situation)
   if (format === undefined) return []
   const { clusterId = 'CLUSTER_ID', isDynamic } = format

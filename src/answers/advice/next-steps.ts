@@ -14,7 +14,7 @@ import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/prese
 import { affectedRows, isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { awaitingCatchUp, withReplicaIn } from '../../engine/tracking/faults/min-isr-recovery.ts'
-import { haveSessionsExpired, isElecting, type StalledElections } from '../../engine/tracking/faults/outages.ts'
+import { haveSessionsExpired, isElecting, type StalledElectionsDetail } from '../../engine/tracking/faults/outages.ts'
 import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
 import { offlinePartitions } from '../../engine/questions/data-loss/offline-partitions.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
@@ -50,9 +50,9 @@ import {
   repairBeforeStart,
   restoreServerList,
   startsBrokers,
-  type Reason,
+  type StepReason,
   type Step,
-  type Target,
+  type StepTarget,
 } from './recovery.ts'
 import {
   blockedFollowers,
@@ -105,9 +105,10 @@ export function nextSteps(situation: Situation): readonly Step[] {
   ]
   return forService(situation.judgement.service, [...actions, ...waits]).flatMap((step) => {
     // Some steps name a controller by its address, and others by its id.
-    const serverOf = ({ id }: Target): string =>
+    const serverOf = ({ id }: StepTarget): string =>
       `${step.kind} ${(step.kind === 'controller' ? controllerIdAt(situation, id) : undefined) ?? id}`
-    const keyOf = (target: Target): string => `${serverOf(target)}${step.action === 'wait' ? '' : ` ${step.action}`}`
+    const keyOf = (target: StepTarget): string =>
+      `${serverOf(target)}${step.action === 'wait' ? '' : ` ${step.action}`}`
     // A "do not start it yet" step is kept even if the broker has another action.
     const isHold = step.action === 'wait' && step.reason === 'unclean_election' && !done.has('hold')
     // A link needs both of its ends, even if one of them also belongs to another link.
@@ -120,33 +121,33 @@ export function nextSteps(situation: Situation): readonly Step[] {
   })
 }
 
-type Plan = Omit<Problem, 'kind'>
-type Faults<Kind extends ProblemKind = ProblemKind> = readonly ShownFault<Kind>[]
+type ProblemPlan = Omit<Problem, 'kind'>
+type ShownFaults<Kind extends ProblemKind = ProblemKind> = readonly ShownFault<Kind>[]
 
-interface Planner<Kind extends ProblemKind> {
-  readonly plan: (situation: Situation, faults: Faults<Kind>) => readonly Plan[]
+interface ProblemPlanner<Kind extends ProblemKind> {
+  readonly plan: (situation: Situation, faults: ShownFaults<Kind>) => readonly ProblemPlan[]
   /** What must not be done while the problem lasts, whatever its steps are. */
   readonly cautions: Cautions
 }
 
 /** One problem for the brokers whose connections fail in the same way. */
-function perFailure(stepOf: (situation: Situation, brokers: Brokers) => Step) {
-  return (situation: Situation, faults: Faults): readonly Plan[] => {
+function perFailure(stepOf: (situation: Situation, brokers: BrokerIds) => Step) {
+  return (situation: Situation, faults: ShownFaults): readonly ProblemPlan[] => {
     const all = faults.flatMap((fault) => fault.brokers)
     return bySameFailure(situation, all).map((brokers) => ({ brokers, steps: [stepOf(situation, brokers)] }))
   }
 }
 
 /** One problem for all faults of a kind. */
-function together(stepsOf: (situation: Situation, brokers: Brokers) => readonly Step[]) {
-  return (situation: Situation, faults: Faults): readonly Plan[] => {
+function together(stepsOf: (situation: Situation, brokers: BrokerIds) => readonly Step[]) {
+  return (situation: Situation, faults: ShownFaults): readonly ProblemPlan[] => {
     const brokers = faults.flatMap((fault) => fault.brokers)
     return [{ brokers, steps: stepsOf(situation, brokers) }]
   }
 }
 
 /** In the order of the steps: first the kinds that affect clients, then those that only reduce redundancy. */
-const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
+const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   certificate_expired: { plan: together(renewalSteps), cautions: none },
   cluster_unreachable: {
     plan: together((situation, brokers) =>
@@ -241,7 +242,11 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
 
 const problemKinds = Object.keys(planners) as readonly ProblemKind[]
 
-function plansFor<Kind extends ProblemKind>(situation: Situation, kind: Kind, faults: Faults<Kind>): readonly Plan[] {
+function plansFor<Kind extends ProblemKind>(
+  situation: Situation,
+  kind: Kind,
+  faults: ShownFaults<Kind>,
+): readonly ProblemPlan[] {
   return planners[kind].plan(situation, faults)
 }
 
@@ -292,7 +297,7 @@ function decide<Facts>(rules: readonly Rule<Facts>[], situation: Situation, fact
   return []
 }
 
-type Brokers = readonly number[]
+type BrokerIds = readonly number[]
 
 const sessionAlive = (situation: Situation, id: number): boolean => sessionStateOf(situation, id).sessionAlive === true
 
@@ -300,7 +305,7 @@ const sessionAlive = (situation: Situation, id: number): boolean => sessionState
  * The step for brokers that the exporter cannot reach although they still have a session. They are alive, so the step
  * is to check the exporter's network, not to restart them.
  */
-function checkNetworkTo(alive: Brokers): readonly Step[] {
+function checkNetworkTo(alive: BrokerIds): readonly Step[] {
   return alive.length === 0 ? [] : [brokerStep('check_network', alive, 'lives')]
 }
 
@@ -311,23 +316,23 @@ const isDegraded = (situation: Situation, id: number): boolean =>
  * The steps for those of these brokers that were degraded before they stopped responding. Their request threads are
  * blocked and their sessions stay alive, so neither a failover nor a network check would end the outage.
  */
-function stepsIfDegraded(situation: Situation, ids: Brokers): readonly Step[] {
+function stepsIfDegraded(situation: Situation, ids: BrokerIds): readonly Step[] {
   return [...new Set(degradedAdvice(situation).flatMap(({ broker, steps }) => (ids.includes(broker) ? steps : [])))]
 }
 
 /** Each degraded broker is a problem of its own, but those that respond slowly are one together. */
-function degradedGroups(situation: Situation, faults: Faults): readonly Brokers[] {
-  const groupOf = (id: number): Brokers =>
+function degradedGroups(situation: Situation, faults: ShownFaults): readonly BrokerIds[] {
+  const groupOf = (id: number): BrokerIds =>
     degradedAdvice(situation).find(({ broker }) => broker === id)?.slow?.ids ?? [id]
   return [...new Set(faults.flatMap(({ brokers }) => brokers.map(groupOf)))]
 }
 
-const waitIfStarting: Rule<Brokers> = (situation, ids) =>
+const waitIfStarting: Rule<BrokerIds> = (situation, ids) =>
   ids.length > 0 && ids.every((id) => isStarting(situation, id)) ? recoverBrokers(situation, ids, 'down') : undefined
 
 // No broker answers.
 
-const reachAliveBrokers: Rule<Brokers> = (situation, ids) => {
+const reachAliveBrokers: Rule<BrokerIds> = (situation, ids) => {
   const alive = ids.filter((id) => sessionAlive(situation, id))
   if (alive.length === 0) return undefined
   const down = ids.filter((id) => presenceOf(situation, id) === 'down')
@@ -335,7 +340,7 @@ const reachAliveBrokers: Rule<Brokers> = (situation, ids) => {
 }
 
 /** Combined KRaft nodes must start together: a node that starts alone waits for a quorum, and exits after a minute. */
-const startVotersTogether: Rule<Brokers> = (situation) => {
+const startVotersTogether: Rule<BrokerIds> = (situation) => {
   const voters = combinedVoters(situation) ?? []
   return voters.length > 1
     ? [...networkCheckIfUnreachable(situation), ...recoverBrokers(situation, voters, 'voter')]
@@ -343,7 +348,7 @@ const startVotersTogether: Rule<Brokers> = (situation) => {
 }
 
 /** Starts one broker that has all records. The other brokers follow in later steps, once that broker is back. */
-const startNewestFirst: Rule<Brokers> = (situation, ids) => {
+const startNewestFirst: Rule<BrokerIds> = (situation, ids) => {
   const newest = firstToStart(situation, ids)
   const isOrderFree = newest.length === 0 && ids.every((id) => repairBeforeStart(situation, id) === undefined)
   const starts = isOrderFree
@@ -419,7 +424,7 @@ function awaitedDown({ judgement: { awaited, brokers } }: Situation): readonly n
 
 type Leaders = readonly UnreachableLeader[]
 
-const brokersOf = (leaders: Leaders): Brokers => leaders.map(({ id }) => id)
+const brokersOf = (leaders: Leaders): BrokerIds => leaders.map(({ id }) => id)
 const canFailOver = (leaders: Leaders): boolean => leaders.some(({ partitions, stranded }) => stranded < partitions)
 
 function unreachableLeader(situation: Situation): readonly Step[] {
@@ -438,7 +443,7 @@ function unreachableLeader(situation: Situation): readonly Step[] {
 }
 
 /** A lost quorum leaves the brokers with different metadata, and an offline log directory has its own repair. */
-function stepsIfRefusing(situation: Situation, ids: Brokers): readonly Step[] {
+function stepsIfRefusing(situation: Situation, ids: BrokerIds): readonly Step[] {
   if (ids.length === 0) return []
   const dirs = offlineDirs(situation).filter(({ disk }) => ids.includes(disk.broker))
   const unexplained = ids.filter((id) => !isDegraded(situation, id) && !dirs.some(({ disk }) => disk.broker === id))
@@ -467,8 +472,8 @@ const explainOverdueFailover: Rule<Leaders> = (situation, leaders) => {
   const isUnexplained = (id: number): boolean => sessionStateOf(situation, id).expiresInSeconds === undefined
   const mayStillLead = (id: number): boolean =>
     presenceOf(situation, id) === 'unknown' && currentAttempt(situation, 'broker', id) === undefined
-  const isInDoubt = canFailOver(leaders) || ids.every(mayStillLead)
-  if (!isInDoubt || !ids.every(isUnexplained) || !isFailoverOverdue(situation, 'unreachable_leader')) return undefined
+  const isUndecided = canFailOver(leaders) || ids.every(mayStillLead)
+  if (!isUndecided || !ids.every(isUnexplained) || !isFailoverOverdue(situation, 'unreachable_leader')) return undefined
   if (ids.every((id) => presenceOf(situation, id) === 'down')) return recoverBrokers(situation, ids, 'down')
   return [brokerStep('check_network', ids, 'overdue'), ...recoverBrokers(situation, ids, 'overdue')]
 }
@@ -484,7 +489,7 @@ const failOverOrStart: Rule<Leaders> = (situation, leaders) => {
   return needed.length === 0 ? [failover] : [{ ...failover, mayBePartial: true }, ...counted]
 }
 
-function failoverOf(situation: Situation, ids: readonly number[], reason: Reason = 'failover'): Step {
+function failoverOf(situation: Situation, ids: readonly number[], reason: StepReason = 'failover'): Step {
   const waits = ids.flatMap((id) => sessionStateOf(situation, id).expiresInSeconds ?? [])
   // A paused broker loses its session. One whose disk or request threads hang looks the same at first, and keeps it.
   const hangs = ids.some((id) => downReasonOf(situation.judgement, id) === 'hung' && !isSessionEnding(situation, id))
@@ -494,7 +499,7 @@ function failoverOf(situation: Situation, ids: readonly number[], reason: Reason
   return { ...brokerStep('wait', ids, reason), notBefore, ...(hangs && { hangs }) }
 }
 
-function restoreElections(situation: Situation, stalled: StalledElections): readonly Step[] {
+function restoreElections(situation: Situation, stalled: StalledElectionsDetail): readonly Step[] {
   const { judgement } = situation
   const { isCutOff, controller: id, isControllerABroker } = stalled
   if (isCutOff) return [brokerStep('check_network', [...judgement.brokers.keys()], 'cut_off')]
@@ -510,7 +515,10 @@ function restoreElections(situation: Situation, stalled: StalledElections): read
   return [{ action: 'restart', kind: 'controller', targets, needed: 1, reason: 'not_electing' }]
 }
 
-function ofMigration(situation: Situation, faults: Faults<'migration_unsafe' | 'migration_stuck'>): readonly Plan[] {
+function ofMigration(
+  situation: Situation,
+  faults: ShownFaults<'migration_unsafe' | 'migration_stuck'>,
+): readonly ProblemPlan[] {
   return faults.map(({ brokers, detail }) => ({
     brokers,
     migration: detail.name,
@@ -523,7 +531,7 @@ function minIsrRaised({ judgement }: Situation): readonly Step[] {
   return [{ action: 'check_settings', kind: 'topic', targets, needed: targets.length, reason: 'min_isr_raised' }]
 }
 
-function underMinIsr(situation: Situation): readonly Plan[] {
+function underMinIsr(situation: Situation): readonly ProblemPlan[] {
   const offline = offlineDirs(situation)
   const brokers = downBrokerIds(situation).filter((id) => !isDegraded(situation, id))
   const repairs = offline.flatMap(({ steps }) => steps)
@@ -553,7 +561,7 @@ function catchUpBesideStarts(situation: Situation, offline: OfflineDirs): readon
 }
 
 /** The brokers that have an offline log directory, are unregistered, or are known to fetch nothing. */
-function unableToCatchUp(situation: Situation, offline: OfflineDirs): Brokers {
+function unableToCatchUp(situation: Situation, offline: OfflineDirs): BrokerIds {
   return [
     ...offline.map(({ disk }) => disk.broker),
     ...situation.judgement.registrations.lost,
@@ -569,7 +577,7 @@ function waitForCatchUp(situation: Situation, offline: OfflineDirs): readonly St
 
 // Writes with acks=all wait for followers that do not answer.
 
-function writesWait(situation: Situation, brokers: Brokers): readonly Step[] {
+function writesWait(situation: Situation, brokers: BrokerIds): readonly Step[] {
   const failed = brokers.filter((id) => !isDegraded(situation, id))
   const alive = failed.filter((id) => sessionAlive(situation, id))
   const others = failed.filter((id) => !alive.includes(id))
@@ -579,18 +587,18 @@ function writesWait(situation: Situation, brokers: Brokers): readonly Step[] {
 }
 
 /** Restores the quorum first, because no ISR can shrink without it. */
-const restoreQuorumForIsr: Rule<Brokers> = (situation, ids) =>
+const restoreQuorumForIsr: Rule<BrokerIds> = (situation, ids) =>
   lostQuorum(situation) === undefined ? undefined : withoutQuorum(situation, ids)
 
-const startBeforeMinIsr: Rule<Brokers> = (situation, ids) =>
+const startBeforeMinIsr: Rule<BrokerIds> = (situation, ids) =>
   soonUnderMinIsr(situation).size > 0
     ? [failoverOf(situation, ids, 'leaves_isr'), ...recoverBrokers(situation, readyToStart(situation), 'min_isr')]
     : undefined
 
-const startIfIsrStays: Rule<Brokers> = (situation, ids) =>
+const startIfIsrStays: Rule<BrokerIds> = (situation, ids) =>
   isFailoverOverdue(situation, 'unreachable_isr') ? recoverBrokers(situation, ids, 'down') : undefined
 
-const waitForIsrShrink: Rule<Brokers> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
+const waitForIsrShrink: Rule<BrokerIds> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
 
 /**
  * The brokers that min ISR is about to need, and that can start right now because their old sessions have expired. If
@@ -607,7 +615,7 @@ function readyToStart(situation: Situation): readonly number[] {
 // Brokers respond, but writes or replication do not work.
 
 /** A lost quorum comes first and counts as a cause, because no ISR can shrink without it. */
-function writesStalled(situation: Situation, leaders: Brokers): readonly Step[] {
+function writesStalled(situation: Situation, leaders: BrokerIds): readonly Step[] {
   const { isThrottled, isComplete } = stallCauses(situation)
   const cures = causeSteps(situation)
   const lost = lostQuorum(situation)
@@ -622,7 +630,7 @@ function writesStalled(situation: Situation, leaders: Brokers): readonly Step[] 
   return [...quorum, ...stallingDirs(situation).flatMap(({ steps }) => steps), ...throttles, ...others]
 }
 
-function logDirs(situation: Situation, faults: Faults): readonly Plan[] {
+function logDirs(situation: Situation, faults: ShownFaults): readonly ProblemPlan[] {
   const isOfFault = ({ disk }: DiskAdvice): boolean =>
     faults.some(({ subject }) => subject['broker'] === String(disk.broker) && subject['log_dir'] === disk.path)
   return diskAdvice(situation)
@@ -649,7 +657,7 @@ function waitForMaintenance(situation: Situation): readonly Step[] {
 function catchingUp(
   situation: Situation,
   { brokers, detail: { unlisted } }: ShownFault<'catching_up'>,
-): readonly Plan[] {
+): readonly ProblemPlan[] {
   const planned = serversInMaintenance(situation).brokers
   const hasOwnProblem = (id: number): boolean => planned.has(id) || blockedFollowers(situation).has(id)
   if (brokers.length > 0 && brokers.every(hasOwnProblem)) return []

@@ -3,7 +3,7 @@
  * the quorum restarts the timeout of a dead broker's session.
  */
 import { quorumBackAt } from '../../engine/questions/quorum/proof.ts'
-import { lifeOf } from '../../engine/questions/servers/exits.ts'
+import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
@@ -46,9 +46,9 @@ export function overdueWait(
 /** `mono` ms of the last progress: the quorum's return, or a change in the state of an awaited server. */
 function waitingSince(situation: Situation, { kind, targets }: Step): number {
   const began = faultsOf(situation, outages).flatMap(({ holds, since }) => (holds === true ? (since ?? []) : []))
-  const lives = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifeOf(situation, kind, id) ?? [])
-  const changes = lives.flatMap((life) =>
-    [life.startingSince, life.outage?.since, life.silentUntil].flatMap((at) => at ?? []),
+  const lifecycles = kind === 'topic' ? [] : targets.flatMap(({ id }) => lifecycleOf(situation, kind, id) ?? [])
+  const changes = lifecycles.flatMap((lifecycle) =>
+    [lifecycle.startingSince, lifecycle.outage?.since, lifecycle.unresponsiveUntil].flatMap((at) => at ?? []),
   )
   return Math.max(Math.min(...began), quorumBackAt(situation) ?? -Infinity, ...changes)
 }

@@ -22,7 +22,7 @@ import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWo
 import { newVoterWords } from './new-disk-text.ts'
 import { overdueWaitWords } from './overdue-waits.ts'
 import { isStartedByKubernetes, podSentences } from './pod-text.ts'
-import { idsOf, type Reason } from './recovery.ts'
+import { idsOf, type StepReason } from './recovery.ts'
 import {
   degradedWords,
   isrRecoveryWords,
@@ -46,7 +46,7 @@ import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
-import { withComplaint } from './complaint-text.ts'
+import { withRepeatedError } from './complaint-text.ts'
 
 interface Row {
   /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
@@ -58,7 +58,7 @@ const lookAtPod =
   (happened: string): Words =>
   (step) => ({ clause: `check why the pod of ${targetsText(step)} ${happened}`, cautions: [] })
 
-export const reasons: Readonly<Record<Reason, Row>> = {
+export const reasons: Readonly<Record<StepReason, Row>> = {
   ...migrationReasons,
   awaited: {
     why: 'Offline partitions wait for their last in-sync replica.',
@@ -487,7 +487,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
 export const wordsOf: Words = (step, situation) => {
   const verb = isStartedByKubernetes(step, situation) ? { verb: 'make sure that Kubernetes starts' } : {}
   const usual = reasons[step.reason].words({ ...step, ...verb }, situation)
-  const quoting = withComplaint(usual, step, situation)
+  const quoting = withRepeatedError(usual, step, situation)
   const words = quoting ?? usual
   const error = quoting === undefined ? loggedErrorText(step) : undefined
   const evidence = [error ?? [], podSentences(step, situation)].flat()

@@ -8,7 +8,7 @@ import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart, type ServerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 import { isDiskFault, type ExitCause } from '../../model/facts/exit-lines.ts'
-import { isUnseen } from '../../engine/tracking/faults/connections.ts'
+import { isUnreachableButRunning } from '../../engine/tracking/faults/connections.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
@@ -18,12 +18,12 @@ import {
   currentAttempt,
   hasJustReturned,
   isStarting,
-  lifeOf,
+  lifecycleOf,
   outageOf,
 } from '../../engine/questions/servers/exits.ts'
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
-import { isSilence } from '../../engine/questions/servers/hosts.ts'
+import { isNoResponse } from '../../engine/questions/servers/hosts.ts'
 import { isContradicted } from '../../engine/questions/servers/silence.ts'
 import { brokerFailure, type Situation } from '../../engine/situation.ts'
 import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
@@ -70,7 +70,7 @@ export type Action =
   | 'renew_certificate'
 
 /** The values of the label `reason` of `kafka_ha_next_step`. Each has a row in reasons.ts. */
-export type Reason =
+export type StepReason =
   | ExitCause
   | DegradedReason
   | MigrationProblemName
@@ -168,7 +168,7 @@ export type Reason =
   /** Only the provider of a managed service can act on the targets. */
   | 'managed'
 
-export interface Target {
+export interface StepTarget {
   /** A broker's id, or the address of a server. */
   readonly id: string
   /** The name to show in sentences, such as `zk1` for `zk1:2181`. */
@@ -180,10 +180,10 @@ export interface Target {
 export interface Step {
   readonly action: Action
   readonly kind: 'broker' | 'zookeeper' | 'controller' | 'topic'
-  readonly targets: readonly Target[]
+  readonly targets: readonly StepTarget[]
   /** How many of the targets need the action. The operator may choose which. */
   readonly needed: number
-  readonly reason: Reason
+  readonly reason: StepReason
   /** Seconds until the action may be taken. For a `wait` step, seconds until the awaited event happens. */
   readonly notBefore?: number | undefined
   /** `notBefore` is only an upper bound, because the targets are shutting down and will close their sessions. */
@@ -224,7 +224,7 @@ export const startsBrokers = (step: Step): boolean => step.kind === 'broker' && 
 
 /**
  * A step that waits for a broker's old ZooKeeper session to expire. Its reason `old_session` is not part of the type
- * `Reason`, because the public JSON never lists this wait as a step.
+ * `StepReason`, because the public JSON never lists this wait as a step.
  */
 export type SessionWait = Omit<Step, 'reason'> & { readonly reason: 'old_session' }
 
@@ -243,7 +243,7 @@ export function idsOf({ targets }: Step): readonly number[] {
   return targets.map(({ id }) => Number(id))
 }
 
-export function brokerStep(action: Action, ids: readonly number[], reason: Reason, needed = ids.length): Step {
+export function brokerStep(action: Action, ids: readonly number[], reason: StepReason, needed = ids.length): Step {
   return { action, kind: 'broker', targets: ids.map((id) => ({ id: String(id), name: String(id) })), needed, reason }
 }
 
@@ -254,7 +254,7 @@ export function brokerStep(action: Action, ids: readonly number[], reason: Reaso
 export function recoverBrokers(
   situation: Situation,
   ids: readonly number[],
-  reason: Reason,
+  reason: StepReason,
   needed = ids.length,
 ): readonly Step[] {
   if (ids.length === 0) return []
@@ -265,7 +265,8 @@ export function recoverBrokers(
   const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
   const refusing = ids.filter((id) => rejections.has(reasonForSteps(situation, id)))
   const gone = ids.filter(
-    (id) => !isUnseen(situation, id) && ![starting, alive, refusing].some((running) => running.includes(id)),
+    (id) =>
+      !isUnreachableButRunning(situation, id) && ![starting, alive, refusing].some((running) => running.includes(id)),
   )
   const checks = [
     ...(alive.length > 0 ? [brokerStep('check_network', alive, 'lives')] : []),
@@ -286,7 +287,7 @@ const minAttemptMs = 60_000
 
 /** During a shorter attempt after a failed start, the step has a condition (`startCondition`). */
 export function needsNoStart(situation: Situation, kind: Server['kind'], id: string | number): boolean {
-  return lifeOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
+  return lifecycleOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
 }
 
 /** What accepts connections for a broker that cannot start is its next attempt, or the process that took its port. */
@@ -311,7 +312,7 @@ function withoutRepairIfEnough(situation: Situation, ids: readonly number[], nee
   return needNoRepair.length >= needed ? needNoRepair : ids
 }
 
-function startSteps(situation: Situation, ids: readonly number[], reason: Reason, needed: number): readonly Step[] {
+function startSteps(situation: Situation, ids: readonly number[], reason: StepReason, needed: number): readonly Step[] {
   const blocked = ids.filter((id) => startBlockedSeconds(situation, id) > 0)
   const awaitsShutdown = blocked.length > 0 && blocked.every((id) => sessionStateOf(situation, id).isStopping)
   const notBefore =
@@ -327,7 +328,7 @@ function startSteps(situation: Situation, ids: readonly number[], reason: Reason
       notBefore,
       ...(awaitsShutdown && { awaitsShutdown }),
       ...(hangs && { hangs }),
-      ...(group.some((id) => isSilence(brokerFailure(situation, id)) && !cannotStart(situation, id)) && {
+      ...(group.some((id) => isNoResponse(brokerFailure(situation, id)) && !cannotStart(situation, id)) && {
         mayBePaused: true,
       }),
       ...(group.some((id) => downReasonOf(situation.judgement, id) === undefined) &&
@@ -518,15 +519,16 @@ function startVoters(situation: Situation, voters: readonly number[]): readonly 
  */
 function startServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const all = quorumServers(situation, quorum)
-  const silent = all.filter((server) => server.state === 'down' && !isContradicted(situation, server))
-  if (silent.length === 0) return []
+  const unresponsive = all.filter((server) => server.state === 'down' && !isContradicted(situation, server))
+  if (unresponsive.length === 0) return []
   const { failureMargin = -1, weighted } = situation.judgement.quorums.get(quorum) ?? {}
-  const missing = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length
+  const missing =
+    weighted === undefined ? Math.min(unresponsive.length, Math.max(1, -failureMargin)) : unresponsive.length
   const kind = serverKinds[quorum]
-  const idle = silent.filter(({ id }) => !needsNoStart(situation, kind, id))
+  const idle = unresponsive.filter(({ id }) => !needsNoStart(situation, kind, id))
   // Another server may restore the quorum sooner than one whose start does not end.
-  const starting = silent.filter(({ id }) => {
-    const { startingSince } = lifeOf(situation, kind, id) ?? {}
+  const starting = unresponsive.filter(({ id }) => {
+    const { startingSince } = lifecycleOf(situation, kind, id) ?? {}
     return startingSince !== undefined && (idle.length === 0 || situation.at.mono - startingSince < maxVoterStartMs)
   })
   if (starting.length >= missing)
@@ -551,7 +553,7 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
       targets: targetsOf(situation, quorum, group),
       needed: Math.min(needed, group.length),
       reason: action === 'check_settings' ? 'refused' : 'quorum',
-      ...(group.some(({ failure }) => isSilence(failure)) && { mayBePaused: true }),
+      ...(group.some(({ failure }) => isNoResponse(failure)) && { mayBePaused: true }),
     }),
   )
   return areEnough ? starts : [...repairs, ...starts]
@@ -575,7 +577,8 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
     return { action: repairOf(exit.cause), kind, targets, needed, reason: exit.cause, ...factsOf(exit) }
   })
   const unexplained = quorumServers(situation, quorum).filter(
-    ({ id }) => lifeOf(situation, kind, id)?.state === 'cannot_start' && causes.every(({ server }) => server.id !== id),
+    ({ id }) =>
+      lifecycleOf(situation, kind, id)?.state === 'cannot_start' && causes.every(({ server }) => server.id !== id),
   )
   if (unexplained.length === 0) return repairs
   const targets = targetsOf(situation, quorum, unexplained)
@@ -616,7 +619,7 @@ function waitForLaggingVoters({ judgement }: Situation, quorum: QuorumKind): rea
 }
 
 /** Names each server by its host, with the port if several servers share the host. A controller also gets its id. */
-function targetsOf(situation: Situation, quorum: QuorumKind, servers: readonly Server[]): readonly Target[] {
+function targetsOf(situation: Situation, quorum: QuorumKind, servers: readonly Server[]): readonly StepTarget[] {
   const all = quorumServers(situation, quorum)
   return servers.map(({ id, host }) => {
     const isAlone = all.filter((server) => server.host === host).length === 1

@@ -10,9 +10,9 @@ import type { SlowResponses } from '../../model/facts/response-times.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import {
   isOtherStallBeginning,
-  lacksSecondSign,
+  isOnlySeenByCanary,
   rolesOf,
-  type Roles,
+  type DegradedRoles,
 } from '../../engine/questions/brokers/degraded-roles.ts'
 import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
@@ -25,17 +25,17 @@ import {
 } from '../../engine/questions/brokers/failover-timing.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import { mayPredateIsrChange } from '../../engine/questions/canary/results.ts'
-import type { LagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
+import type { ReplicaLagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
 import { brokerStep, type Step } from './recovery.ts'
-import type { Cause } from '../../engine/questions/what-if/objections.ts'
+import type { ObjectionCause } from '../../engine/questions/what-if/objections.ts'
 
 /** Why a stop would not cure a degraded broker, or would make the outage worse. */
-export type Obstacle =
+export type StopObstacle =
   /** The broker is the only in-sync replica of some partitions. */
   | { readonly kind: 'only_copy'; readonly partitions: number }
   /** Some partitions have other in-sync replicas, but those are degraded, down or about to be stopped. */
@@ -79,8 +79,8 @@ export interface DegradedAdvice {
   /** The number of partitions that the broker leads. */
   readonly leads: number
   /** Whether writes to the partitions that the broker leads succeed. */
-  readonly leaderWrites: Roles['leaderWrites']
-  readonly obstacle: Obstacle | undefined
+  readonly leaderWrites: DegradedRoles['leaderWrites']
+  readonly obstacle: StopObstacle | undefined
   readonly steps: readonly Step[]
 }
 
@@ -138,7 +138,7 @@ function adviseOn(
 
   // An isolated broker may first be named only as a follower. Its own stalled partitions show the other direction.
   if ((isCutOffFromFollowers(reason) || roles.leadsStalled) && !hangs && roles.leads > 0) {
-    const lastCopies = harmOfStop(situation, broker, harmsIfHanging)
+    const lastCopies = impactOfStop(situation, broker, harmsIfHanging)
     if (lastCopies !== undefined) return { ...advice, obstacle: lastCopies }
     // Do not recommend a stop that is safe only for a few more seconds.
     const waitedMs = Math.min(situation.at.wall - since, timeToReactMs(situation))
@@ -152,15 +152,15 @@ function adviseOn(
   if (obstacle !== undefined) return { ...advice, obstacle }
   if (situation.judgement.brokers.get(broker)?.slowness?.times.probeMs !== undefined)
     return { ...advice, obstacle: { kind: 'overloaded' } }
-  if (lacksSecondSign(situation, broker, roles)) return { ...advice, obstacle: { kind: 'canary_only' } }
+  if (isOnlySeenByCanary(situation, broker, roles)) return { ...advice, obstacle: { kind: 'canary_only' } }
   if (degraded.isRecent === true) return { ...advice, obstacle: { kind: 'too_early' } }
   if (isOtherStallBeginning(situation, broker, roles)) return { ...advice, obstacle: { kind: 'other_stall' } }
   return { ...advice, steps: [brokerStep(hangs ? 'kill' : 'stop', [broker], reason), ...checks] }
 }
 
 /** The partitions of a broker that hangs are unwritable already, so only the last complete copy forbids its stop. */
-const harmsIfHanging: readonly Cause[] = ['leaderless', 'only_copy_serving']
-const harmsIfWorking: readonly Cause[] = [
+const harmsIfHanging: readonly ObjectionCause[] = ['leaderless', 'only_copy_serving']
+const harmsIfWorking: readonly ObjectionCause[] = [
   ...harmsIfHanging,
   'unwritable',
   'offline_replicas',
@@ -184,16 +184,20 @@ function checksFor(broker: number, reason: DegradedReason, hangs: boolean): read
 function obstacleToStop(
   situation: Situation,
   broker: number,
-  harms: readonly Cause[],
+  impacts: readonly ObjectionCause[],
   stoppedFirst: number | undefined,
-): Obstacle | undefined {
+): StopObstacle | undefined {
   if (!canFailOverWithout(situation, broker)) return { kind: 'no_failover' }
-  const harm = harmOfStop(situation, broker, harms)
-  return harm ?? (stoppedFirst === undefined ? undefined : { kind: 'other_first', broker: stoppedFirst })
+  const impact = impactOfStop(situation, broker, impacts)
+  return impact ?? (stoppedFirst === undefined ? undefined : { kind: 'other_first', broker: stoppedFirst })
 }
 
-function harmOfStop(situation: Situation, broker: number, harms: readonly Cause[]): Obstacle | undefined {
-  const found = costsOfStopping(situation, broker).filter(({ cause }) => harms.includes(cause))
+function impactOfStop(
+  situation: Situation,
+  broker: number,
+  impacts: readonly ObjectionCause[],
+): StopObstacle | undefined {
+  const found = costsOfStopping(situation, broker).filter(({ cause }) => impacts.includes(cause))
   const lastCopies = found.find(({ cause }) => harmsIfHanging.includes(cause))
   if (lastCopies !== undefined) {
     const { first = -1, count = 0 } = lastCopies.partitions ?? {}
@@ -302,7 +306,7 @@ export const blockedFollowers = memoize((situation: Situation): ReadonlySet<numb
 /** The steps for running brokers with out-of-sync replicas. Says "catching up" only of a broker whose lag shrinks. */
 export function catchUpSteps(situation: Situation, ids: readonly number[]): readonly Step[] {
   const { degradation } = situation.judgement
-  const withProgress = (progress: LagTrend): readonly number[] =>
+  const withProgress = (progress: ReplicaLagTrend): readonly number[] =>
     ids.filter((id) => (degradation?.catchUp.get(id) ?? 'unknown') === progress)
   // A throttle explains a lag that does not shrink, and has its own step.
   const throttle = degradation?.throttle

@@ -15,7 +15,7 @@ import { targetsText, type StepWords, type Words } from './step-words.ts'
 import { sparedBrokers } from './shared-cautions.ts'
 
 /** What to examine on a degraded broker, as the object of "check". */
-export const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
+export const checksByReason: Readonly<Record<DegradedReason, (broker: string) => string>> = {
   not_writing: (broker) => `whether the disk of ${broker} hangs`,
   not_replicating: (broker) => `the disk of ${broker} and its connections to the other brokers`,
   not_fetched_from: (broker) => `the network from the other brokers to the inter-broker listener of ${broker}`,
@@ -47,8 +47,11 @@ export const degradedWords =
           caution('change', `If the fix needs a restart, keep the disk of ${broker} (may-stop --accept=only-copy).`),
         ],
       }
-    if (step.action === 'repair') return { clause: `check ${suspects[reason](broker)}`, cautions: [] }
-    return { instruction: `Check ${suspects[step.hangs === true ? 'not_writing' : reason](broker)}.`, cautions: [] }
+    if (step.action === 'repair') return { clause: `check ${checksByReason[reason](broker)}`, cautions: [] }
+    return {
+      instruction: `Check ${checksByReason[step.hangs === true ? 'not_writing' : reason](broker)}.`,
+      cautions: [],
+    }
   }
 
 /** A fetcher that waits for a hung disk logs no error, so a stuck request in one of the step's brokers is the better lead. */

@@ -21,24 +21,24 @@ export function usageSentences(situation: Situation, { broker, path }: DiskProbl
   ]
 }
 
-type Remedy = (topics: string, isManaged: boolean, leaders: string) => string
+type DiskSpaceRemedy = (topics: string, isManaged: boolean, leaders: string) => string
 
 const uploadCheck = (isManaged: boolean, leaders = 'the leaders'): string =>
   isManaged ? 'open a support case' : `check the remote storage, and the log of ${leaders} for upload errors`
 
 const ofBacklog =
-  (state: string): Remedy =>
+  (state: string): DiskSpaceRemedy =>
   (topics, isManaged, leaders) =>
     `Uploads of ${topics} to remote storage are ${state}, and local retention deletes only uploaded segments: ${uploadCheck(isManaged, leaders)}.`
 
 /** Older brokers do not report uploads, and a backlog below `segment.bytes` looks like the active segment. */
 const ofTiered =
-  (keys: string): Remedy =>
+  (keys: string): DiskSpaceRemedy =>
   (topics, isManaged) =>
     `To shrink ${topics} (tiered), lower ${keys}: that loses no records. If no space is freed, uploads may be stuck: ${uploadCheck(isManaged)}.`
 
 /** What loses no records comes first. */
-const remedies: Readonly<Record<Storage, Remedy>> = {
+const remedies: Readonly<Record<Storage, DiskSpaceRemedy>> = {
   uploads_stuck: ofBacklog('stuck'),
   uploads_behind: ofBacklog('behind'),
   uploads_delayed: (topics) =>

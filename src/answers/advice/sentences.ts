@@ -9,7 +9,7 @@ export interface Sentence {
 }
 
 /** What a caution forbids to restart. A text has one caution for each scope, and shared-cautions.ts ranks them. */
-export type Scope =
+export type CautionScope =
   | 'all_servers'
   | 'broker_starts'
   | 'brokers_without_metadata'
@@ -31,19 +31,28 @@ export interface Caution extends Sentence {
   /** Set if each broker can have such a caution of its own. */
   readonly broker?: number
   /** Absent if no other caution can replace this one. */
-  readonly scope?: Scope | undefined
+  readonly scope?: CautionScope | undefined
   /** The brokers whose disks this caution says to keep. */
   readonly disksOf?: readonly number[]
 }
 
-export type Line = string | Sentence
+export type AdviceLine = string | Sentence
 
-export const sentence = (line: Line): Sentence => (typeof line === 'string' ? { text: line } : line)
+export const sentence = (line: AdviceLine): Sentence => (typeof line === 'string' ? { text: line } : line)
 
-export const caution = (against: Caution['against'], text: string, scope?: Scope): Caution => ({ against, text, scope })
+export const caution = (against: Caution['against'], text: string, scope?: CautionScope): Caution => ({
+  against,
+  text,
+  scope,
+})
 
 /** `order` has to be safe to follow without `reason`, so it includes any condition. */
-export function cautionWithReason(against: Caution['against'], order: string, reason: string, scope?: Scope): Caution {
+export function cautionWithReason(
+  against: Caution['against'],
+  order: string,
+  reason: string,
+  scope?: CautionScope,
+): Caution {
   return { ...caution(against, `${order}: ${reason}.`, scope), withoutReason: `${order}.` }
 }
 
@@ -61,7 +70,7 @@ export function withCommand(before: string, command: string, after = '.'): Sente
   }
 }
 
-export function textOf(lines: readonly Line[]): string {
+export function textOf(lines: readonly AdviceLine[]): string {
   return lines.map((line) => sentence(line).text).join(' ')
 }
 

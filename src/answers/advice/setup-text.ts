@@ -3,7 +3,7 @@
  */
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import type { AddressProblem, AddressProblemName } from '../../engine/subjects/brokers/addresses.ts'
-import type { Access } from '../../engine/subjects/brokers/access.ts'
+import type { HiddenResources } from '../../engine/subjects/brokers/access.ts'
 
 /** The ACLs that the exporter's principal may lack, named as an administrator grants them. */
 export const missingAclTexts = {
@@ -12,7 +12,7 @@ export const missingAclTexts = {
   brokerConfigs: 'DescribeConfigs on the cluster: broker configs are not known',
   groups: 'Describe on the groups: committed offsets and consumer lag are not known',
   reassignments: 'Describe on the cluster: reassignments are not known',
-} as const satisfies Record<keyof Access, string>
+} as const satisfies Record<keyof HiddenResources, string>
 
 export interface AddressAdvice {
   /** The problem as the status page and the log describe it. */

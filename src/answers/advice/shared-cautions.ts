@@ -3,11 +3,11 @@ import { brokers } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import type { Step } from './recovery.ts'
-import { cautionWithReason, isCaution, type Caution, type Scope, type Sentence } from './sentences.ts'
+import { cautionWithReason, isCaution, type Caution, type CautionScope, type Sentence } from './sentences.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
 /** The narrower cautions that each one makes needless, together with those that they replace in turn. */
-const replaces: Readonly<Record<Scope, readonly Scope[]>> = {
+const replaces: Readonly<Record<CautionScope, readonly CautionScope[]>> = {
   all_servers: ['running_brokers', 'voters'],
   broker_starts: ['brokers_without_metadata'],
   brokers_without_metadata: ['running_brokers'],
@@ -22,7 +22,7 @@ const replaces: Readonly<Record<Scope, readonly Scope[]>> = {
   consumers: [],
 }
 
-function isBroader(scope: Scope, other: Scope): boolean {
+function isBroader(scope: CautionScope, other: CautionScope): boolean {
   return replaces[scope].some((narrower) => narrower === other || isBroader(narrower, other))
 }
 

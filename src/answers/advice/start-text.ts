@@ -8,12 +8,12 @@ import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
 import { idsOf, needsNoStart, type Step } from './recovery.ts'
-import { caution, type Caution, type Line } from './sentences.ts'
+import { caution, type Caution, type AdviceLine } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { hostsOf } from './host-steps.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { currentAttempt, withoutStartMs, lifeOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
-import { silentStartAdvice } from './life-text.ts'
+import { currentAttempt, withoutStartMs, lifecycleOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
+import { unloggedStartAdvice } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
@@ -57,7 +57,7 @@ export function failedElectionText(situation: Situation): readonly string[] {
 }
 
 /** When to use kill -9. From outside, a process that is paused cannot be distinguished from one that hangs. */
-export function stillRunsText(step: Step, situation: Situation): readonly Line[] {
+export function stillRunsText(step: Step, situation: Situation): readonly AdviceLine[] {
   const { judgement } = situation
   const mayKill = step.kind === 'broker' && (step.isUnprobed === true || step.action === 'resume')
   // A combined node is left out, because the quorum may be waiting for its vote.
@@ -106,16 +106,16 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
     return ['If the log has gone quiet, check that the process still runs.']
   const servers = steps.filter(({ action }) => action === 'start').flatMap(serversOf)
   const isOnceInterrupted = ({ kind, id }: ServerName): boolean => {
-    const life = lifeOf(situation, kind, id)
-    return life?.state === 'down' && life.outage?.phase === 'interrupted'
+    const lifecycle = lifecycleOf(situation, kind, id)
+    return lifecycle?.state === 'down' && lifecycle.outage?.phase === 'interrupted'
   }
   if (servers.some(isOnceInterrupted))
     return ['A signal ended the last start: check for a liveness probe or a start timeout.']
   const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
   const isPromised = ({ kind, id }: ServerName): boolean =>
-    promised.some((each) => lifeOf(situation, each.kind, each.id) === lifeOf(situation, kind, id))
+    promised.some((each) => lifecycleOf(situation, each.kind, each.id) === lifecycleOf(situation, kind, id))
   const late = servers.find((server) => withoutStartMs(situation, server) !== undefined && isPromised(server))
-  return late === undefined ? [] : [silentStartAdvice(late)]
+  return late === undefined ? [] : [unloggedStartAdvice(late)]
 }
 
 export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
@@ -125,14 +125,14 @@ export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
 
 export function unconfirmedText(starts: readonly Step[]): readonly string[] {
   // Skip the steps for an overdue failover, because their advice already says to check the network.
-  const doubted = starts.flatMap(({ reason, unconfirmed = [] }) => (reason === 'overdue' ? [] : unconfirmed))
-  const ids = [...new Set(doubted)]
+  const unconfirmedIds = starts.flatMap(({ reason, unconfirmed = [] }) => (reason === 'overdue' ? [] : unconfirmed))
+  const ids = [...new Set(unconfirmedIds)]
   if (ids.length === 0) return []
   const [runs, it] = ids.length === 1 ? ['it is running', 'it'] : ['they are running', 'them']
   return [`Kafka still lists ${brokers(ids)}: if ${runs}, check the network or load balancer in front of ${it}.`]
 }
 
-export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly Line[] {
+export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly AdviceLine[] {
   const outdated = starts.length === 0 || !state.judgement.service.hasQuorum ? undefined : outdatedIsrs(state)
   // The ISRs decide only which broker starts first.
   if (outdated === undefined || state.judgement.brokers.size === 1) return []

@@ -10,7 +10,7 @@ import { newDiskText } from './new-disk-text.ts'
 import { reasons, wordsOf } from './reasons.ts'
 import { idsOf, sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
 import { roomSentences } from './room-text.ts'
-import { sentence, textOf, unsaid, type Line, type Sentence } from './sentences.ts'
+import { sentence, textOf, unsaid, type AdviceLine, type Sentence } from './sentences.ts'
 import {
   earlierStartText,
   copyFirstText,
@@ -26,7 +26,7 @@ import { withEachCautionOnce } from './shared-cautions.ts'
 
 type Sequence = readonly { readonly step: Step; readonly words: ClauseWords }[]
 /** Sentences that depend on each other, so that a repetition is left out only as a whole. */
-type Passage = readonly Line[]
+type Passage = readonly AdviceLine[]
 
 export function adviceOf(steps: readonly Step[], state: Situation, option = asFlag): string {
   return textOf(runningText(steps, state, option))
@@ -34,7 +34,7 @@ export function adviceOf(steps: readonly Step[], state: Situation, option = asFl
 
 export function runningText(steps: readonly Step[], state: Situation, option = asFlag): readonly Sentence[] {
   const passages: Passage[] = []
-  const holds: Line[] = []
+  const holds: AdviceLine[] = []
   let sequence: Sequence = []
   for (const step of steps.filter((each) => firstWithHostsOf(each, steps) === each)) {
     const words = wordsOf(step, state)
@@ -77,7 +77,7 @@ function sequencePassages(sequence: Sequence, state: Situation): readonly Passag
 }
 
 /** How to carry out these actions safely, whatever their reasons. */
-function notesOn(steps: readonly Step[], state: Situation): readonly Line[] {
+function notesOn(steps: readonly Step[], state: Situation): readonly AdviceLine[] {
   const starts = steps.filter(startsBrokers)
   return [
     ...roomSentences(steps, state),
@@ -125,7 +125,7 @@ export function sentencesOf(
   })
 }
 
-type Item = readonly [instruction: Line, ...explanations: Line[]]
+type Item = readonly [instruction: AdviceLine, ...explanations: AdviceLine[]]
 
 function sentenceItem({ reason }: Step, { instruction, why, saidBy }: SentenceWords): Item {
   return [instruction, why ?? (saidBy === undefined ? reasons[reason].why : '')]

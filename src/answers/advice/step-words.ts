@@ -3,18 +3,18 @@ import { brokers, bytesText, list, ranges } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { hostsOf, hostsText } from './host-steps.ts'
 import type { Action, Step } from './recovery.ts'
-import type { Caution, Line } from './sentences.ts'
+import type { Caution, AdviceLine } from './sentences.ts'
 
-interface Parts {
+interface StepParts {
   /** Replaces the row's `why` in a list of steps. Empty if the other parts already give the reason. */
   readonly why?: string | undefined
   /** The explanations and commands that follow the instruction. */
-  readonly details?: readonly Line[]
+  readonly details?: readonly AdviceLine[]
   readonly cautions: readonly Caution[]
 }
 
 /** An action that running text joins to its neighbours: "Make room on broker 2, then start it." */
-export interface ClauseWords extends Parts, Pick<Step, 'verb'> {
+export interface ClauseWords extends StepParts, Pick<Step, 'verb'> {
   readonly clause: string
   /** Follows a colon, if the clause ends its sentence. */
   readonly because?: string | undefined
@@ -22,8 +22,8 @@ export interface ClauseWords extends Parts, Pick<Step, 'verb'> {
   readonly isFirst?: 'always' | 'if_followed'
 }
 
-export interface SentenceWords extends Parts {
-  readonly instruction: Line
+export interface SentenceWords extends StepParts {
+  readonly instruction: AdviceLine
   /**
    * Set if running text omits the instruction.
    * - `details`: they imply it.

@@ -20,7 +20,7 @@ import { ClientOutages } from './client-outages.ts'
 /** A broker that returns after a network partition reports outdated ISRs for a moment, so a recovery must last. */
 const settleMs = 3_000
 /** The state is updated every second. After a longer silence the exporter itself was paused. */
-const maxSilenceMs = 3_000
+const maxUpdateGapMs = 3_000
 /** A shorter wait for an acknowledgement is ordinary latency, and no sign of a fault. */
 const minStallMs = 2_000
 /** Writes can resume this long before a poll shows the failover that ended their stall. */
@@ -141,7 +141,7 @@ export class Measurement {
     const before = this.#last
     this.#last = now
     const elapsedMs = now.at.mono - before.at.mono
-    if (elapsedMs > maxSilenceMs) this.wasPaused = true
+    if (elapsedMs > maxUpdateGapMs) this.wasPaused = true
     if (this.#hasOfflinePartitions(before)) this.offlineMs += elapsedMs
     else if (this.offlineMs === 0 && this.#hasOfflinePartitions(now)) this.offlineMs = this.#downForMs(now)
     const elections = newEvents(before.judgement.dataLoss.uncleanElections, now.judgement.dataLoss.uncleanElections)

@@ -10,15 +10,15 @@ export interface Terms {
 }
 
 /** A reason against passing. `unknown`: the test proves nothing either way. */
-interface Objection {
+interface TestObjection {
   readonly result: 'failed' | 'unknown'
   readonly text: string
 }
 
-type Rule = (test: Measurement, terms: Terms) => Objection | undefined
+type Rule = (test: Measurement, terms: Terms) => TestObjection | undefined
 
-const failed = (text: string): Objection => ({ result: 'failed', text })
-const unknown = (text: string): Objection => ({ result: 'unknown', text })
+const failed = (text: string): TestObjection => ({ result: 'failed', text })
+const unknown = (text: string): TestObjection => ({ result: 'unknown', text })
 
 /** A test passes if no rule objects. `faultArrived` and `recovered` object until they have evidence. */
 const rules: Readonly<Record<string, Rule>> = {
@@ -51,7 +51,7 @@ const rules: Readonly<Record<string, Rule>> = {
     const names = serverListText(missing)
     if (test.phase === 'failing_over') {
       const text = `The cluster has not failed over from ${names}.`
-      return isPastDeadline && areWritesFailing(test) && !isDoubtful(test) ? failed(text) : unknown(text)
+      return isPastDeadline && areWritesFailing(test) && !hadSetupProblem(test) ? failed(text) : unknown(text)
     }
     return missing.every(({ wasInterrupted }) => wasInterrupted)
       ? unknown(
@@ -64,7 +64,7 @@ const rules: Readonly<Record<string, Rule>> = {
     if (test.phase !== 'recovering') return undefined
     const reason = obstacleText(test)
     if (reason === undefined) return unknown('The test ended before the recovery was confirmed.')
-    const isOnlyTheCanary = test.recoveryMs !== undefined && test.remainingDamage === undefined && isDoubtful(test)
+    const isOnlyTheCanary = test.recoveryMs !== undefined && test.remainingDamage === undefined && hadSetupProblem(test)
     return isPastDeadline && !isOnlyTheCanary
       ? failed(`The cluster did not recover by the deadline: ${reason}.`)
       : unknown(`The test ended before the cluster had recovered: ${reason}.`)
@@ -82,7 +82,7 @@ function writesText(test: Measurement): string {
   return test.writes === undefined || test.isCanaryWeak || test.remainingDamage === 'unknown' ? '' : ' Writes succeed.'
 }
 
-function isDoubtful({ writes }: Measurement): boolean {
+function hadSetupProblem({ writes }: Measurement): boolean {
   return writes?.hadSetupProblem === true
 }
 

@@ -13,9 +13,9 @@ import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledg
 import { emptyLedger, unwritableSecondsOf, type Ledger } from '../../engine/tracking/ledger/ledger.ts'
 import { noUnprovenTopics, unprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
-import type { Confirmation } from './confirmation.ts'
-import type { Observed } from './sample.ts'
-import { hasLostWrites, shared, withDay, withoutDoubt, type TopicDay, type TopicDays } from './topic-days.ts'
+import type { ImpactConfirmation } from './confirmation.ts'
+import type { ObservedSituation } from './sample.ts'
+import { hasLostWrites, shared, withDay, withoutUnconfirmed, type TopicDay, type TopicDays } from './topic-days.ts'
 
 export const windowDays = 30
 const dayMs = 86_400_000
@@ -53,7 +53,7 @@ const dayOf = (time: number): number => Math.floor(time / dayMs)
  * - 11:05, it is still behind the calendar, and the absence counts from 11:00: 5 min.
  * - 12:05, it was probably corrected, and the absence counts from 12:00: also 5 min.
  */
-function absenceMs(before: Calendar, wall: number): number {
+function exporterDowntimeMs(before: Calendar, wall: number): number {
   return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
 }
 
@@ -67,35 +67,36 @@ export class AvailabilityRecorder {
   #posted = emptyLedger
   #unproven = noUnprovenTopics
   /** The topics whose time counts however the current doubt ends. */
-  #undoubted = nothingAffected
+  #confirmed = nothingAffected
   #deleted: ReadonlySet<string> = new Set()
 
   /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
   observe(
-    { at, ledger, judgement }: Observed,
-    confirmation: Confirmation | undefined,
-    undoubted = nothingAffected,
+    { at, ledger, judgement }: ObservedSituation,
+    confirmation: ImpactConfirmation | undefined,
+    confirmed = nothingAffected,
   ): void {
-    if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, booked: undefined }
-    const doubt = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
-    const doubtBefore = this.#calendar?.doubt
+    if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
+    const unconfirmed = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
+    const unconfirmedBefore = this.#calendar?.doubt
     // Book the time so far when a doubt begins or its topics change, so that earlier time keeps its certainty.
-    if (doubt !== undefined && (doubtBefore === undefined || !hasSameNames(undoubted, this.#undoubted))) this.#post()
-    if (doubt !== undefined) this.#undoubted = undoubted
+    if (unconfirmed !== undefined && (unconfirmedBefore === undefined || !hasSameNames(confirmed, this.#confirmed)))
+      this.#post()
+    if (unconfirmed !== undefined) this.#confirmed = confirmed
     const calendar = this.#advance(at)
     const before = this.#ledger
     const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
-    this.#calendar = { ...calendar, observedMs, doubt: doubt ?? doubtBefore }
+    this.#calendar = { ...calendar, observedMs, doubt: unconfirmed ?? unconfirmedBefore }
     this.#ledger = ledger
-    if (doubt === undefined && doubtBefore !== undefined) {
-      const isOutage = confirmation === undefined ? doubtBefore === 'probable' : confirmation === 'confirmed'
-      this.#rewrite((days) => days.map((day) => withoutDoubt(day, isOutage)))
-      this.#calendar = { ...this.#calendar, doubt }
+    if (unconfirmed === undefined && unconfirmedBefore !== undefined) {
+      const isOutage = confirmation === undefined ? unconfirmedBefore === 'probable' : confirmation === 'confirmed'
+      this.#rewrite((days) => days.map((day) => withoutUnconfirmed(day, isOutage)))
+      this.#calendar = { ...this.#calendar, doubt: unconfirmed }
     }
-    const health = ledger.booked?.health
-    if (health === undefined || health === before.booked?.health) return
+    const health = ledger.recorded?.health
+    if (health === undefined || health === before.recorded?.health) return
     const unproven = unprovenTopics(health)
-    const hasOtherTopics = health.layout !== before.booked?.health.layout
+    const hasOtherTopics = health.layout !== before.recorded?.health.layout
     if (hasOtherTopics || unproven !== this.#unproven) this.#post()
     this.#unproven = unproven
     if (!hasOtherTopics) return
@@ -122,7 +123,7 @@ export class AvailabilityRecorder {
       let missedMs = 0
       for (const entry of own) {
         if (entry[0] < firstDay) continue
-        const day = withoutDoubt(entry, doubt === 'probable')
+        const day = withoutUnconfirmed(entry, doubt === 'probable')
         unwritableMs += day[1]
         missedMs += day[2]
       }
@@ -184,9 +185,9 @@ export class AvailabilityRecorder {
 
   #advance({ mono, wall }: Instant): Calendar {
     const before = this.#calendar ?? { since: wall, now: wall, wall, observedMs: 0, days: [] }
-    const now = before.now + (this.#judgedAt === undefined ? absenceMs(before, wall) : mono - this.#judgedAt)
+    const now = before.now + (this.#judgedAt === undefined ? exporterDowntimeMs(before, wall) : mono - this.#judgedAt)
     this.#judgedAt = mono
-    if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseAbsence({ ...before, now, wall })
+    if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseDowntime({ ...before, now, wall })
     // Keep the last 30 days on which the exporter ran, whatever their age: a wrong clock at a start must not erase
     // them.
     const days = [...before.days, [dayOf(now), before.observedMs] as const].slice(-windowDays)
@@ -201,15 +202,15 @@ export class AvailabilityRecorder {
    * days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and day 110 becomes day 101.
    * It does not become day 100, which has figures of its own.
    */
-  #withoutFalseAbsence(calendar: Calendar): Calendar {
+  #withoutFalseDowntime(calendar: Calendar): Calendar {
     const { now, wall, days } = calendar
     const aheadDays = Math.round((now - wall) / dayMs)
     if (aheadDays < 1) return calendar
-    const absences = days.map(([day], i) => ({ end: day, length: day - 1 - (days[i - 1]?.[0] ?? day) }))
-    const absence = absences.findLast(({ length }) => length > 0)
-    if (absence === undefined) return calendar
-    const byDays = Math.min(aheadDays, absence.length)
-    const moved = (day: number): number => (day >= absence.end ? day - byDays : day)
+    const downtimes = days.map(([day], i) => ({ end: day, length: day - 1 - (days[i - 1]?.[0] ?? day) }))
+    const downtime = downtimes.findLast(({ length }) => length > 0)
+    if (downtime === undefined) return calendar
+    const byDays = Math.min(aheadDays, downtime.length)
+    const moved = (day: number): number => (day >= downtime.end ? day - byDays : day)
     this.#rewrite((own) => own.map(([day, ...amounts]) => [moved(day), ...amounts]))
     return { ...calendar, now: now - byDays * dayMs, days: days.map(([day, ms]) => [moved(day), ms]) }
   }
@@ -228,11 +229,11 @@ export class AvailabilityRecorder {
         const day: TopicDay = isCertain ? [today, ms, missedMs, 0] : [today, 0, missedMs, ms]
         return shared((topic: TopicDays) => (ms + missedMs === 0 ? topic : withDay(topic, day)))
       })
-    const [toProven, toUnproven, toUndoubted] = [adder(true), adder(false), adder(true, true)]
+    const [toProven, toUnproven, toConfirmed] = [adder(true), adder(false), adder(true, true)]
     const isCalm = ledger.closedMs === before.closedMs && ledger.unwritable.count === 0
     for (const name of isCalm ? [...this.#unproven.keys(), ...this.#deleted] : this.#topics.keys()) {
       const topic = this.#topics.get(name)
-      const toKnown = this.#undoubted.has(name) ? toUndoubted : toProven
+      const toKnown = this.#confirmed.has(name) ? toConfirmed : toProven
       const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown
       if (topic !== undefined) this.#topics.set(name, add(Math.max(0, msOf(ledger, name) - msOf(before, name)))(topic))
     }
@@ -249,11 +250,11 @@ export class AvailabilityRecorder {
    * the day, in case they are not really deleted: a starting broker can list too few topics.
    */
   #keepDeleted(names: readonly string[], maxUnaffected = maxTopics): void {
-    const byLoss = groupBy(names, (name) => {
+    const byLostWrites = groupBy(names, (name) => {
       const topic = this.#topics.get(name)
       return topic !== undefined && hasLostWrites(topic)
     })
-    const kept = [...(byLoss.get(true) ?? []), ...(byLoss.get(false) ?? []).slice(0, maxUnaffected)]
+    const kept = [...(byLostWrites.get(true) ?? []), ...(byLostWrites.get(false) ?? []).slice(0, maxUnaffected)]
     this.#deleted = new Set(kept.slice(0, Math.max(0, maxTopics - (this.#topics.size - names.length))))
     for (const name of names) if (!this.#deleted.has(name)) this.#topics.delete(name)
   }

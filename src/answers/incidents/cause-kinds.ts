@@ -1,13 +1,13 @@
 /** All kinds of causes: lost servers, degraded brokers, and the faults in origins.ts. Their names are in the JSON. */
 import type { Cause as AnyCause } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import type { LossCause } from '../../engine/records/failovers.ts'
-import { workedAgain, type Traits } from './cause-traits.ts'
+import type { ServerFailureCause } from '../../engine/records/failovers.ts'
+import { workedAgain, type CauseTraits } from './cause-traits.ts'
 import { originKinds, type OriginKind } from './origins.ts'
 
-export type CauseKind = LossCause | 'down' | 'unconfirmed' | DegradedReason | OriginKind
+export type CauseKind = ServerFailureCause | 'down' | 'unconfirmed' | DegradedReason | OriginKind
 
-export interface Cause extends AnyCause<CauseKind> {
+export interface IncidentCause extends AnyCause<CauseKind> {
   /** The same server failed more than once. */
   readonly isRepeated?: true
   /** Set if each of the servers was lost with its whole host. */
@@ -16,20 +16,20 @@ export interface Cause extends AnyCause<CauseKind> {
   readonly earliest?: number
 }
 
-const lost = { evidence: 'observed', about: 'lost_server', ended: workedAgain } as const
+const serverFailure = { evidence: 'observed', about: 'lost_server', ended: workedAgain } as const
 const degraded = { evidence: 'degraded', ended: workedAgain } as const
 
-export const causeKinds: Readonly<Record<CauseKind, Traits>> = {
-  crash: lost,
-  clean_stop: lost,
-  hung: { ...lost, isSilent: true, typicalOf: 'a paused process or a hung disk' },
+export const causeKinds: Readonly<Record<CauseKind, CauseTraits>> = {
+  crash: serverFailure,
+  clean_stop: serverFailure,
+  hung: { ...serverFailure, isSilent: true, typicalOf: 'a paused process or a hung disk' },
   unreachable: {
-    ...lost,
+    ...serverFailure,
     isSilent: true,
     typicalOf: 'a failed host or network, or a paused process',
   },
   /** It is not known how the server was lost. */
-  down: lost,
+  down: serverFailure,
   /** Only the exporter missed the server. */
   unconfirmed: { evidence: 'observed', ended: workedAgain },
 

@@ -7,7 +7,7 @@ import { isOfCertificate } from './cause-kinds.ts'
 import { evidenceRanks } from './cause-traits.ts'
 import { briefMs, isConfirmed, isPlanned, lengthOf, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
-import { isOfDisk, shareServer, traitsOf, type Suspect } from './suspects.ts'
+import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './suspects.ts'
 
 /**
  * Replication takes up to this long to resume once a broker or the controller is back. The value is a choice: less
@@ -15,7 +15,7 @@ import { isOfDisk, shareServer, traitsOf, type Suspect } from './suspects.ts'
  */
 const resumeMs = 20_000
 
-const isBrief = ({ from, seenUntil }: Suspect): boolean => seenUntil - from < briefMs
+const isBrief = ({ from, seenUntil }: CandidateCause): boolean => seenUntil - from < briefMs
 
 /** Why a symptom, which the exporter infers from the cluster's behaviour, is to be expected during a fault. */
 const symptomRules = {
@@ -26,9 +26,9 @@ const symptomRules = {
    * Almost any fault brings about an unspecific symptom, such as throttled replicas that are out of sync. If a crashed
    * broker is in sync again at 90 s, the crash explains such a symptom that is gone by 110 s.
    */
-  unspecific: (symptom, { until, loss }) =>
+  unspecific: (symptom, { until, serverFailure }) =>
     traitsOf(symptom).evidence === 'unspecific' &&
-    symptom.seenUntil <= (loss === undefined ? until : (loss.overAt ?? Infinity)) + resumeMs,
+    symptom.seenUntil <= (serverFailure === undefined ? until : (serverFailure.overAt ?? Infinity)) + resumeMs,
 
   /**
    * A server with a fault replicates nothing and misses its heartbeats. What lasts well beyond that is a new fault. If
@@ -42,17 +42,17 @@ const symptomRules = {
 
   /** A broker that has started is not listed until it has caught up with the metadata. */
   stillStarting: (symptom, fault) =>
-    symptom.kind === 'session_expired' && fault.loss !== undefined && shareServer(symptom, fault),
+    symptom.kind === 'session_expired' && fault.serverFailure !== undefined && shareServer(symptom, fault),
 
   /**
    * Writes wait for a lost follower until Kafka drops it, but not for one that only the exporter misses. If the
    * follower's session expires at 18 s, its loss explains a stall that is over by 23 s.
    */
-  waitsForLostBroker: (symptom, { kind, loss, until }) =>
-    loss?.kind === 'broker' &&
+  waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
+    serverFailure?.kind === 'broker' &&
     kind !== 'unconfirmed' &&
     isStall(symptom) &&
-    symptom.seenUntil <= (loss.givenUpAt ?? until) + minOutageMs,
+    symptom.seenUntil <= (serverFailure.givenUpAt ?? until) + minOutageMs,
 
   /** No ISR can change without a controller, so every broker that waits for one looks broken. */
   waitsForController: (symptom, { kind, until }) =>
@@ -70,30 +70,30 @@ const symptomRules = {
   /** The servers also connect to each other, and reject the same certificate. */
   rejectedCertificate: (symptom, fault) =>
     traitsOf(fault).blocks === 'new TLS connections' && symptom.seenUntil <= fault.until + resumeMs,
-} satisfies Record<string, (symptom: Suspect, fault: Suspect) => boolean>
+} satisfies Record<string, (symptom: CandidateCause, fault: CandidateCause) => boolean>
 
-export type SignRule = keyof typeof symptomRules | 'failsProbes'
+export type SymptomRule = keyof typeof symptomRules | 'failsProbes'
 
-/** The rule by which `suspect` is only a sign of `fault`. */
-export function signRuleOf(suspect: Suspect, fault: Suspect): SignRule | undefined {
-  if (suspect === fault || !beganDuring(suspect, fault)) return undefined
-  if (traitsOf(suspect).evidence === 'observed') return failsProbes(suspect, fault) ? 'failsProbes' : undefined
-  if (!comesBefore(fault, suspect)) return undefined
-  return firstRule(symptomRules, (rule) => rule(suspect, fault))
+/** The rule by which `candidate` is only a sign of `fault`. */
+export function symptomRuleOf(candidate: CandidateCause, fault: CandidateCause): SymptomRule | undefined {
+  if (candidate === fault || !beganDuring(candidate, fault)) return undefined
+  if (traitsOf(candidate).evidence === 'observed') return failsProbes(candidate, fault) ? 'failsProbes' : undefined
+  if (!comesBefore(fault, candidate)) return undefined
+  return firstRule(symptomRules, (rule) => rule(candidate, fault))
 }
 
 /** A server that runs without a session, or with a rejected certificate, also counts as lost. That is one fault. */
-function failsProbes(suspect: Suspect, fault: Suspect): boolean {
-  const isAlive = suspect.loss?.hasEnded === false && !isPlanned(suspect.loss)
-  return isAlive && shareServer(suspect, fault) && (isOfCertificate(fault) || isSessionOf(suspect, fault))
+function failsProbes(candidate: CandidateCause, fault: CandidateCause): boolean {
+  const isAlive = candidate.serverFailure?.hasEnded === false && !isPlanned(candidate.serverFailure)
+  return isAlive && shareServer(candidate, fault) && (isOfCertificate(fault) || isSessionOf(candidate, fault))
 }
 
 /**
  * Whether an expired session explains the loss. For a broker that is lost at 100 s, the session must be missing from
  * 100 s or earlier until after 102 s. A shorter time proves nothing: any start or stop unlists a broker for a moment.
  */
-const isSessionOf = (loss: Suspect, { kind, from, until }: Suspect): boolean =>
-  kind === 'session_expired' && from <= loss.from && until > loss.from + simultaneousWithinMs
+const isSessionOf = (failure: CandidateCause, { kind, from, until }: CandidateCause): boolean =>
+  kind === 'session_expired' && from <= failure.from && until > failure.from + simultaneousWithinMs
 
 /**
  * Whether the suspect began at a time at which the fault can explain it. Example: a broker crashes at 100 s and
@@ -102,75 +102,80 @@ const isSessionOf = (loss: Suspect, { kind, from, until }: Suspect): boolean =>
  * - It closes when the broker is in sync, and at 180 s at the latest (`resumeMs` after its return).
  * - For a brief symptom it closes 10 s later, because leaders move back once the broker is in sync.
  */
-function beganDuring(suspect: Suspect, { earliest, until, loss }: Suspect): boolean {
-  const overAt = loss === undefined ? until : Math.min(loss.overAt ?? Infinity, until + resumeMs)
-  return suspect.from > earliest - minOutageMs && suspect.from <= overAt + (isBrief(suspect) ? briefMs : 0)
+function beganDuring(candidate: CandidateCause, { earliest, until, serverFailure }: CandidateCause): boolean {
+  const overAt = serverFailure === undefined ? until : Math.min(serverFailure.overAt ?? Infinity, until + resumeMs)
+  return candidate.from > earliest - minOutageMs && candidate.from <= overAt + (isBrief(candidate) ? briefMs : 0)
 }
 
 /**
  * Until when a fault explains a symptom: usually its end. A failed disk explains stuck replication only until the
  * failure is reported, because its replicas are offline from then on, and no leader waits for them.
  */
-const expectedUntil = (symptom: Suspect, fault: Suspect): number =>
+const expectedUntil = (symptom: CandidateCause, fault: CandidateCause): number =>
   isOfDisk(fault) && traitsOf(symptom).about === 'replication' ? fault.from : fault.until
 
-const isStall = ({ degraded, kind }: Suspect): boolean => degraded !== undefined || kind === 'link_broken'
+const isStall = ({ degraded, kind }: CandidateCause): boolean => degraded !== undefined || kind === 'link_broken'
 
-const rankOf = (suspect: Suspect): number => evidenceRanks.indexOf(traitsOf(suspect).evidence)
+const rankOf = (candidate: CandidateCause): number => evidenceRanks.indexOf(traitsOf(candidate).evidence)
 
 /**
  * Keeps two suspects from hiding each other. Of two symptoms the earlier one stays or, within 5 s, the one of higher
  * rank. A broken link at 0 s comes after a degraded broker at 3 s, but before one at 8 s.
  */
-function comesBefore(fault: Suspect, symptom: Suspect): boolean {
+function comesBefore(fault: CandidateCause, symptom: CandidateCause): boolean {
   if (traitsOf(fault).evidence === 'observed') return !failsProbes(fault, symptom)
   const areTogether = Math.abs(fault.from - symptom.from) <= minOutageMs
   return areTogether && rankOf(fault) !== rankOf(symptom) ? rankOf(fault) > rankOf(symptom) : fault.from < symptom.from
 }
 
-const isStop = ({ loss }: Suspect): boolean => loss !== undefined && isPlanned(loss)
+const isStop = ({ serverFailure }: CandidateCause): boolean => serverFailure !== undefined && isPlanned(serverFailure)
 
 /** Why a fault has no part in the incident in which it was seen. */
 const bystanderRules = {
   /** Nothing but the exporter's own connections showed it. */
-  onlyOurs: ({ kind, loss, from, until }) =>
-    kind === 'unconfirmed' || (loss !== undefined && !isConfirmed(loss) && until - from < minOutageMs),
+  onlyOurs: ({ kind, serverFailure, from, until }) =>
+    kind === 'unconfirmed' ||
+    (serverFailure !== undefined && !isConfirmed(serverFailure) && until - from < minOutageMs),
 
   /** Clients did not need the broker: it had no replicas, or was being decommissioned. */
-  notNeeded: ({ loss }) =>
-    loss !== undefined &&
-    (loss.isSpare === true || (loss.isRemoved === true && isPlanned(loss) && (loss.leaderless ?? 0) === 0)),
+  notNeeded: ({ serverFailure }) =>
+    serverFailure !== undefined &&
+    (serverFailure.isSpare === true ||
+      (serverFailure.isRemoved === true && isPlanned(serverFailure) && (serverFailure.leaderless ?? 0) === 0)),
 
   /**
    * The fault predates the incident and did no harm. An empty log directory of broker 1 has been offline for a day, and
    * the incident begins with a crash of broker 2: only the crash is a cause.
    */
-  older: (suspect, all, { from, isStartSeen }) =>
+  older: (candidate, all, { from, isStartSeen }) =>
     isStartSeen &&
-    suspect.fault?.isOlder === true &&
-    all.some((other) => other.loss !== undefined && other.from - from < briefMs && !shareServer(suspect, other)),
+    candidate.fault?.isOlder === true &&
+    all.some(
+      (other) => other.serverFailure !== undefined && other.from - from < briefMs && !shareServer(candidate, other),
+    ),
 
   /**
    * A restart was over before anything failed, and shares the incident only because the two were close in time. Broker
    * 1 is in sync again at 30 s, and a crash of broker 2 at 40 s reopens the incident: only the crash is a cause.
    */
-  finishedRestart: (suspect, all, { impact: { periods = [] } }) => {
+  finishedRestart: (candidate, all, { impact: { periods = [] } }) => {
     // The exit of a quorum server may be the next step of the work.
     const failure = all.find((other) => !isStop(other))
-    if (!isStop(suspect) || failure === undefined || (failure.loss?.kind ?? 'broker') !== 'broker') return false
+    if (!isStop(candidate) || failure === undefined || (failure.serverFailure?.kind ?? 'broker') !== 'broker')
+      return false
     const impactFrom = periods.find((period) => lengthOf(period) >= minOutageMs)?.from ?? Infinity
-    return (suspect.loss?.overAt ?? Infinity) < Math.min(failure.from, impactFrom)
+    return (candidate.serverFailure?.overAt ?? Infinity) < Math.min(failure.from, impactFrom)
   },
-} satisfies Record<string, (suspect: Suspect, all: readonly Suspect[], record: RecordFacts) => boolean>
+} satisfies Record<string, (candidate: CandidateCause, all: readonly CandidateCause[], record: RecordFacts) => boolean>
 
 export type BystanderRule = keyof typeof bystanderRules
 
 export function bystanderRuleOf(
-  suspect: Suspect,
-  all: readonly Suspect[],
+  candidate: CandidateCause,
+  all: readonly CandidateCause[],
   record: RecordFacts,
 ): BystanderRule | undefined {
-  return firstRule(bystanderRules, (rule) => rule(suspect, all, record))
+  return firstRule(bystanderRules, (rule) => rule(candidate, all, record))
 }
 
 function firstRule<Name extends string, Rule>(

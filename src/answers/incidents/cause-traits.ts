@@ -12,7 +12,7 @@ export const evidenceRanks = ['unspecific', 'link', 'symptom', 'degraded', 'diag
 /** The states that a story names as the result of a cause. */
 export type ConsequenceKind = 'quorum_lost' | 'under_min_isr' | 'all_brokers_down'
 
-export interface Traits {
+export interface CauseTraits {
   readonly evidence: (typeof evidenceRanks)[number]
   /** A clause that can follow "It ended when". */
   readonly ended: (servers: string) => string

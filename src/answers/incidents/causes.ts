@@ -7,17 +7,17 @@
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { sources } from '../../model/sources.ts'
-import { causeKinds, type Cause } from './cause-kinds.ts'
-import { bystanderRuleOf, signRuleOf } from './cause-rules.ts'
+import { causeKinds, type IncidentCause } from './cause-kinds.ts'
+import { bystanderRuleOf, symptomRuleOf } from './cause-rules.ts'
 import { distinct, serversByKindText } from './loss-text.ts'
 import { briefMs, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
-import { suspectsOf, type Suspect } from './suspects.ts'
+import { candidateCausesOf, type CandidateCause } from './suspects.ts'
 
-export interface Diagnosis {
-  readonly suspects: readonly Suspect[]
+export interface CauseAnalysis {
+  readonly candidates: readonly CandidateCause[]
   /** The suspects that are faults of their own, the earliest first. */
-  readonly roots: readonly Suspect[]
+  readonly roots: readonly CandidateCause[]
   /** When clients began to suffer, if that was well before all of `roots`. */
   readonly unexplainedFrom: number | undefined
 }
@@ -25,31 +25,36 @@ export interface Diagnosis {
 /** In a calm cluster, disks are polled so rarely that a fault shows up to this long (70 s) after its effects. */
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 
-export const diagnose = memoize((record: RecordFacts): Diagnosis => {
-  const suspects = suspectsOf(record)
-  const faults = unlessAll(suspects, (suspect) => suspects.some((other) => signRuleOf(suspect, other) !== undefined))
+export const diagnose = memoize((record: RecordFacts): CauseAnalysis => {
+  const candidates = candidateCausesOf(record)
+  const faults = unlessAll(candidates, (candidate) =>
+    candidates.some((other) => symptomRuleOf(candidate, other) !== undefined),
+  )
   const roots = unlessAll(faults, (fault) => bystanderRuleOf(fault, faults, record) !== undefined)
-  return { suspects, roots, unexplainedFrom: unexplainedFrom(roots[0], record) }
+  return { candidates, roots, unexplainedFrom: unexplainedFrom(roots[0], record) }
 })
 
 /** If the rules would leave nothing, what was seen is better than no cause. */
-function unlessAll(suspects: readonly Suspect[], isLeftOut: (suspect: Suspect) => boolean): readonly Suspect[] {
-  const kept = suspects.filter((suspect) => !isLeftOut(suspect))
-  return kept.length > 0 ? kept : suspects
+function unlessAll(
+  candidates: readonly CandidateCause[],
+  isLeftOut: (candidate: CandidateCause) => boolean,
+): readonly CandidateCause[] {
+  const kept = candidates.filter((candidate) => !isLeftOut(candidate))
+  return kept.length > 0 ? kept : candidates
 }
 
 /**
  * Writes stop at 0 s, and the first root is a crash at 40 s. At least 10 s of impact precede the crash, so the first
  * cause is unknown. A failed disk that is found at 40 s does explain the impact, because its poll can be 70 s late.
  */
-function unexplainedFrom(first: Suspect | undefined, { from, impact }: RecordFacts): number | undefined {
+function unexplainedFrom(first: CandidateCause | undefined, { from, impact }: RecordFacts): number | undefined {
   const seenAt = first?.from ?? Infinity
   // Only the time of a loss is exact. Any other fault may be older than its first sign.
-  if (first?.loss === undefined && seenAt - from <= slowPollMs) return undefined
+  if (first?.serverFailure === undefined && seenAt - from <= slowPollMs) return undefined
   return impact.periods?.find((period) => Math.min(period.until, seenAt) - period.from >= briefMs)?.from
 }
 
-export function causesOf(record: RecordFacts): readonly Cause[] {
+export function causesOf(record: RecordFacts): readonly IncidentCause[] {
   const { roots, unexplainedFrom: at } = diagnose(record)
   const causes = grouped(roots)
     .map((group) => causeOf(group, record))
@@ -59,25 +64,25 @@ export function causesOf(record: RecordFacts): readonly Cause[] {
 }
 
 /** Of faults that begin together, the loss of a broker comes first: clients notice it, and it was seen directly. */
-function orderOf({ kind, at, servers }: Cause): number {
+function orderOf({ kind, at, servers }: IncidentCause): number {
   const isPlain = causeKinds[kind].evidence === 'observed' && servers.every((server) => server.kind === 'broker')
   return isPlain ? at : at + simultaneousWithinMs
 }
 
-type Group = readonly [Suspect, ...Suspect[]]
+type CandidateGroup = readonly [CandidateCause, ...CandidateCause[]]
 
 /**
  * Servers that fail alike at the same time share a clause, and so do the repeats of one fault. Crashes of brokers 1 and
  * 2 that are 1 s apart give "brokers 1 and 2 crashed". Crashes of brokers 1, 1 and 2, each a minute apart, give "broker
  * 1 crashed 2 times" and "broker 2 crashed". In the order 1, 2, 1 they give three clauses.
  */
-function grouped(roots: readonly Suspect[]): readonly Group[] {
-  const groups: Group[] = []
+function grouped(roots: readonly CandidateCause[]): readonly CandidateGroup[] {
+  const groups: CandidateGroup[] = []
   for (const root of roots) {
-    const isRepeat = (group: Group): boolean =>
+    const isRepeat = (group: CandidateGroup): boolean =>
       group.every(({ servers }) => serversByKindText(servers) === serversByKindText(root.servers)) &&
       // A count of losses must not hide what happened between them.
-      (root.loss === undefined || group === groups.at(-1))
+      (root.serverFailure === undefined || group === groups.at(-1))
     const group = groups.find(
       (each) =>
         each[0].textFor([]) === root.textFor([]) && (root.from - each[0].from < simultaneousWithinMs || isRepeat(each)),
@@ -89,22 +94,24 @@ function grouped(roots: readonly Suspect[]): readonly Group[] {
 }
 
 /** The host must not hide more that is known of a loss, such as a failed start, or that only the exporter saw it. */
-function lostHostOf({ kind, loss }: Suspect): string | undefined {
-  return (kind === 'unreachable' || kind === 'down') && loss?.reason === undefined ? loss?.lostHost : undefined
+function failedHostOf({ kind, serverFailure }: CandidateCause): string | undefined {
+  return (kind === 'unreachable' || kind === 'down') && serverFailure?.reason === undefined
+    ? serverFailure?.lostHost
+    : undefined
 }
 
-function causeOf(group: Group, record: RecordFacts): Cause {
-  const [{ kind, from, earliest, textFor, loss }] = group
+function causeOf(group: CandidateGroup, record: RecordFacts): IncidentCause {
+  const [{ kind, from, earliest, textFor, serverFailure }] = group
   const servers = distinct(group.flatMap((root) => root.servers))
-  const times = loss !== undefined && servers.length === 1 ? group.length : 1
-  const isStartUnseen = loss?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
-  const hosts = group.flatMap((root) => lostHostOf(root) ?? [])
+  const times = serverFailure !== undefined && servers.length === 1 ? group.length : 1
+  const isStartUnseen = serverFailure?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
+  const hosts = group.flatMap((root) => failedHostOf(root) ?? [])
   return {
     kind: group.every((root) => root.kind === kind) ? kind : 'down',
     at: from,
     servers: servers.map((server) => ({ kind: server.kind, id: server.id })),
     text: textFor(servers, times),
-    ...(loss === undefined && { earliest }),
+    ...(serverFailure === undefined && { earliest }),
     ...(times === 1 && hosts.length === group.length && { hosts: [...new Set(hosts)] }),
     ...(times > 1 && { isRepeated: true }),
     ...(isStartUnseen && { isStartUnseen }),

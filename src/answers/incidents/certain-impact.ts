@@ -11,10 +11,10 @@ import { noLeader } from '../../model/facts/topology.ts'
 import { nothingAffected, type AffectedByName, type OpenPeriod } from '../../engine/tracking/ledger/account.ts'
 import { isUnusable, isUnwritable, writeStates, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
-import { doubtedBrokers, type Doubt } from './confirmation.ts'
-import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
-import type { Loss } from './record.ts'
-import type { Observed, Sample } from './sample.ts'
+import { unconfirmedBrokers, type UnconfirmedFailure } from './confirmation.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
+import type { ServerFailure } from './record.ts'
+import type { ObservedSituation, ImpactSample } from './sample.ts'
 
 interface Share {
   readonly open: AffectedByName
@@ -28,14 +28,30 @@ export interface CertainImpact {
 
 const none: Share = { open: nothingAffected, count: 0 }
 
-export function certainImpactOf(doubt: Doubt, losses: readonly Loss[], sample: Sample, state: Observed): CertainImpact {
+export function certainImpactOf(
+  unconfirmed: UnconfirmedFailure,
+  failures: readonly ServerFailure[],
+  sample: ImpactSample,
+  state: ObservedSituation,
+): CertainImpact {
   const { health, partitions, stalls } = state.judgement
   if (health === undefined || partitions === undefined) return { unwritable: none, unreadable: none }
-  const doubted = doubtedBrokers(doubt, losses)
-  const others = losses.filter((loss) => loss.kind === 'broker' && isStillLost(loss) && !doubted.has(Number(loss.id)))
-  const lostAt = new Map(others.map((loss) => [Number(loss.id), loss.lostAt]))
+  const unconfirmedIds = unconfirmedBrokers(unconfirmed, failures)
+  const others = failures.filter(
+    (failure) => failure.kind === 'broker' && isStillDown(failure) && !unconfirmedIds.has(Number(failure.id)),
+  )
+  const lostAt = new Map(others.map((failure) => [Number(failure.id), failure.lostAt]))
   const stalled = stalls?.layout === health.layout && stalls.rows.length > 0 ? stalls : undefined
-  return sharesOf(health, sample.unwritable, partitions.leader, partitions.isr, stalled, doubted, lostAt, doubt.from)
+  return sharesOf(
+    health,
+    sample.unwritable,
+    partitions.leader,
+    partitions.isr,
+    stalled,
+    unconfirmedIds,
+    lostAt,
+    unconfirmed.from,
+  )
 }
 
 const sharesOf = memoize(
@@ -44,8 +60,8 @@ const sharesOf = memoize(
     affected: AffectedByName,
     leaders: PartitionTable['leader'],
     isr: PartitionTable['isr'],
-    stalls: Observed['judgement']['stalls'],
-    doubted: ReadonlySet<number>,
+    stalls: ObservedSituation['judgement']['stalls'],
+    unconfirmed: ReadonlySet<number>,
     lostAt: ReadonlyMap<number, number>,
     from: number,
   ): CertainImpact => {
@@ -54,10 +70,10 @@ const sharesOf = memoize(
     const failingSince = (row: number): number | undefined => {
       const since = health.unwritableSince[row] ?? Infinity
       const members = listOf(isr, row)
-      const otherLostAt = Math.min(...Array.from(members, (id) => lostAt.get(id) ?? Infinity))
-      if (since < from || !members.some((id) => doubted.has(id))) return Math.min(since, otherLostAt)
-      if (otherLostAt < Infinity) return otherLostAt
-      if (doubted.has(leaders[row] ?? noLeader)) return undefined
+      const otherFailedAt = Math.min(...Array.from(members, (id) => lostAt.get(id) ?? Infinity))
+      if (since < from || !members.some((id) => unconfirmed.has(id))) return Math.min(since, otherFailedAt)
+      if (otherFailedAt < Infinity) return otherFailedAt
+      if (unconfirmed.has(leaders[row] ?? noLeader)) return undefined
       return stalledSince.get(row) ?? (health.writes[row] === writeStates.waiting ? undefined : Infinity)
     }
     const [unwritable, unreadable] = [new Tally(), new Tally()]
@@ -67,7 +83,7 @@ const sharesOf = memoize(
         const since = isUnwritable(health, row) ? failingSince(row) : undefined
         if (since === undefined) continue
         unwritable.add(name, period, since)
-        if (isUnusable(health.known[row]) && !doubted.has(leaders[row] ?? noLeader))
+        if (isUnusable(health.known[row]) && !unconfirmed.has(leaders[row] ?? noLeader))
           unreadable.add(name, period, Math.max(since, health.unusableSince[row] ?? since))
       }
     }

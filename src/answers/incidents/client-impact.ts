@@ -21,9 +21,9 @@ import {
   type ImpactPeriods,
   type ImpactRecord,
   type Period,
-  type Run,
+  type ImpactRun,
 } from './record.ts'
-import { affectsClients, type Sample } from './sample.ts'
+import { affectsClients, type ImpactSample } from './sample.ts'
 import { unionOf } from './story.ts'
 
 /**
@@ -70,15 +70,15 @@ export interface SavedImpact extends ImpactPeriods {
   /** The groups were unknown while `__consumer_offsets` took no writes. */
   readonly mayHaveMissedGroups?: boolean | undefined
   readonly lackedOffsetsReplica?: true | undefined
-  readonly latestRuns: readonly Run[]
-  readonly longestRuns: readonly Run[]
+  readonly latestRuns: readonly ImpactRun[]
+  readonly longestRuns: readonly ImpactRun[]
   readonly events: readonly Event[]
   /** The quorums whose loss is among the events, and whose return is not. */
   readonly lostQuorums?: readonly QuorumKind[] | undefined
 }
 
 /** How the ledger's periods relate to the incident. */
-export interface Dating {
+export interface ImpactTiming {
   /** The start of the incident, or the end of the last period whose impact was taken back. */
   readonly from: number
   readonly lastGap: Period | undefined
@@ -97,8 +97,8 @@ export interface Dating {
  * again since 132 s. It counts from 100 s. If a leader changed meanwhile, it may be another fault, and counts from
  * 132 s.
  */
-function startOf(since: number, countedUntil: number | undefined, dating: Dating): number {
-  const { from, lastGap, hasClusterChanged } = dating
+function startOf(since: number, countedUntil: number | undefined, timing: ImpactTiming): number {
+  const { from, lastGap, hasClusterChanged } = timing
   if (lastGap !== undefined && countedUntil === lastGap.from) {
     const maxGapMs = hasClusterChanged ? maxEventfulGapMs : maxBridgedGapMs
     const isBridged = lengthOf(lastGap) <= maxGapMs && since <= lastGap.until + firstPollMs
@@ -143,7 +143,7 @@ class Durations {
   }
 
   /** Returns the earliest start of a period that has begun and the latest end of one that is over, or else `now`. */
-  observe(affected: AffectedByName, now: number, dating: Dating, closed?: Periods['closed']): Period {
+  observe(affected: AffectedByName, now: number, timing: ImpactTiming, closed?: Periods['closed']): Period {
     this.#seenAt = now
     if (affected === this.#current) return { from: now, until: now }
     this.#flush()
@@ -151,7 +151,7 @@ class Durations {
     let earliest = now
     for (const [name, { since, partitions, isInternal }] of affected) {
       const total = this.#totals.get(name)
-      const start = this.#current.has(name) ? now : Math.min(now, startOf(since, total?.until, dating))
+      const start = this.#current.has(name) ? now : Math.min(now, startOf(since, total?.until, timing))
       earliest = Math.min(earliest, start)
       if (total !== undefined) {
         total.ms += now - start
@@ -214,7 +214,7 @@ class Durations {
   }
 }
 
-function periodsOf(runs: readonly Run[], earlier: readonly Period[] = []): readonly Period[] {
+function periodsOf(runs: readonly ImpactRun[], earlier: readonly Period[] = []): readonly Period[] {
   return unionOf([...earlier, ...runs.filter((run) => ofClients.has(run.severity) && lengthOf(run) > 0)])
 }
 
@@ -227,13 +227,13 @@ export class ClientImpact {
   #lackedOffsetsReplica: true | undefined
   #span: Period | undefined
   /** Its `periods` lack the latest runs, whose ends may still be corrected. */
-  #past: ImpactPeriods
-  #latestRuns: readonly Run[]
-  #longestRuns: readonly Run[]
+  #earlier: ImpactPeriods
+  #latestRuns: readonly ImpactRun[]
+  #longestRuns: readonly ImpactRun[]
   #events: readonly Event[]
   readonly #lostQuorums: Set<QuorumKind>
   /** The previous sample, unless a gap has followed it. */
-  #last: Sample | undefined
+  #last: ImpactSample | undefined
 
   constructor(saved?: SavedImpact) {
     this.#unwritable = new Durations(saved?.unwritable)
@@ -246,7 +246,7 @@ export class ClientImpact {
     this.#latestRuns = saved?.latestRuns ?? []
     this.#longestRuns = saved?.longestRuns ?? []
     const { periods = periodsOf(this.#longestRuns), unlistedMs, stretches } = saved ?? {}
-    this.#past = {
+    this.#earlier = {
       periods,
       unlistedMs,
       stretches:
@@ -256,33 +256,33 @@ export class ClientImpact {
     this.#lostQuorums = new Set(saved?.lostQuorums)
   }
 
-  get runs(): readonly Run[] {
+  get runs(): readonly ImpactRun[] {
     return longestRuns([...this.#latestRuns, ...this.#longestRuns])
   }
 
   /** The current or last run of each severity. */
-  get latestRuns(): readonly Run[] {
+  get latestRuns(): readonly ImpactRun[] {
     return this.#latestRuns
   }
 
-  latestRun(severity: Run['severity']): Run | undefined {
+  latestRun(severity: ImpactRun['severity']): ImpactRun | undefined {
     return this.#latestRuns.find((run) => run.severity === severity)
   }
 
   /** Assumes that the previous sample held until this one. */
-  observe(sample: Sample, dating: Dating): void {
+  observe(sample: ImpactSample, timing: ImpactTiming): void {
     const { at } = sample
     const changes = {
-      unwritable: this.#unwritable.observe(sample.unwritable, at, dating, dating.closed?.unwritable),
-      unreadable: this.#unreadable.observe(sample.unreadable, at, dating),
-      stalled_groups: this.#groups.observe(sample.groups ?? nothingAffected, at, dating, dating.closed?.groups),
+      unwritable: this.#unwritable.observe(sample.unwritable, at, timing, timing.closed?.unwritable),
+      unreadable: this.#unreadable.observe(sample.unreadable, at, timing),
+      stalled_groups: this.#groups.observe(sample.groups ?? nothingAffected, at, timing, timing.closed?.groups),
     }
     this.#areGroupsKnown ||= sample.groups !== undefined
     this.#mayHaveMissedGroups ||= sample.groups === undefined && sample.unwritable.has(offsetsTopic)
     if (sample.lacksOffsetsReplica === true) this.#lackedOffsetsReplica = true
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
-    this.#followRuns(sample, changes, dating)
-    this.#followStretches(sample)
+    this.#followRuns(sample, changes, timing)
+    this.#followIntervals(sample)
     if (affectsClients(sample) || wasAffected) {
       const from = Math.min(this.#span?.from ?? at, ...Object.values(changes).map((change) => change.from))
       const ends = this.#latestRuns.flatMap(({ severity, until }) => (ofClients.has(severity) ? [until] : []))
@@ -332,15 +332,15 @@ export class ClientImpact {
       moreGroups: this.#groups.count - groups.length,
       lackedOffsetsReplica: this.#lackedOffsetsReplica,
       runs: this.runs,
-      ...this.#past,
-      periods: periodsOf(this.#latestRuns, this.#past.periods),
+      ...this.#earlier,
+      periods: periodsOf(this.#latestRuns, this.#earlier.periods),
       events: this.#events,
     }
   }
 
   save(): SavedImpact {
     return {
-      ...this.#past,
+      ...this.#earlier,
       span: this.#span,
       unwritable: this.#unwritable.save(),
       unreadable: this.#unreadable.save(),
@@ -360,12 +360,12 @@ export class ClientImpact {
    * stretch of 30 to 40 partitions and one of 2. The factor is a choice: a smaller one fills the list with small
    * changes, and a larger one blurs how long the peak lasted.
    */
-  #followStretches({ at, counts: { unwritable: count } }: Sample): void {
+  #followIntervals({ at, counts: { unwritable: count } }: ImpactSample): void {
     const run = this.latestRun('unwritable')
     const wasRunning = (this.#last?.counts.unwritable ?? 0) > 0
     if (run === undefined || (count === 0 && !wasRunning)) return
     // The end of a run can be dated back, to before its last stretches.
-    const stretches = (this.#past.stretches ?? []).filter(({ from }) => from <= run.until)
+    const stretches = (this.#earlier.stretches ?? []).filter(({ from }) => from <= run.until)
     const last = (stretches.at(-1)?.from ?? -Infinity) >= run.from ? stretches.pop() : undefined
     if (last === undefined) stretches.push(run)
     else {
@@ -380,24 +380,28 @@ export class ClientImpact {
           ...(count > 0 ? [{ ...run, from: at, min: count, max: count }] : []),
         )
     }
-    this.#past = bounded({ ...this.#past, stretches })
+    this.#earlier = bounded({ ...this.#earlier, stretches })
   }
 
   /** `changes`: the dates of the states that the ledger keeps. The other states are those of servers. */
-  #followRuns({ at, counts }: Sample, changes: Partial<Record<Run['severity'], Period>>, dating: Dating): void {
+  #followRuns(
+    { at, counts }: ImpactSample,
+    changes: Partial<Record<ImpactRun['severity'], Period>>,
+    timing: ImpactTiming,
+  ): void {
     this.#latestRuns = worstStates.flatMap((severity) => {
       const run = this.latestRun(severity)
       const count = counts[severity]
       const wasRunning = (this.#last?.counts[severity] ?? 0) > 0
-      const { from: began = dating.lostAt ?? at, until: ended = at } = changes[severity] ?? {}
+      const { from: began = timing.lostAt ?? at, until: ended = at } = changes[severity] ?? {}
       if (count === 0) return run === undefined ? [] : [wasRunning ? { ...run, until: Math.max(run.from, ended) } : run]
-      const from = Math.min(at, startOf(began, run?.until, dating))
+      const from = Math.min(at, startOf(began, run?.until, timing))
       if (run !== undefined && (wasRunning || from === run.until)) {
         return [{ ...run, until: at, min: Math.min(run.min, count), max: Math.max(run.max, count) }]
       }
       if (run !== undefined) {
         this.#longestRuns = longestRuns([...this.#longestRuns, run])
-        this.#past = bounded({ ...this.#past, periods: periodsOf([run], this.#past.periods) })
+        this.#earlier = bounded({ ...this.#earlier, periods: periodsOf([run], this.#earlier.periods) })
       }
       return [{ severity, from, until: at, min: count, max: count }]
     })

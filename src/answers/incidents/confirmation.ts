@@ -3,13 +3,13 @@
  * (engine/tracking/failovers/confirmation.ts). This file finds the losses that belong to a doubt, and sums up their verdicts.
  */
 import type { Confirmation as OfLoss } from '../../engine/records/failovers.ts'
-import { isOnlySilent } from '../../engine/tracking/failovers/confirmation.ts'
+import { isOnlyUnresponsive } from '../../engine/tracking/failovers/confirmation.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
-import type { Loss } from './record.ts'
+import type { ServerFailure } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
 
 /** Brokers have been unreachable since `from`, and nothing has confirmed a failure yet. */
-export interface Doubt {
+export interface UnconfirmedFailure {
   readonly from: number
   /** These two are saved only so that releases before 1.7.0 can read the state file. */
   readonly underReplicated: number
@@ -20,39 +20,47 @@ export interface Doubt {
  * - `confirmed`, `refuted`: the doubt is over.
  * - `probable`, `improbable`: the doubt lasts, and the impact is shown only if it is probable.
  */
-export type Confirmation = Exclude<OfLoss, 'unwitnessed' | 'one_sided'>
+export type ImpactConfirmation = Exclude<OfLoss, 'unwitnessed' | 'one_sided'>
 
 /** Without a responding broker there is no metadata either, so the impact is not known. */
-const ofDoubt = (verdict: OfLoss): Confirmation =>
+const toImpactConfirmation = (verdict: OfLoss): ImpactConfirmation =>
   verdict === 'unwitnessed' ? 'improbable' : verdict === 'one_sided' ? 'probable' : verdict
 
 /**
  * Whether a loss is separate from the doubt that began at `from`. Broker 1 times out from 0 s on, and broker 2 crashes
  * at 10 s. The crash does not confirm that broker 1 failed, and it still counts if broker 1 proves to have worked.
  */
-export function isOwnFailure(loss: Loss, from: number, losses: readonly Loss[]): boolean {
-  return !isOnlySilent(loss) && beganWithSilence(from, losses)
+export function isOwnFailure(failure: ServerFailure, from: number, failures: readonly ServerFailure[]): boolean {
+  return !isOnlyUnresponsive(failure) && beganWithUnresponsiveBroker(from, failures)
 }
 
-function beganWithSilence(from: number, losses: readonly Loss[]): boolean {
-  const first = losses.filter(({ kind, lostAt }) => kind === 'broker' && Math.abs(lostAt - from) < simultaneousWithinMs)
-  return first.length > 0 && first.every(isOnlySilent)
+function beganWithUnresponsiveBroker(from: number, failures: readonly ServerFailure[]): boolean {
+  const first = failures.filter(
+    ({ kind, lostAt }) => kind === 'broker' && Math.abs(lostAt - from) < simultaneousWithinMs,
+  )
+  return first.length > 0 && first.every(isOnlyUnresponsive)
 }
 
 /** The broker losses since the doubt began, without those for which `isOwnFailure` holds. */
-function brokersOf({ from }: Doubt, losses: readonly Loss[]): readonly Loss[] {
-  const since = losses.filter(({ kind, lostAt }) => kind === 'broker' && lostAt >= from)
-  return beganWithSilence(from, losses) ? since.filter(isOnlySilent) : since
+function brokersOf({ from }: UnconfirmedFailure, failures: readonly ServerFailure[]): readonly ServerFailure[] {
+  const since = failures.filter(({ kind, lostAt }) => kind === 'broker' && lostAt >= from)
+  return beganWithUnresponsiveBroker(from, failures) ? since.filter(isOnlyUnresponsive) : since
 }
 
-export function doubtedBrokers(doubt: Doubt, losses: readonly Loss[]): ReadonlySet<number> {
-  return new Set(brokersOf(doubt, losses).map(({ id }) => Number(id)))
+export function unconfirmedBrokers(
+  unconfirmed: UnconfirmedFailure,
+  failures: readonly ServerFailure[],
+): ReadonlySet<number> {
+  return new Set(brokersOf(unconfirmed, failures).map(({ id }) => Number(id)))
 }
 
-export function confirmationOf(doubt: Doubt, losses: readonly Loss[]): Confirmation {
-  const brokers = brokersOf(doubt, losses)
+export function confirmationOf(
+  unconfirmed: UnconfirmedFailure,
+  failures: readonly ServerFailure[],
+): ImpactConfirmation {
+  const brokers = brokersOf(unconfirmed, failures)
   // A broker that shuts down cleanly was running until then, although the exporter could not reach it.
-  if (brokers.every((loss) => loss.cause === 'clean_stop' && wasStillNeeded(loss))) return 'refuted'
-  const verdicts = brokers.map(({ confirmation = 'probable' }) => ofDoubt(confirmation))
+  if (brokers.every((failure) => failure.cause === 'clean_stop' && wasStillNeeded(failure))) return 'refuted'
+  const verdicts = brokers.map(({ confirmation = 'probable' }) => toImpactConfirmation(confirmation))
   return (['confirmed', 'probable', 'improbable'] as const).find((verdict) => verdicts.includes(verdict)) ?? 'refuted'
 }

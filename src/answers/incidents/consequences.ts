@@ -2,24 +2,24 @@
 import { isSameServer } from '../../model/records/turns.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { diagnose } from './causes.ts'
-import type { NamedServer } from './loss-text.ts'
-import { lengthOf, minImpactMs, type RecordFacts, type Run } from './record.ts'
+import type { ServerIdentity } from './loss-text.ts'
+import { lengthOf, minImpactMs, type RecordFacts, type ImpactRun } from './record.ts'
 import { simultaneousWithinMs, type Consequence } from './story.ts'
 
-const isBroker = ({ kind }: NamedServer): boolean => kind === 'broker'
+const isBroker = ({ kind }: ServerIdentity): boolean => kind === 'broker'
 
 export function consequencesOf(record: RecordFacts): readonly Consequence[] {
   const { wasUnderMinIsr, underMinIsrAt } = record
   const total = totalOutageOf(record)
   return [
     ...lostQuorumOf(record),
-    ...(wasUnderMinIsr === true ? [dated('under_min_isr', underMinIsrAt, isBroker, record)] : []),
-    ...(total === undefined ? [] : [dated('all_brokers_down', total.from, isBroker, record)]),
+    ...(wasUnderMinIsr === true ? [consequenceAt('under_min_isr', underMinIsrAt, isBroker, record)] : []),
+    ...(total === undefined ? [] : [consequenceAt('all_brokers_down', total.from, isBroker, record)]),
   ]
 }
 
 /** The longest one. The failure of a cluster's only broker needs no second name. */
-export function totalOutageOf({ impact }: RecordFacts): Run | undefined {
+export function totalOutageOf({ impact }: RecordFacts): ImpactRun | undefined {
   return impact.runs.find((run) => run.severity === 'all_brokers_down' && run.max > 1 && lengthOf(run) >= minImpactMs)
 }
 
@@ -29,20 +29,23 @@ function lostQuorumOf(record: RecordFacts): readonly Consequence[] {
   const first = record.faults?.find(
     ({ kind, from, until = Infinity }) => kind === 'quorum_lost' && until - from >= minOutageMs,
   )
-  const isVoter = (server: NamedServer): boolean =>
+  const isVoter = (server: ServerIdentity): boolean =>
     !isBroker(server) || first?.brokers.includes(Number(server.id)) === true
-  return [dated('quorum_lost', (first ?? longest).from, isVoter, record)]
+  return [consequenceAt('quorum_lost', (first ?? longest).from, isVoter, record)]
 }
 
 /** A server that had recovered by then has no part in the consequence. */
-function dated(
+function consequenceAt(
   kind: Consequence['kind'],
   at: number | undefined,
-  canCause: (server: NamedServer) => boolean,
+  canCause: (server: ServerIdentity) => boolean,
   record: RecordFacts,
 ): Consequence {
   const failing = diagnose(record)
-    .roots.filter(({ loss, until }) => (loss ? (loss.overAt ?? Infinity) : until) + simultaneousWithinMs >= (at ?? 0))
+    .roots.filter(
+      ({ serverFailure, until }) =>
+        (serverFailure ? (serverFailure.overAt ?? Infinity) : until) + simultaneousWithinMs >= (at ?? 0),
+    )
     .flatMap(({ servers }) => servers.filter(canCause))
   return { kind, at, involves: (server) => failing.some((other) => isSameServer(server, other)) }
 }

@@ -5,19 +5,19 @@
  * (`minLoopFailures`) joins all three. After 10 minutes of uptime (`stableAfterMs`), the count would have begun anew.
  */
 import { isFailedBroker, minLoopFailures, stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
-import type { LostMember } from '../../engine/records/failovers.ts'
+import type { FailedServer } from '../../engine/records/failovers.ts'
 import type { IncidentRecord, RecordFacts } from './record.ts'
-import type { Observed } from './sample.ts'
+import type { ObservedSituation } from './sample.ts'
 
 /** The first failure of a crash loop whose broker is lost now. Its failures share one failover record. */
-export function crashLoopStart({ failovers }: Observed): number | undefined {
-  const isLooping = (member: LostMember): boolean =>
+export function crashLoopStart({ failovers }: ObservedSituation): number | undefined {
+  const isLooping = (member: FailedServer): boolean =>
     isFailedBroker(member) && member.losses >= minLoopFailures && member.overAt === undefined
   return failovers.records.find(({ members }) => members.some(isLooping))?.from
 }
 
 /** The first failure that may yet turn out to begin a crash loop. Infinity if there is none. */
-export function unstableSince({ failovers, at }: Observed): number {
+export function unstableSince({ failovers, at }: ObservedSituation): number {
   const recent = failovers.records.filter(
     ({ until = at.wall, members }) => Math.abs(at.wall - until) < stableAfterMs && members.some(isFailedBroker),
   )

@@ -4,7 +4,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, durationText, records } from '../../model/text/text.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { resolveAfterMs } from '../../engine/tracking/alert-lifecycle/alerts.ts'
-import { causeKinds, isOfCertificate, type Cause } from './cause-kinds.ts'
+import { causeKinds, isOfCertificate, type IncidentCause } from './cause-kinds.ts'
 import { causesOf, diagnose } from './causes.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { consequencesOf, totalOutageOf } from './consequences.ts'
@@ -32,15 +32,22 @@ import {
   type DataLossRecord,
   type DegradedPeriod,
   type IncidentRecord,
-  type Loss,
-  type LossCheck,
+  type ServerFailure,
+  type DataLossCheck,
   type Period,
-  type Severity,
+  type ImpactSeverity,
 } from './record.ts'
 import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
 import { tellStory, simultaneousWithinMs, unionOf, type StoryFacts } from './story.ts'
-import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
-import { eventTextOf, howLost, isOfDisk, isUnconfirmed, mayHaveBeenKilled, type Suspect } from './suspects.ts'
+import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
+import {
+  eventTextOf,
+  howItFailed,
+  isOfDisk,
+  isUnconfirmed,
+  mayHaveBeenKilled,
+  type CandidateCause,
+} from './suspects.ts'
 import { worstRun, worstText } from './worst.ts'
 
 /** `now` is the time of the last observation. Whatever an open record shows until then still lasts. */
@@ -57,13 +64,15 @@ export function describeIncident(
   })
   // A time with unreachable brokers and no confirmed failure, say 20 s to 60 s, is shown as a gap in observation. It is
   // not if clients were already affected before 20 s, and stayed so beyond its middle, 40 s.
-  const isCounted = (doubted: Period): boolean =>
-    periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
-  const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])
+  const isCounted = (unconfirmed: Period): boolean =>
+    periods.some(
+      (period) => period.from < unconfirmed.from && period.until > unconfirmed.from + lengthOf(unconfirmed) / 2,
+    )
+  const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((unconfirmed) => !isCounted(unconfirmed))])
   const worst = worstRun(impact)
   const kind = incidentKindOf(record, until ?? now)
   const servers = [
-    ...record.losses.map((loss) => lossEpisode(loss, record)),
+    ...record.losses.map((failure) => failureEpisode(failure, record)),
     ...record.degraded.map((period) => degradedEpisode(period, record)),
   ]
   const isLowerBound = gaps.length > 0 || !record.isStartSeen
@@ -123,14 +132,14 @@ export function incidentKindOf(record: IncidentRecord, now: number): Incident['k
   const { impact, dataLoss, unconfirmed, losses, degraded } = record
   // Kafka's clients connect only to brokers.
   if (record.faults?.some((fault) => isOfCertificate(fault) && fault.subject.startsWith('broker '))) return 'outage'
-  const blocksClients = ({ kind, fault }: Suspect): boolean =>
+  const blocksClients = ({ kind, fault }: CandidateCause): boolean =>
     causeKinds[kind].blocks !== undefined && (fault?.brokers.length ?? 0) > 0
   if (diagnose(record).roots.some(blocksClients)) return 'outage'
   if (isMaintenance(record, now)) return 'maintenance'
   if (hasImpact(impact.runs, minImpactMs) || record.isDisruptive || isDataAtRisk(dataLoss)) return 'outage'
   const hasSeenFault = diagnose(record).roots.some((root) => isOfDisk(root) || root.fault?.kind === 'voter_missing')
   const isOnlyUnreachable =
-    degraded.length === 0 && !hasSeenFault && losses.every((loss) => isUnconfirmed(loss, record))
+    degraded.length === 0 && !hasSeenFault && losses.every((failure) => isUnconfirmed(failure, record))
   return unconfirmed.length + losses.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
 }
 
@@ -153,26 +162,26 @@ function testEvents({ notes, test, from }: IncidentRecord): readonly Event[] {
 }
 
 /** No leader was elected for a broker that only the exporter missed. */
-const hasElection = (loss: Loss, record: IncidentRecord): boolean =>
-  loss.electedAt !== undefined && howLost(loss, record).cause !== 'unconfirmed'
+const hasElection = (failure: ServerFailure, record: IncidentRecord): boolean =>
+  failure.electedAt !== undefined && howItFailed(failure, record).cause !== 'unconfirmed'
 
 /** The brokers must stay away for a while after their election, or a topic may have recovered through their return. */
 function failedOverAt(record: IncidentRecord, now: number): number | undefined {
-  const lost = record.losses.filter(({ kind }) => kind === 'broker')
-  if (lost.length === 0 || !lost.every((loss) => hasElection(loss, record))) return undefined
-  const at = Math.max(...lost.map(({ electedAt = 0 }) => electedAt))
-  return lost.every(({ backAt = now }) => backAt > at + 2 * failoverSlackMs) ? at : undefined
+  const failedBrokers = record.losses.filter(({ kind }) => kind === 'broker')
+  if (failedBrokers.length === 0 || !failedBrokers.every((failure) => hasElection(failure, record))) return undefined
+  const at = Math.max(...failedBrokers.map(({ electedAt = 0 }) => electedAt))
+  return failedBrokers.every(({ backAt = now }) => backAt > at + 2 * failoverSlackMs) ? at : undefined
 }
 
 /** A loss counts the partitions of the whole cluster, so an election that ends several losses is told once. */
 function sharedElections(record: IncidentRecord): readonly Event[] {
   const byTime = groupBy(
-    record.losses.filter((loss) => hasElection(loss, record)),
+    record.losses.filter((failure) => hasElection(failure, record)),
     ({ electedAt = 0 }) => electedAt,
   )
-  return [...byTime].flatMap(([at, losses]) =>
-    losses.length > 1
-      ? [{ at, text: electedText(losses.reduce((a, b) => ((b.led ?? 0) > (a.led ?? 0) ? b : a))) }]
+  return [...byTime].flatMap(([at, failures]) =>
+    failures.length > 1
+      ? [{ at, text: electedText(failures.reduce((a, b) => ((b.led ?? 0) > (a.led ?? 0) ? b : a))) }]
       : [],
   )
 }
@@ -193,38 +202,40 @@ function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly E
 
 // Servers
 
-function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
-  const { kind, id, lostAt, overAt, isInTurn, isLostAgain } = loss
-  const { cause, verb } = howLost(loss, record)
+function failureEpisode(failure: ServerFailure, record: IncidentRecord): ServerEpisode {
+  const { kind, id, lostAt, overAt, isInTurn, isLostAgain } = failure
+  const { cause, verb } = howItFailed(failure, record)
   const isOwnElection =
-    hasElection(loss, record) &&
-    !record.losses.some((other) => other !== loss && other.electedAt === loss.electedAt && hasElection(other, record))
+    hasElection(failure, record) &&
+    !record.losses.some(
+      (other) => other !== failure && other.electedAt === failure.electedAt && hasElection(other, record),
+    )
   // The gaps of at least 5 s after which the server was still down: it may have started and failed again in them. A
   // server that is seen back within 2 s of a gap was not still down, because the first probes take that long.
   const gaps = record.gaps.filter(
     (gap) =>
       lengthOf(gap) >= minOutageMs &&
       gap.from >= lostAt &&
-      gap.until + simultaneousWithinMs < (loss.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
+      gap.until + simultaneousWithinMs < (failure.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
   )
   const events = [
     ...memberEvents({
-      ...loss,
-      electedAt: isOwnElection ? loss.electedAt : undefined,
+      ...failure,
+      electedAt: isOwnElection ? failure.electedAt : undefined,
       overAt: isLostAgain === true ? undefined : overAt,
     }),
     ...gaps.map(
-      ({ until }) => [until, `${serverName(loss)} was found down (it may have run in the meantime)`] as const,
+      ({ until }) => [until, `${serverName(failure)} was found down (it may have run in the meantime)`] as const,
     ),
   ]
   return {
     kind,
     id,
-    name: serverName(loss),
+    name: serverName(failure),
     from: lostAt,
     until: overAt,
     cause,
-    causeText: `${verb}${isInTurn === true ? ' during its turn' : ''}${exitClauseOf(loss)}`,
+    causeText: `${verb}${isInTurn === true ? ' during its turn' : ''}${exitClauseOf(failure)}`,
     phases: events
       .flatMap(([at, text]) => (at === undefined ? [] : [{ at, text: capitalize(text) }]))
       .sort((a, b) => a.at - b.at),
@@ -269,30 +280,30 @@ function causesAndTitle(
   }
   const [first] = causes
   if (first === undefined || !hasOnlyRestarts(record, now) || !showsIntent(record.losses)) return { causes }
-  const losses = diagnose(record).roots.flatMap(({ loss }) => loss ?? [])
+  const failures = diagnose(record).roots.flatMap(({ serverFailure }) => serverFailure ?? [])
   const planned = (what: string, done: string): Pick<StoryFacts, 'causes' | 'plannedTitle'> => {
     const servers = distinct(causes.flatMap((cause) => cause.servers))
-    const cause: Cause = { ...first, servers, text: `${serversWere(losses)} ${done}` }
-    return { causes: [cause], plannedTitle: `${what} of ${serversByKindText(losses)}` }
+    const cause: IncidentCause = { ...first, servers, text: `${serversWere(failures)} ${done}` }
+    return { causes: [cause], plannedTitle: `${what} of ${serversByKindText(failures)}` }
   }
-  if (kind === 'maintenance' && losses.every(({ isRemoved }) => isRemoved === true))
+  if (kind === 'maintenance' && failures.every(({ isRemoved }) => isRemoved === true))
     return planned('Removal', 'stopped')
-  if (losses.some(({ isRemoved }) => isRemoved === true)) return { causes }
-  if (distinct(losses).length > 1 && isOneAtATime(losses))
+  if (failures.some(({ isRemoved }) => isRemoved === true)) return { causes }
+  if (distinct(failures).length > 1 && isOneAtATime(failures))
     return planned('Rolling restart', 'restarted one after another')
   // Each step may have stopped several servers, such as those of one node or rack.
   if (record.aliases.length > 0)
     return kind === 'maintenance' ? planned('Rolling restart', 'restarted in several steps') : { causes }
-  return kind === 'maintenance' && losses.every(({ backAt }) => backAt !== undefined)
+  return kind === 'maintenance' && failures.every(({ backAt }) => backAt !== undefined)
     ? planned('Restart', 'restarted')
     : { causes }
 }
 
-function isOneAtATime(losses: readonly Loss[]): boolean {
-  return losses.slice(1).every(({ lostAt }, i) => (losses[i]?.backAt ?? Infinity) <= lostAt)
+function isOneAtATime(failures: readonly ServerFailure[]): boolean {
+  return failures.slice(1).every(({ lostAt }, i) => (failures[i]?.backAt ?? Infinity) <= lostAt)
 }
 
-const titles: Readonly<Record<Severity, string>> = {
+const titles: Readonly<Record<ImpactSeverity, string>> = {
   all_brokers_down: 'All brokers were down',
   unreadable: 'Partitions were offline',
   unwritable: 'Partitions took no writes',
@@ -312,7 +323,7 @@ function symptomOf({ dataLoss, impact }: IncidentRecord): string {
 
 // Data loss
 
-const checkTexts: Readonly<Record<LossCheck, string>> = {
+const checkTexts: Readonly<Record<DataLossCheck, string>> = {
   passed:
     'Every leader still has the records up to the last high watermark that the exporter read before each leader change. Records committed after that poll were not checked.',
   pending: 'The leaders have not all been checked for the records that were committed before the incident.',
@@ -323,10 +334,10 @@ const checkTexts: Readonly<Record<LossCheck, string>> = {
   unclean_election: 'A replica that was not in sync became leader, so acknowledged records may be lost.',
 }
 
-function dataLossOf({ check, records: lost, topics, canaryRecords }: DataLossRecord): IncidentDataLoss {
-  if (lost > 0) {
+function dataLossOf({ check, records: failedBrokers, topics, canaryRecords }: DataLossRecord): IncidentDataLoss {
+  if (failedBrokers > 0) {
     const basis = 'Kafka no longer has records below a high watermark that a leader had reported.'
-    return { state: 'lost', basis, records: lost, topics }
+    return { state: 'lost', basis, records: failedBrokers, topics }
   }
   if (canaryRecords > 0) {
     const basis = `The canary lost ${records(canaryRecords)} that Kafka had acknowledged. Other topics may have lost records too.`
@@ -374,23 +385,27 @@ function notesOf(record: IncidentRecord): readonly string[] {
     ],
     [
       losses.length > 0 &&
-        losses.every(isDoubted) &&
+        losses.every(isOnlySeenByExporter) &&
         record.impact.runs.some(({ severity }) => severity === 'quorum_lost'),
       'The quorum may only have seemed lost, because the exporter could not reach its servers.',
     ],
     [
       losses.some(
-        (loss) =>
-          loss.kind !== 'broker' && loss.hasEnded && !isPlanned(loss) && loss.cause === 'unknown' && !isDoubted(loss),
+        (failure) =>
+          failure.kind !== 'broker' &&
+          failure.hasEnded &&
+          !isPlanned(failure) &&
+          failure.cause === 'unknown' &&
+          !isOnlySeenByExporter(failure),
       ),
       'A ZooKeeper server or controller does not show whether it stopped cleanly or crashed.',
     ],
     [
-      losses.some((loss) => loss.kind === 'broker' && loss.isOnlyBroker !== true && isPlanned(loss)),
+      losses.some((failure) => failure.kind === 'broker' && failure.isOnlyBroker !== true && isPlanned(failure)),
       'A broker still responds while it hands over its partitions. Writes that failed briefly during these leader changes are not counted.',
     ],
     [
-      losses.some((loss) => mayHaveBeenKilled(loss, record)),
+      losses.some((failure) => mayHaveBeenKilled(failure, record)),
       'A broker that is killed while its disk hangs keeps its port open, so the exporter cannot distinguish that from a hang.',
     ],
     [

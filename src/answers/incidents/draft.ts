@@ -7,16 +7,16 @@ import type { Event } from '../../model/records/incident.ts'
 import { serverListText, type ServerName } from '../../model/records/turns.ts'
 import { isOwnHostAlone } from '../../engine/questions/servers/hosts.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
-import { lossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
+import { dataLossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { certainImpactOf } from './certain-impact.ts'
-import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, type Confirmation, type Doubt } from './confirmation.ts'
+import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
+import { confirmationOf, type ImpactConfirmation, type UnconfirmedFailure } from './confirmation.ts'
 import { crashLoopStart } from './crash-loop.ts'
-import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
-import { nextDegraded, nextFaults, nextLosses } from './episodes.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
+import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
-import { OverlappingDoubt } from './overlapping-doubt.ts'
+import { OverlappingUnconfirmedFailure } from './overlapping-doubt.ts'
 import {
   isConfirmed,
   keepEnds,
@@ -28,11 +28,11 @@ import {
   sumOfDataLoss,
   worseCheck,
   type IncidentRecord,
-  type LossCheck,
+  type DataLossCheck,
   type Period,
-  type Run,
+  type ImpactRun,
 } from './record.ts'
-import { affectsClients, type Observed, type Sample } from './sample.ts'
+import { affectsClients, type ObservedSituation, type ImpactSample } from './sample.ts'
 import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { isUncheckedReplacement } from '../../engine/tracking/transitions.ts'
 
@@ -42,7 +42,7 @@ export interface DraftFacts extends Omit<
   'aliases' | 'impact' | 'lanes' | 'isDisruptive' | 'seenUntil'
 > {
   /** The state of the check for lost records now. `dataLoss.check` holds the obstacles that are final. */
-  readonly lossCheck: LossCheck
+  readonly lossCheck: DataLossCheck
   /** A condition outlasted its waiting time, and maintenance did not excuse it. */
   readonly wasOverdue: boolean
   /** When a server was last lost, or the impact on clients last began or ended. */
@@ -58,20 +58,21 @@ export interface DraftFacts extends Omit<
 export interface SavedDraft {
   readonly facts: DraftFacts
   readonly impact: SavedImpact
-  readonly doubt?: (Doubt & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
+  readonly doubt?:
+    (UnconfirmedFailure & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
 }
 
 /** A period whose impact was taken back, and the runs of other faults that still count in it. */
 interface Refuted {
   readonly period: Period
-  readonly remainingRuns: readonly Run[]
+  readonly remainingRuns: readonly ImpactRun[]
 }
 
 /**
  * Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. The
  * value is a choice: less would list those, and more would hide real under-replication.
  */
-const minSignMs = 30_000
+const minSymptomMs = 30_000
 
 const lateIsrNote =
   'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
@@ -83,11 +84,11 @@ const overlapNote =
   'While the exporter could not reach a working broker, only the effects of other faults were counted.'
 
 /** Whether clients were affected for at least `minMs` at a stretch. */
-export function hasImpact(runs: readonly Run[], minMs: number): boolean {
+export function hasImpact(runs: readonly ImpactRun[], minMs: number): boolean {
   return runs.some((run) => ofClients.has(run.severity) && lengthOf(run) >= minMs)
 }
 
-function isRejectingWrites({ conditions, at }: Observed): boolean {
+function isRejectingWrites({ conditions, at }: ObservedSituation): boolean {
   return conditions.some(
     ({ condition, holds, since = at.mono }) =>
       condition === 'under_min_isr' && holds === true && at.mono - since > minImpactMs,
@@ -95,31 +96,33 @@ function isRejectingWrites({ conditions, at }: Observed): boolean {
 }
 
 /** Whether a leader stalls or rejects writes. No orderly leader change looks like either. */
-function failsAtLeader({ conditions, judgement }: Observed): boolean {
+function failsAtLeader({ conditions, judgement }: ObservedSituation): boolean {
   const isRejecting = conditions.some(({ condition, holds }) => condition === 'under_min_isr' && holds === true)
   return isRejecting || (judgement.stalls?.rows.length ?? 0) > 0
 }
 
-export class Draft {
+export class IncidentDraft {
   #facts: DraftFacts
   #impact: ClientImpact
-  #doubt: SavedDraft['doubt']
-  #overlap: OverlappingDoubt | undefined
-  #confirmation: Confirmation | undefined
-  #last: Sample | undefined
+  #unconfirmed: SavedDraft['doubt']
+  #overlap: OverlappingUnconfirmedFailure | undefined
+  #confirmation: ImpactConfirmation | undefined
+  #last: ImpactSample | undefined
   #hasChangedSinceGap = false
 
   constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>) {
     this.#facts = facts
     this.#impact = new ClientImpact(impact)
-    this.#doubt = doubt
+    this.#unconfirmed = doubt
   }
 
-  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes'>): Draft {
+  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes'>): IncidentDraft {
     const lists = { losses: [], degraded: [], advice: [], alerts: [], unconfirmed: [] }
     const dataLoss = { ...noDataLossRecord, check: start.isStartSeen ? 'passed' : 'start_not_seen' } as const
     const flags = { wasOverdue: false, isListed: false }
-    return new Draft({ facts: { ...start, ...lists, ...flags, dataLoss, lossCheck: 'pending', changedAt: start.from } })
+    return new IncidentDraft({
+      facts: { ...start, ...lists, ...flags, dataLoss, lossCheck: 'pending', changedAt: start.from },
+    })
   }
 
   get facts(): DraftFacts {
@@ -127,22 +130,22 @@ export class Draft {
   }
 
   /** The start of the impact that is probably not real. */
-  get doubtedSince(): number | undefined {
-    return this.#doubt?.isProbable === false ? this.#doubt.from : undefined
+  get unconfirmedSince(): number | undefined {
+    return this.#unconfirmed?.isProbable === false ? this.#unconfirmed.from : undefined
   }
 
   /** Whether the newest loss of brokers is real. undefined if there was none. */
-  get confirmation(): Confirmation | undefined {
-    if (this.#doubt === undefined) return this.#confirmation
-    return this.#doubt.isProbable ? 'probable' : 'improbable'
+  get confirmation(): ImpactConfirmation | undefined {
+    if (this.#unconfirmed === undefined) return this.#confirmation
+    return this.#unconfirmed.isProbable ? 'probable' : 'improbable'
   }
 
   /** The topics that take no writes however the current doubt ends. */
-  get undoubtedTopics(): Sample['unwritable'] | undefined {
+  get confirmedTopics(): ImpactSample['unwritable'] | undefined {
     return this.#overlap?.certainTopics
   }
 
-  get latestRuns(): readonly Run[] {
+  get latestRuns(): readonly ImpactRun[] {
     return this.#impact.latestRuns
   }
 
@@ -186,28 +189,30 @@ export class Draft {
   }
 
   /** Whether this state shows a server's loss, or an impact on clients, that the previous one did not. */
-  hasNewFault(sample: Sample, state: Observed): boolean {
+  hasNewFault(sample: ImpactSample, state: ObservedSituation): boolean {
     const isNewImpact = affectsClients(sample) && this.#last !== undefined && !affectsClients(this.#last)
-    const down = new Set(this.#facts.losses.filter(isStillLost).map(serverKey))
+    const down = new Set(this.#facts.losses.filter(isStillDown).map(serverKey))
     return (
       isNewImpact ||
-      nextLosses(this.#facts.losses, state).some((loss) => isStillLost(loss) && !down.has(serverKey(loss)))
+      nextServerFailures(this.#facts.losses, state).some(
+        (failure) => isStillDown(failure) && !down.has(serverKey(failure)),
+      )
     )
   }
 
   /** Returns the period whose impact was taken back, if this sample refutes one. */
-  observe(sample: Sample, state: Observed, before: Observed): Refuted | undefined {
+  observe(sample: ImpactSample, state: ObservedSituation, before: ObservedSituation): Refuted | undefined {
     const { from, gaps, unconfirmed, faults, losses: known } = this.#facts
-    const losses = nextLosses(known, state)
-    const added = losses.filter(
-      (loss) => !known.some((k) => k.lostAt === loss.lostAt && serverKey(k) === serverKey(loss)),
+    const failures = nextServerFailures(known, state)
+    const added = failures.filter(
+      (failure) => !known.some((k) => k.lostAt === failure.lostAt && serverKey(k) === serverKey(failure)),
     )
     const brokers = added.filter(({ kind }) => kind === 'broker')
-    const lostAt = brokers.length > 0 ? Math.min(...brokers.map((loss) => loss.lostAt)) : undefined
+    const lostAt = brokers.length > 0 ? Math.min(...brokers.map((failure) => failure.lostAt)) : undefined
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
     const isChanged = added.length > 0 || (sample.isKnown && affectsClients(sample) !== wasAffected)
     this.change({
-      losses,
+      losses: failures,
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
       crashLoopFrom: this.#facts.crashLoopFrom ?? crashLoopStart(state),
@@ -221,34 +226,34 @@ export class Draft {
       this.change({ wasUnderMinIsr: true, underMinIsrAt: sample.at - minImpactMs })
     if (isOwnHostAlone(state)) this.addNote(ownHostNote)
     this.#followDemotions(state, before)
-    if (lostAt !== undefined) this.#beginDoubt(lostAt, before)
+    if (lostAt !== undefined) this.#beginUnconfirmed(lostAt, before)
     if (sample.isKnown) {
       const lastGap = gaps.at(-1)
       this.#followChanges(state, lastGap)
       const earliest = unconfirmed.at(-1)?.until ?? from
       const { unwritable, groups, lateIsr } = state.ledger
       const closed = { unwritable: unwritable.closed, groups: groups?.closed }
-      const dating = { from: earliest, lastGap, hasClusterChanged: this.#hasChangedSinceGap, lostAt, closed }
-      this.#impact.observe(sample, dating)
-      this.#followCertainImpact(sample, state, dating)
+      const timing = { from: earliest, lastGap, hasClusterChanged: this.#hasChangedSinceGap, lostAt, closed }
+      this.#impact.observe(sample, timing)
+      this.#followCertainImpact(sample, state, timing)
       if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
       this.#last = sample
     }
     this.observeAftermath(state, before)
-    const refuted = this.#followOverlap(sample) ?? this.#followDoubt(sample)
+    const refuted = this.#followOverlap(sample) ?? this.#followUnconfirmed(sample)
     if (!this.#facts.isListed && this.#isWorthListing(state, before)) this.change({ isListed: true })
     return refuted
   }
 
   /** Adds what may come to light only after the recovery, above all lost records. */
-  observeAftermath(state: Observed, before: Observed): void {
+  observeAftermath(state: ObservedSituation, before: ObservedSituation): void {
     const { until, lossCheck, dataLoss } = this.#facts
     for (const impact of [this.#impact, this.#overlap?.impactIfRefuted]) {
       for (const event of quorumEventsBetween(before, state, impact?.lostQuorums))
         impact?.addQuorumEvent(event, state.at.wall)
       impact?.addEvents(dataLossEvents(before, state))
     }
-    if (until === undefined || lossCheck === 'pending') this.change({ lossCheck: lossCheckOf(state) })
+    if (until === undefined || lossCheck === 'pending') this.change({ lossCheck: dataLossCheckOf(state) })
     if (isUncheckedReplacement(before, state)) {
       this.change({ dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, 'pending') } })
       this.addNote(replacedNote)
@@ -265,8 +270,8 @@ export class Draft {
     const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
     const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt, wasUnderMinIsr } =
       this.#facts
-    const doubt = this.#doubt?.isProbable === false ? this.#doubt : undefined
-    const impact = (doubt ? new ClientImpact(doubt.impactBefore) : this.#impact).record()
+    const unconfirmedFailure = this.#unconfirmed?.isProbable === false ? this.#unconfirmed : undefined
+    const impact = (unconfirmedFailure ? new ClientImpact(unconfirmedFailure.impactBefore) : this.#impact).record()
     const isAccepted = losses.length > 0 && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
     return {
       id,
@@ -287,7 +292,9 @@ export class Draft {
       advice,
       alerts,
       gaps,
-      unconfirmed: doubt ? [...unconfirmed, { from: Math.max(from, doubt.from), until: until ?? now }] : unconfirmed,
+      unconfirmed: unconfirmedFailure
+        ? [...unconfirmed, { from: Math.max(from, unconfirmedFailure.from), until: until ?? now }]
+        : unconfirmed,
       isStartSeen,
       isDisruptive: hasImpact(impact.runs, wasUnderMinIsr === true ? minImpactMs : minOutageMs) && !isAccepted,
       notes,
@@ -295,14 +302,14 @@ export class Draft {
   }
 
   save(): SavedDraft {
-    return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#doubt }
+    return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#unconfirmed }
   }
 
   /**
    * Notes whether a leader, an ISR or a server has changed since the last gap began. Such changes end outages, so the
    * outage after the gap may then be a new one: see `startOf` in client-impact.ts.
    */
-  #followChanges({ judgement: { partitions } }: Observed, gap: Period | undefined): void {
+  #followChanges({ judgement: { partitions } }: ObservedSituation, gap: Period | undefined): void {
     const { losses, fingerprint: before } = this.#facts
     const fingerprint = partitions === undefined ? before : fingerprintOf(partitions, losses)
     this.change({ fingerprint })
@@ -312,8 +319,8 @@ export class Draft {
   }
 
   #followDemotions(
-    { at, judgement: { replication } }: Observed,
-    { judgement: { replication: previous } }: Observed,
+    { at, judgement: { replication } }: ObservedSituation,
+    { judgement: { replication: previous } }: ObservedSituation,
   ): void {
     if (replication === undefined || replication === previous) return
     const isDemoted = [...replication.perBroker].some(([id, { leaders, inSync = Infinity }]) => {
@@ -324,28 +331,28 @@ export class Draft {
   }
 
   /** Saves the impact so far, to return to it if the lost brokers prove to have been working: see confirmation.ts. */
-  #beginDoubt(from: number, before: Observed): void {
-    if (this.#doubt !== undefined || this.#overlap !== undefined) return
-    const doubt = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
+  #beginUnconfirmed(from: number, before: ObservedSituation): void {
+    if (this.#unconfirmed !== undefined || this.#overlap !== undefined) return
+    const unconfirmed = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
     const impactBefore = this.#impact.save()
     if (this.#last !== undefined && affectsClients(this.#last))
-      this.#overlap = new OverlappingDoubt(doubt, impactBefore, this.#last.groups)
-    else this.#doubt = { ...doubt, isProbable: true, impactBefore }
+      this.#overlap = new OverlappingUnconfirmedFailure(unconfirmed, impactBefore, this.#last.groups)
+    else this.#unconfirmed = { ...unconfirmed, isProbable: true, impactBefore }
   }
 
   /** Another fault can also begin during a doubt. Its impact neither confirms the doubt, nor is taken back with it. */
-  #followCertainImpact(sample: Sample, state: Observed, dating: Dating): void {
-    const doubt = this.#overlap?.doubt ?? this.#doubt
-    if (doubt === undefined) return
-    const certain = certainImpactOf(doubt, this.#facts.losses, sample, state)
-    if (this.#doubt !== undefined && certain.unwritable.count > 0) {
-      this.#overlap = new OverlappingDoubt(doubt, this.#doubt.impactBefore)
-      this.#doubt = undefined
+  #followCertainImpact(sample: ImpactSample, state: ObservedSituation, timing: ImpactTiming): void {
+    const unconfirmed = this.#overlap?.doubt ?? this.#unconfirmed
+    if (unconfirmed === undefined) return
+    const certain = certainImpactOf(unconfirmed, this.#facts.losses, sample, state)
+    if (this.#unconfirmed !== undefined && certain.unwritable.count > 0) {
+      this.#overlap = new OverlappingUnconfirmedFailure(unconfirmed, this.#unconfirmed.impactBefore)
+      this.#unconfirmed = undefined
     }
-    this.#overlap?.observe(sample, certain, dating)
+    this.#overlap?.observe(sample, certain, timing)
   }
 
-  #followOverlap(sample: Sample): Refuted | undefined {
+  #followOverlap(sample: ImpactSample): Refuted | undefined {
     const overlap = this.#overlap
     if (overlap === undefined) return undefined
     this.#confirmation = overlap.judge(this.#facts.losses)
@@ -358,15 +365,18 @@ export class Draft {
     }
   }
 
-  #followDoubt(sample: Sample): Refuted | undefined {
-    const doubt = this.#doubt
-    if (doubt === undefined) return undefined
-    const confirmation = confirmationOf(doubt, this.#facts.losses)
+  #followUnconfirmed(sample: ImpactSample): Refuted | undefined {
+    const unconfirmed = this.#unconfirmed
+    if (unconfirmed === undefined) return undefined
+    const confirmation = confirmationOf(unconfirmed, this.#facts.losses)
     this.#confirmation = confirmation
     const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
-    this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }
+    this.#unconfirmed = isOver ? undefined : { ...unconfirmed, isProbable: confirmation === 'probable' }
     if (confirmation !== 'refuted') return undefined
-    return { period: this.#takeBack(doubt.from, sample.at, new ClientImpact(doubt.impactBefore)), remainingRuns: [] }
+    return {
+      period: this.#takeBack(unconfirmed.from, sample.at, new ClientImpact(unconfirmed.impactBefore)),
+      remainingRuns: [],
+    }
   }
 
   #takeBack(since: number, until: number, remaining: ClientImpact): Period {
@@ -382,27 +392,28 @@ export class Draft {
    * for 3 s are not listed, because an impact must last 5 s. With a confirmed broker failure, or a leader that stalls
    * or rejects writes, 1 s is enough. Under-replication alone must last 30 s.
    */
-  #isWorthListing(state: Observed, before: Observed): boolean {
+  #isWorthListing(state: ObservedSituation, before: ObservedSituation): boolean {
     const now = state.at.wall
     const { from, losses, degraded, gaps } = this.#facts
     // Wait for the cause, so that the next stop of a rolling restart is never listed as an incident of its own.
-    const isLost = losses.some(
-      (loss) =>
-        isConfirmed(loss) &&
-        (loss.cause !== 'unknown' || loss.overAt !== undefined || now - loss.lostAt >= minOutageMs),
+    const isDown = losses.some(
+      (failure) =>
+        isConfirmed(failure) &&
+        (failure.cause !== 'unknown' || failure.overAt !== undefined || now - failure.lostAt >= minOutageMs),
     )
     const observedMs = now - from - gaps.reduce((sum, gap) => sum + lengthOf(gap), 0)
     const isLasting =
-      this.#last?.hasSign !== false &&
-      (observedMs >= minSignMs || losses.some((loss) => isStillLost(loss) && now - loss.lostAt >= minSignMs))
+      this.#last?.hasSymptom !== false &&
+      (observedMs >= minSymptomMs ||
+        losses.some((failure) => isStillDown(failure) && now - failure.lostAt >= minSymptomMs))
     const { runs } = this.#impact
     const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
     // The metrics count even a brief fault, so the list must show it too. `before` is needed because the sample that
     // takes the impact over 1 s may be the one in which the fault is gone.
     const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
     const minMs = isFault ? minImpactMs : minOutageMs
-    const isSerious = this.doubtedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
-    return isLost || isLasting || isSerious || degraded.length > 0
+    const isSerious = this.unconfirmedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
+    return isDown || isLasting || isSerious || degraded.length > 0
   }
 }
 

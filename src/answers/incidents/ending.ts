@@ -9,11 +9,19 @@ import type { Ending } from '../../model/records/incident.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { diagnose } from './causes.ts'
 import { serversByKindText, serversWere } from './loss-text.ts'
-import { briefMs, isConfirmed, isPlanned, lengthOf, type Loss, type Period, type RecordFacts } from './record.ts'
+import {
+  briefMs,
+  isConfirmed,
+  isPlanned,
+  lengthOf,
+  type ServerFailure,
+  type Period,
+  type RecordFacts,
+} from './record.ts'
 import { maxFailoverMs, ongoing, simultaneousWithinMs } from './story.ts'
-import { howLost, shareServer, traitsOf, type Suspect } from './suspects.ts'
+import { howItFailed, shareServer, traitsOf, type CandidateCause } from './suspects.ts'
 
-type Change = Omit<Ending, 'at'>
+type EndingChange = Omit<Ending, 'at'>
 
 /** `isRestart`: planned work ends when its last server has recovered, so the pauses of clients are ignored. */
 export function endingOf(record: RecordFacts, now: number, isRestart: boolean): Ending {
@@ -26,8 +34,8 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
     periods.findLast((each) => lengthOf(each) >= minOutageMs) ??
     periods.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0]
   const at = period?.until ?? until ?? now
-  const unseen = unseenEnding(record, period, at, now)
-  if (unseen !== undefined) return unseen
+  const unobserved = unobservedEnding(record, period, at, now)
+  if (unobserved !== undefined) return unobserved
   if (at >= (until ?? Infinity) && losses.some(({ overAt }) => overAt === undefined))
     return { kind: 'unknown', at: undefined, text: 'it continues in the next incident' }
   const change = period === undefined ? recoveryOf(record) : reliefOf(record, period)
@@ -35,7 +43,12 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
 }
 
 /** If the impact stops where the exporter lost sight of the cluster, it may have gone on, so no change is named. */
-function unseenEnding(record: RecordFacts, period: Period | undefined, at: number, now: number): Ending | undefined {
+function unobservedEnding(
+  record: RecordFacts,
+  period: Period | undefined,
+  at: number,
+  now: number,
+): Ending | undefined {
   const isOpen = record.until === undefined
   const ending = (mayLast: boolean, text: string): Ending => ({
     kind: mayLast ? 'ongoing' : 'unknown',
@@ -47,20 +60,22 @@ function unseenEnding(record: RecordFacts, period: Period | undefined, at: numbe
   )
   if (gap !== undefined) return ending(isOpen && gap.until >= now, 'the exporter could not observe the cluster')
   // The partitions of a broker that turns out to run are unknown from then on.
-  const endsInDoubt = record.unconfirmed.some(
+  const endsUnconfirmed = record.unconfirmed.some(
     ({ from, until }) => from > (period?.from ?? Infinity) && Math.abs(until - at) < simultaneousWithinMs,
   )
-  return endsInDoubt ? ending(isOpen, 'the exporter could not reach all brokers') : undefined
+  return endsUnconfirmed ? ending(isOpen, 'the exporter could not reach all brokers') : undefined
 }
 
 /** Without an impact, an incident ends with the last of its faults. */
-function recoveryOf(record: RecordFacts): Change | undefined {
+function recoveryOf(record: RecordFacts): EndingChange | undefined {
   const { losses } = record
   const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
   if (last === undefined || losses.every(({ overAt = Infinity }) => overAt < last.until))
     return last?.until === Infinity ? undefined : last && clearingOf(last, record)
   // An unconfirmed loss is also over once the server proves to run, although it may still be out of reach.
-  const real = losses.filter((loss) => loss.isRemoved === true || howLost(loss, record).cause !== 'unconfirmed')
+  const real = losses.filter(
+    (failure) => failure.isRemoved === true || howItFailed(failure, record).cause !== 'unconfirmed',
+  )
   if (real.length === 0) return { kind: 'unknown', text: `nothing confirmed that ${serversWere(losses)} down` }
   const back = real.filter(({ isRemoved }) => isRemoved !== true)
   if (back.length === 0)
@@ -70,16 +85,16 @@ function recoveryOf(record: RecordFacts): Change | undefined {
 }
 
 /** Brokers that were degraded alike and at the same time recover in any order, so the last one is not singled out. */
-function clearingOf(suspect: Suspect, record: RecordFacts): Change {
-  const isAlike = ({ kind, from, until }: Suspect): boolean =>
-    suspect.degraded !== undefined &&
-    kind === suspect.kind &&
-    from < suspect.until &&
-    until > suspect.from &&
-    until <= suspect.until + briefMs
-  const alike = diagnose(record).roots.filter((root) => isAlike(root) && !endsInLoss(root, record))
-  const text = traitsOf(suspect).ended(serversByKindText([suspect, ...alike].flatMap(({ servers }) => servers)))
-  return { kind: suspect.kind === 'quorum_lost' ? 'quorum_back' : 'fault_cleared', text }
+function clearingOf(candidate: CandidateCause, record: RecordFacts): EndingChange {
+  const isAlike = ({ kind, from, until }: CandidateCause): boolean =>
+    candidate.degraded !== undefined &&
+    kind === candidate.kind &&
+    from < candidate.until &&
+    until > candidate.from &&
+    until <= candidate.until + briefMs
+  const alike = diagnose(record).roots.filter((root) => isAlike(root) && !endsInFailure(root, record))
+  const text = traitsOf(candidate).ended(serversByKindText([candidate, ...alike].flatMap(({ servers }) => servers)))
+  return { kind: candidate.kind === 'quorum_lost' ? 'quorum_back' : 'fault_cleared', text }
 }
 
 // The end of an impact
@@ -95,7 +110,7 @@ function isAtEnd({ from, until }: Period, at: number | undefined, beforeMs: numb
   return at !== undefined && at > from && at >= until - beforeMs && at <= until + seenLateMs
 }
 
-type Rule = (record: RecordFacts, period: Period) => Change | undefined
+type Rule = (record: RecordFacts, period: Period) => EndingChange | undefined
 
 /** Several changes often coincide. The first in this order is named, because it brings the later ones about. */
 const rules: readonly Rule[] = [
@@ -109,16 +124,16 @@ const rules: readonly Rule[] = [
   (record, period) => serverChange(record, period, Infinity),
 ]
 
-function reliefOf(record: RecordFacts, period: Period): Change | undefined {
+function reliefOf(record: RecordFacts, period: Period): EndingChange | undefined {
   return rules.map((rule) => rule(record, period)).find((change) => change !== undefined)
 }
 
-function uncleanElection({ uncleanAt }: RecordFacts, period: Period): Change | undefined {
+function uncleanElection({ uncleanAt }: RecordFacts, period: Period): EndingChange | undefined {
   if (!isAtEnd(period, uncleanAt, briefMs)) return undefined
   return { kind: 'unclean_election', text: 'an unclean election made an out-of-sync replica the leader' }
 }
 
-function settingRestored(record: RecordFacts, period: Period): Change | undefined {
+function settingRestored(record: RecordFacts, period: Period): EndingChange | undefined {
   const setting = diagnose(record).roots.find(
     (root) => traitsOf(root).about === 'setting' && isAtEnd(period, root.until, briefMs),
   )
@@ -126,8 +141,8 @@ function settingRestored(record: RecordFacts, period: Period): Change | undefine
 }
 
 /** The failover that had to wait for the quorum takes its usual time afterwards. */
-function quorumRestored(record: RecordFacts, period: Period): Change | undefined {
-  const quorum = diagnose(record).suspects.findLast(
+function quorumRestored(record: RecordFacts, period: Period): EndingChange | undefined {
+  const quorum = diagnose(record).candidates.findLast(
     (each) =>
       each.kind === 'quorum_lost' && lengthOf(each) >= minOutageMs && isAtEnd(period, each.until, maxFailoverMs),
   )
@@ -136,28 +151,28 @@ function quorumRestored(record: RecordFacts, period: Period): Change | undefined
   return { kind: 'quorum_back', text: `${back === undefined ? '' : `${back.text} and `}the quorum was restored` }
 }
 
-type DatedChange = Change & { readonly at: number }
+type TimedChange = EndingChange & { readonly at: number }
 
 /** The return of servers or the failover from them, whichever is closer to the end. */
-function serverChange(record: RecordFacts, period: Period, beforeMs: number): Change | undefined {
+function serverChange(record: RecordFacts, period: Period, beforeMs: number): EndingChange | undefined {
   // A change can be seen after its effect, but that is less likely, so such a distance counts three times (a choice).
   // If the impact ends at 20 s, a failover at 18 s (distance 2) wins over a return at 21 s (distance 3).
-  const distanceOf = ({ at }: DatedChange): number => (at <= period.until ? period.until - at : 3 * (at - period.until))
+  const distanceOf = ({ at }: TimedChange): number => (at <= period.until ? period.until - at : 3 * (at - period.until))
   return [failoverOf(record, period), returnOf(record, period)]
     .flatMap((change) => (isAtEnd(period, change?.at, beforeMs) ? (change ?? []) : []))
     .sort((a, b) => distanceOf(a) - distanceOf(b))[0]
 }
 
 /** A server that only the exporter missed has neither failed over nor returned. */
-function realLosses(record: RecordFacts, { until }: Period): readonly Loss[] {
+function realFailures(record: RecordFacts, { until }: Period): readonly ServerFailure[] {
   return diagnose(record)
-    .suspects.flatMap(({ kind, loss }) => (kind === 'unconfirmed' ? [] : (loss ?? [])))
-    .filter((loss) => isConfirmed(loss) && loss.lostAt < until + seenLateMs)
+    .candidates.flatMap(({ kind, serverFailure }) => (kind === 'unconfirmed' ? [] : (serverFailure ?? [])))
+    .filter((failure) => isConfirmed(failure) && failure.lostAt < until + seenLateMs)
 }
 
 /** The servers that came back during the impact. One that was in sync over 10 s before its end did not end it. */
-function returnOf(record: RecordFacts, period: Period): DatedChange | undefined {
-  const all = realLosses(record, period).filter(
+function returnOf(record: RecordFacts, period: Period): TimedChange | undefined {
+  const all = realFailures(record, period).filter(
     ({ lostAt, backAt, overAt = Infinity }) =>
       lostAt < period.until && isAtEnd(period, backAt, Infinity) && period.until - overAt <= briefMs,
   )
@@ -173,9 +188,9 @@ function returnOf(record: RecordFacts, period: Period): DatedChange | undefined 
 }
 
 /** The brokers that Kafka dropped at the end of the impact, and that were still down then. */
-function failoverOf(record: RecordFacts, period: Period): DatedChange | undefined {
-  const losses = realLosses(record, period)
-  const dropped = losses.filter(
+function failoverOf(record: RecordFacts, period: Period): TimedChange | undefined {
+  const failures = realFailures(record, period)
+  const dropped = failures.filter(
     ({ givenUpAt, backAt = Infinity }) =>
       isAtEnd(period, givenUpAt, briefMs) && backAt >= period.until - simultaneousWithinMs,
   )
@@ -183,8 +198,8 @@ function failoverOf(record: RecordFacts, period: Period): DatedChange | undefine
   const at = Math.max(...dropped.map(({ givenUpAt = 0 }) => givenUpAt))
   // A disk hangs at 0 s, and its broker is killed at 90 s. No server was lost in the first 10 s of the impact, so the
   // ending is the exit: Kafka did not fail over by itself.
-  const beganWithLoss = losses.some(({ lostAt }) => lostAt - period.from < briefMs)
-  if (beganWithLoss || !dropped.every(({ hasEnded }) => hasEnded))
+  const beganWithFailure = failures.some(({ lostAt }) => lostAt - period.from < briefMs)
+  if (beganWithFailure || !dropped.every(({ hasEnded }) => hasEnded))
     return {
       kind: 'failover',
       at,
@@ -195,7 +210,7 @@ function failoverOf(record: RecordFacts, period: Period): DatedChange | undefine
 }
 
 /** A record has only the times of demotions, so this names no broker. */
-function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): Change | undefined {
+function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): EndingChange | undefined {
   const isDemoted = demotions.some((at) => at > period.from + simultaneousWithinMs && isAtEnd(period, at, minOutageMs))
   return isDemoted ? { kind: 'failover', text: 'Kafka moved leaders or removed replicas from the ISR' } : undefined
 }
@@ -204,21 +219,24 @@ function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): Chang
  * A fault other than a loss that cleared within 10 s of the impact's end, since a symptom takes a few polls to clear. A
  * symptom that disappeared because its broker went down is no recovery.
  */
-function faultGone(record: RecordFacts, period: Period): Change | undefined {
+function faultGone(record: RecordFacts, period: Period): EndingChange | undefined {
   const gone = diagnose(record).roots.findLast(
     (root) =>
-      root.loss === undefined &&
+      root.serverFailure === undefined &&
       root.kind !== 'quorum_lost' &&
       root.from < period.until &&
       Math.abs(root.until - period.until) <= briefMs &&
-      !endsInLoss(root, record),
+      !endsInFailure(root, record),
   )
   return gone && clearingOf(gone, record)
 }
 
-function endsInLoss(fault: Suspect, record: RecordFacts): boolean {
-  return diagnose(record).suspects.some(
+function endsInFailure(fault: CandidateCause, record: RecordFacts): boolean {
+  return diagnose(record).candidates.some(
     (other) =>
-      other.loss !== undefined && shareServer(fault, other) && other.from <= fault.until && other.until > fault.until,
+      other.serverFailure !== undefined &&
+      shareServer(fault, other) &&
+      other.from <= fault.until &&
+      other.until > fault.until,
   )
 }

@@ -11,72 +11,75 @@ import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import { causeKinds } from './cause-kinds.ts'
-import { originKinds, originsOf, type Origin } from './origins.ts'
+import { originKinds, originsOf, type FaultOrigin } from './origins.ts'
 import {
   briefMs,
-  hostLostWithinMs,
+  hostFailedWithinMs,
   keepEnds,
   maxItems,
   type DegradedPeriod,
   type FaultPeriod,
-  type Loss,
+  type ServerFailure,
 } from './record.ts'
-import { isControllerOfCombinedNode, type Observed } from './sample.ts'
+import { isControllerOfCombinedNode, type ObservedSituation } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
-import { isStillLost, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
-import type { LostMember } from '../../engine/records/failovers.ts'
+import { isStillDown, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
+import type { FailedServer } from '../../engine/records/failovers.ts'
 
 /** Two times of the same loss can differ by rounding after the system clock was set back. */
-const sameLossMs = 1
+const sameFailureMs = 1
 
 /** Updates the losses from the failover records, and appends the servers that have gone down since. */
-export function nextLosses(before: readonly Loss[], state: Observed): readonly Loss[] {
+export function nextServerFailures(
+  before: readonly ServerFailure[],
+  state: ObservedSituation,
+): readonly ServerFailure[] {
   const now = state.at.wall
   // A pod's restart does not count here, because an incident treats the impact of a turn as accepted.
   const turns = state.turns.map((turn) => ({ until: turn.until, maintenance: serversInMaintenance({ turns: [turn] }) }))
   const members = newestMembers(state)
-  const withTurn = (loss: Loss): Loss => {
-    const turn = turns.findLast(({ maintenance }) => isInMaintenance(loss, maintenance, state))
-    return turn === undefined ? loss : { ...loss, isInTurn: true, turnUntil: turn.until.wall }
+  const withTurn = (failure: ServerFailure): ServerFailure => {
+    const turn = turns.findLast(({ maintenance }) => isInMaintenance(failure, maintenance, state))
+    return turn === undefined ? failure : { ...failure, isInTurn: true, turnUntil: turn.until.wall }
   }
-  const updated = before.map((loss): Loss => {
-    const member = members.get(serverKey(loss))
-    if (loss.overAt !== undefined) return withLateVerdict(loss, member)
-    if (member !== undefined && isSameLoss(loss, member)) {
-      const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostLostWith(loss, state) } = loss
+  const updated = before.map((failure): ServerFailure => {
+    const member = members.get(serverKey(failure))
+    if (failure.overAt !== undefined) return withLateVerdict(failure, member)
+    if (member !== undefined && isSameFailure(failure, member)) {
+      const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostFailedWith(failure, state) } = failure
       // The stop may only have been presumed clean.
-      const isInTurn = member.cause === 'crash' ? undefined : loss.isInTurn
+      const isInTurn = member.cause === 'crash' ? undefined : failure.isInTurn
       return withTurn({ ...member, lostAt, isInTurn, turnUntil, isSpare, nodeId, lostHost })
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
-    const isLostAgain = member !== undefined && member.lostAt > loss.lostAt
-    const ended = { ...loss, confirmation: lastConfirmationOf(loss) }
+    const isLostAgain = member !== undefined && member.lostAt > failure.lostAt
+    const ended = { ...failure, confirmation: lastConfirmationOf(failure) }
     return isLostAgain
       ? { ...ended, overAt: member.lostAt, isLostAgain }
-      : { ...ended, backAt: loss.backAt ?? now, overAt: now }
+      : { ...ended, backAt: failure.backAt ?? now, overAt: now }
   })
   const followed = new Set(updated.filter(({ overAt }) => overAt === undefined).map(serverKey))
   const added = [...members.values()].filter(
-    (member) => isStillLost(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
+    (member) => isStillDown(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
-  return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
+  return withoutExcess([...updated, ...added.map((member) => withTurn(newFailure(member, state)))])
 }
 
 /** The verdict on a server that is back can still change, with that on the brokers or with the quorum's response. */
-function withLateVerdict(loss: Loss, member: LostMember | undefined): Loss {
-  const isFollowed = member !== undefined && member.overAt === loss.overAt
-  if (!isFollowed) return loss.confirmation === 'improbable' ? { ...loss, confirmation: 'refuted' } : loss
+function withLateVerdict(failure: ServerFailure, member: FailedServer | undefined): ServerFailure {
+  const isFollowed = member !== undefined && member.overAt === failure.overAt
+  if (!isFollowed) return failure.confirmation === 'improbable' ? { ...failure, confirmation: 'refuted' } : failure
   const { confirmation, cause } = member
-  return confirmation === loss.confirmation ? loss : { ...loss, confirmation, cause }
+  return confirmation === failure.confirmation ? failure : { ...failure, confirmation, cause }
 }
 
 /** A host that fails after its server has exited, or long after it went silent, did not cause that loss. */
-function hostLostWith(loss: Loss, state: Observed): string | undefined {
-  const isRecent = !loss.isFoundLost && state.at.wall - loss.lostAt < hostLostWithinMs
-  return isRecent && !loss.hasEnded ? unreachableHostOf(state, loss) : undefined
+function hostFailedWith(failure: ServerFailure, state: ObservedSituation): string | undefined {
+  const isRecent = !failure.isFoundLost && state.at.wall - failure.lostAt < hostFailedWithinMs
+  return isRecent && !failure.hasEnded ? unreachableHostOf(state, failure) : undefined
 }
 
-function newLoss(member: LostMember, state: Observed): Loss {
+function newFailure(member: FailedServer, state: ObservedSituation): ServerFailure {
   const { kind, id } = member
   if (kind === 'controller') return { ...member, nodeId: controllerIdAt(state, id)?.toString() }
   const isSpare =
@@ -87,8 +90,8 @@ function newLoss(member: LostMember, state: Observed): Loss {
   return isSpare ? { ...member, isSpare } : member
 }
 
-function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember> {
-  const newest = new Map<string, LostMember>()
+function newestMembers({ failovers }: ObservedSituation): ReadonlyMap<string, FailedServer> {
+  const newest = new Map<string, FailedServer>()
   for (const member of failovers.records.flatMap(({ members }) => members)) {
     const other = newest.get(serverKey(member))
     if (other === undefined || other.overAt !== undefined) newest.set(serverKey(member), member)
@@ -96,18 +99,20 @@ function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember>
   return newest
 }
 
-function isSameLoss(loss: Loss, member: LostMember): boolean {
-  return Math.abs(member.lostAt - loss.lostAt) < sameLossMs || (isStillLost(loss) && member.overAt === undefined)
+function isSameFailure(failure: ServerFailure, member: FailedServer): boolean {
+  return (
+    Math.abs(member.lostAt - failure.lostAt) < sameFailureMs || (isStillDown(failure) && member.overAt === undefined)
+  )
 }
 
 /** Never drops a server that is still followed, because it would be added again as a new loss. */
-function withoutExcess(losses: readonly Loss[]): readonly Loss[] {
-  if (losses.length <= maxItems.servers) return losses
-  const kept = new Set(keepEnds(losses, maxItems.servers))
-  return losses.filter((loss) => kept.has(loss) || loss.overAt === undefined)
+function withoutExcess(failures: readonly ServerFailure[]): readonly ServerFailure[] {
+  if (failures.length <= maxItems.servers) return failures
+  const kept = new Set(keepEnds(failures, maxItems.servers))
+  return failures.filter((failure) => kept.has(failure) || failure.overAt === undefined)
 }
 
-function isInMaintenance({ kind, id }: LostMember, maintenance: Stop, state: Observed): boolean {
+function isInMaintenance({ kind, id }: FailedServer, maintenance: Stop, state: ObservedSituation): boolean {
   if (kind === 'broker') return maintenance.brokers.has(Number(id))
   if (kind === 'zookeeper') return maintenance.zookeepers.has(id)
   return maintenance.controllers.has(id) || maintenance.controllers.has(String(controllerIdAt(state, id)))
@@ -130,7 +135,7 @@ export function isSucceededBy(period: DegradedPeriod, next: DegradedPeriod): boo
 /** `earliest` limits the backdating of a broker's first symptom. */
 export function nextDegraded(
   before: readonly DegradedPeriod[],
-  state: Observed,
+  state: ObservedSituation,
   earliest: number,
 ): readonly DegradedPeriod[] {
   const { at, judgement } = state
@@ -141,8 +146,8 @@ export function nextDegraded(
     if (reason !== undefined)
       return isFurtherFault(period, reason, at.wall) ? { ...period, until: at.wall } : { ...period, reason }
     // Once the broker is down, the record of that loss takes over.
-    const isLost = judgement.degradation !== undefined && judgement.brokers.get(Number(period.id))?.state === 'down'
-    return isLost || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period
+    const isDown = judgement.degradation !== undefined && judgement.brokers.get(Number(period.id))?.state === 'down'
+    return isDown || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period
   })
   const added = [...current].flatMap(([broker, { reason, since }]): readonly DegradedPeriod[] => {
     const id = String(broker)
@@ -153,14 +158,14 @@ export function nextDegraded(
   return keepEnds([...updated, ...added], maxItems.servers)
 }
 
-const keyOf = ({ kind, brokers, subject }: Origin): string => `${kind} ${brokers.join()} ${truncate(subject)}`
+const keyOf = ({ kind, brokers, subject }: FaultOrigin): string => `${kind} ${brokers.join()} ${truncate(subject)}`
 
 /** `calm` is the state before the incident, if this is its first sample. */
 export function nextFaults(
   before: readonly FaultPeriod[],
-  state: Observed,
+  state: ObservedSituation,
   earliest: number,
-  calm: Observed | undefined,
+  calm: ObservedSituation | undefined,
 ): readonly FaultPeriod[] {
   const now = state.at.wall
   const current = new Map(

@@ -1,7 +1,7 @@
 /** Condenses the leaders, ISRs and exits into one number, so that a change shows even across a restart of the exporter. */
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Partitions } from '../../model/facts/topology.ts'
-import type { Loss } from './record.ts'
+import type { ServerFailure } from './record.ts'
 
 /** The multiplier of Fibonacci hashing. */
 const multiplier = 0x9e3779b1
@@ -24,6 +24,6 @@ const hashOf = memoize(
   },
 )
 
-export function fingerprintOf({ leader, leaderEpoch, isr }: Partitions, losses: readonly Loss[]): number {
-  return mix(hashOf(leader, leaderEpoch, isr), losses.filter(({ hasEnded }) => hasEnded).length)
+export function fingerprintOf({ leader, leaderEpoch, isr }: Partitions, failures: readonly ServerFailure[]): number {
+  return mix(hashOf(leader, leaderEpoch, isr), failures.filter(({ hasEnded }) => hasEnded).length)
 }

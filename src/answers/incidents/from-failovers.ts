@@ -29,7 +29,7 @@ export function recordsOfFailovers(failovers: readonly Failover[]): readonly Inc
 }
 
 function recordOf(id: string, from: number, until: number, failovers: readonly Failover[]): IncidentRecord {
-  const losses = failovers.flatMap(({ members }) => members)
+  const failures = failovers.flatMap(({ members }) => members)
   const partitions = Math.max(...failovers.map(({ cost }) => cost.unwritable))
   const unwritableMs = failovers.reduce((sum, { cost }) => sum + cost.unwritableMs, 0)
   const impact = `Writes were affected for at least ${durationText(Math.round(unwritableMs / 1_000))} (${count(partitions, 'partition')} at the peak).`
@@ -38,7 +38,7 @@ function recordOf(id: string, from: number, until: number, failovers: readonly F
     aliases: [],
     from,
     until,
-    losses,
+    losses: failures,
     degraded: [],
     impact: noImpactRecord,
     dataLoss: failovers
@@ -48,8 +48,8 @@ function recordOf(id: string, from: number, until: number, failovers: readonly F
     alerts: [],
     gaps: [],
     unconfirmed: [],
-    isStartSeen: !losses.some(({ isFoundLost }) => isFoundLost),
-    isDisruptive: unwritableMs >= (losses.every(isPlanned) ? minOutageMs : minImpactMs),
+    isStartSeen: !failures.some(({ isFoundLost }) => isFoundLost),
+    isDisruptive: unwritableMs >= (failures.every(isPlanned) ? minOutageMs : minImpactMs),
     lanes: [],
     notes: [
       'An earlier release recorded this incident, without topics, advice and alerts.',

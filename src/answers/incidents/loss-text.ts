@@ -2,14 +2,14 @@
 import { brokers, count, list } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
-import type { LossCause, LostMember } from '../../engine/records/failovers.ts'
+import type { ServerFailureCause, FailedServer } from '../../engine/records/failovers.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
-import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
+import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
 import { exitCauseText } from './exit-cause-text.ts'
-import { isConfirmed, isPlanned, type Loss } from './record.ts'
+import { isConfirmed, isPlanned, type ServerFailure } from './record.ts'
 
-export const lossVerbs: Readonly<Record<LossCause, string>> = {
+export const failureVerbs: Readonly<Record<ServerFailureCause, string>> = {
   clean_stop: 'stopped cleanly',
   crash: 'crashed',
   unreachable: 'became unreachable',
@@ -18,47 +18,53 @@ export const lossVerbs: Readonly<Record<LossCause, string>> = {
 }
 
 /** For a server that may still run. */
-export const silentVerb = 'stopped responding'
+export const unresponsiveVerb = 'stopped responding'
 
 export const unconfirmedVerb = 'did not respond to the exporter'
 
 /** A broker that Kafka still treats as alive, and whose port is not closed, may only be out of reach. */
-const isFoundDown = (loss: Loss): boolean => loss.isFoundLost && (isConfirmed(loss) || loss.neededAt === undefined)
+const isFoundDown = (failure: ServerFailure): boolean =>
+  failure.isFoundLost && (isConfirmed(failure) || failure.neededAt === undefined)
 
 /** The broker was out of reach while it still served, so its loss is older than its shutdown. */
-const wasSilentBeforeStop = (loss: Loss): boolean =>
-  loss.cause === 'clean_stop' && !loss.hasEnded && loss.isInTurn !== true && wasStillNeeded(loss)
+const wasUnresponsiveBeforeStop = (failure: ServerFailure): boolean =>
+  failure.cause === 'clean_stop' && !failure.hasEnded && failure.isInTurn !== true && wasStillNeeded(failure)
 
-export function lossVerbOf(loss: Loss): string {
-  const { cause, lastReason, isUnregistered } = loss
-  if (wasSilentBeforeStop(loss)) return `${silentVerb} and later ${lossVerbs.clean_stop}`
-  if (isPlanned(loss)) return lossVerbs.clean_stop
-  if (isDoubted(loss)) return unconfirmedVerb
-  if (!isConfirmed(loss) && !isFoundDown(loss)) return silentVerb
+export function failureVerbOf(failure: ServerFailure): string {
+  const { cause, lastReason, isUnregistered } = failure
+  if (wasUnresponsiveBeforeStop(failure)) return `${unresponsiveVerb} and later ${failureVerbs.clean_stop}`
+  if (isPlanned(failure)) return failureVerbs.clean_stop
+  if (isOnlySeenByExporter(failure)) return unconfirmedVerb
+  if (!isConfirmed(failure) && !isFoundDown(failure)) return unresponsiveVerb
   // A server at its connection limit closes connections too.
-  if (cause === 'unknown' && lastReason === 'closed') return silentVerb
+  if (cause === 'unknown' && lastReason === 'closed') return unresponsiveVerb
   // Kafka cannot reach an unregistered broker, but the exporter and clients still can.
-  return cause === 'unreachable' && isUnregistered === true ? 'dropped out of the cluster' : lossVerbs[cause]
+  return cause === 'unreachable' && isUnregistered === true ? 'dropped out of the cluster' : failureVerbs[cause]
 }
 
 /**
  * What failovers and incidents call a loss, such as `brokers 1 and 2 crashed 3 times`. Servers may share a title only
  * if it is the same for each of them. An incident passes `verb`, because it knows what else happened.
  */
-export function lossTitle(loss: Loss, servers: readonly NamedServer[], times = 1, verb = lossVerbOf(loss)): string {
-  const { reason, startError, isInTurn, hasNeverServed } = loss
+export function failureTitle(
+  failure: ServerFailure,
+  servers: readonly ServerIdentity[],
+  times = 1,
+  verb = failureVerbOf(failure),
+): string {
+  const { reason, startError, isInTurn, hasNeverServed } = failure
   const names = serversByKindText(servers)
   const often = times > 1 ? ` ${times} times` : ''
-  const isFound = isFoundDown(loss) && [lossVerbs.unknown, lossVerbs.crash].includes(verb)
+  const isFound = isFoundDown(failure) && [failureVerbs.unknown, failureVerbs.crash].includes(verb)
   const how = `${isFound ? `${serversWere(servers)} found down` : `${names} ${verb}`}${often}`
   if (reason === undefined) return isInTurn === true ? `${serversWere(servers)} stopped for maintenance${often}` : how
   const why = exitCauseText[reason](startError)
-  if (!isFailedStart(reason, loss)) return `${names} exited${often} (${why})`
+  if (!isFailedStart(reason, failure)) return `${names} exited${often} (${why})`
   return `${how} and${isFound || hasNeverServed === true ? '' : ' later'} could not start (${why})`
 }
 
 /** Follows the verb of a loss. Empty if no exit cause is known. */
-export function exitClauseOf(member: LostMember): string {
+export function exitClauseOf(member: FailedServer): string {
   const { reason, startError } = member
   if (reason === undefined) return ''
   return `${isFailedStart(reason, member) ? ' and could not start' : ''}: ${exitCauseText[reason](startError)}`
@@ -76,16 +82,16 @@ export const degradedLabels: Readonly<Record<DegradedReason, string>> = {
 
 const kinds = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
 
-export type NamedServer = Pick<Loss, 'kind' | 'id' | 'nodeId'>
+export type ServerIdentity = Pick<ServerFailure, 'kind' | 'id' | 'nodeId'>
 
-export const serverName = ({ kind, id, nodeId = id }: NamedServer): string => `${kinds[kind]} ${nodeId}`
+export const serverName = ({ kind, id, nodeId = id }: ServerIdentity): string => `${kinds[kind]} ${nodeId}`
 
-export function distinct(servers: readonly NamedServer[]): readonly NamedServer[] {
+export function distinct(servers: readonly ServerIdentity[]): readonly ServerIdentity[] {
   return [...new Map(servers.map((server) => [serverKey(server), server])).values()]
 }
 
 /** `brokers 1 and 2`, or `broker 1 and ZooKeeper zk1:2181`. */
-export function serversByKindText(servers: readonly NamedServer[]): string {
+export function serversByKindText(servers: readonly ServerIdentity[]): string {
   const all = distinct(servers)
   const ids = all.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])).sort((a, b) => a - b)
   const others = (['zookeeper', 'controller'] as const).flatMap((kind) => {
@@ -98,20 +104,21 @@ export function serversByKindText(servers: readonly NamedServer[]): string {
   return list([...(ids.length > 0 ? [brokers(ids)] : []), ...others])
 }
 
-export const were = (servers: readonly NamedServer[]) => (distinct(servers).length > 1 ? 'were' : 'was')
+export const were = (servers: readonly ServerIdentity[]) => (distinct(servers).length > 1 ? 'were' : 'was')
 
 /** `broker 1 was`, `brokers 1 and 2 were`. */
-export const serversWere = (servers: readonly NamedServer[]): string => `${serversByKindText(servers)} ${were(servers)}`
+export const serversWere = (servers: readonly ServerIdentity[]): string =>
+  `${serversByKindText(servers)} ${were(servers)}`
 
 /** Names the session timeout where it applies, because that setting decides how long a failover takes. */
-function sessionEndText(member: LostMember): string {
+function sessionEndText(member: FailedServer): string {
   const { cause, sessionMs } = member
   const name = serverName(member)
   if (cause === 'clean_stop' || sessionMs === undefined) return `${name} left the cluster`
   return `${name}'s session ${cause === 'unknown' ? 'ended' : 'expired'} (timeout ${sessionMs / 1_000} s)`
 }
 
-export function electedText({ led = 0, leaderless = 0 }: LostMember): string {
+export function electedText({ led = 0, leaderless = 0 }: FailedServer): string {
   const elected = led - leaderless
   const again = `${count(elected, 'partition')} ${elected === 1 ? 'has' : 'have'} a leader again`
   if (leaderless === 0) return again
@@ -122,19 +129,22 @@ export function electedText({ led = 0, leaderless = 0 }: LostMember): string {
 /** A point on the timeline of a failover. It is left out if its time is undefined. */
 export type TimelineEvent = readonly [at: number | undefined, text: string]
 
-export function memberEvents(member: LostMember): readonly TimelineEvent[] {
+export function memberEvents(member: FailedServer): readonly TimelineEvent[] {
   const name = serverName(member)
   const symptom = member.isUnregistered === true ? 'is not registered' : 'does not answer'
   return [
     [member.lostAt, `${name} ${member.isFoundLost ? 'was found down (start time not known)' : symptom}`],
     [member.givenUpAt, sessionEndText(member)],
-    [isDoubted(member) ? undefined : member.electedAt, electedText(member)],
+    [isOnlySeenByExporter(member) ? undefined : member.electedAt, electedText(member)],
     [
       member.failedStartSeenAt,
       `${name} failed to start: ${exitCauseText[member.reason ?? 'start_failed'](member.startError)}`,
     ],
     // The loss also ends when the other servers contradict it, although the exporter may still not reach the broker.
-    [member.backAt, `${name} ${isDoubted(member) && member.wasAlive === true ? 'is known to run' : 'is back'}`],
+    [
+      member.backAt,
+      `${name} ${isOnlySeenByExporter(member) && member.wasAlive === true ? 'is known to run' : 'is back'}`,
+    ],
     [
       member.kind === 'broker' && (member.isOnlyBroker !== true || member.isRemoved === true)
         ? member.overAt

@@ -16,9 +16,9 @@ import {
 } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { workedAgain, type Traits } from './cause-traits.ts'
+import { workedAgain, type CauseTraits } from './cause-traits.ts'
 
-interface Occurrence {
+interface FaultOccurrence {
   /** For a link: the follower, then the leader. For a quorum: the brokers that are voters. */
   readonly brokers: readonly number[]
   /** The directory, address, topic, voter or kind of quorum, or empty. */
@@ -27,13 +27,13 @@ interface Occurrence {
   readonly since?: number | undefined
 }
 
-interface OriginRow extends Traits {
+interface OriginRow extends CauseTraits {
   readonly kind: string
-  readonly find: (situation: Situation) => readonly Partial<Occurrence>[]
+  readonly find: (situation: Situation) => readonly Partial<FaultOccurrence>[]
   /** Whether `find` would see the fault now. Only then does its absence end it. */
-  readonly isChecked: (situation: Situation, fault: Occurrence) => boolean
+  readonly isChecked: (situation: Situation, fault: FaultOccurrence) => boolean
   /** A clause that can follow "It began when". */
-  readonly began: (servers: string, fault: Occurrence, were: 'was' | 'were') => string
+  readonly began: (servers: string, fault: FaultOccurrence, were: 'was' | 'were') => string
   /** The fault is an incident by itself, although every partition and server may look healthy. */
   readonly opensIncident?: true
 }
@@ -54,7 +54,7 @@ export const inBrackets = (text: string): string => (text === '' ? '' : ` (${tex
 
 const isHolding = ({ holds }: { readonly holds: boolean | undefined }): boolean => holds === true
 
-function offlineDirs(situation: Situation, isFull: boolean): readonly Occurrence[] {
+function offlineDirs(situation: Situation, isFull: boolean): readonly FaultOccurrence[] {
   return faultsOf(situation, ['log_dir_offline', 'replicas_offline'])
     .filter(({ detail }) => (detail.state === 'full') === isFull)
     .map(({ detail }) => ({ brokers: [detail.broker], subject: detail.path }))
@@ -79,7 +79,7 @@ const isKnownFalse =
     faultsOf(situation, [kind]).every(({ since }) => since === undefined)
 
 /** A directory without a path was found in the metadata. Once its broker is down, the record of that loss takes over. */
-function isDirChecked(situation: Situation, { brokers: [id = -1], subject }: Occurrence): boolean {
+function isDirChecked(situation: Situation, { brokers: [id = -1], subject }: FaultOccurrence): boolean {
   const isDown = situation.judgement.brokers.get(id)?.state === 'down'
   return subject === '' || isDown || areDisksKnown(situation, { broker: String(id) })
 }
@@ -340,7 +340,7 @@ const asCause = {
 
 export type OriginKind = (typeof asCause)[FaultKind][number]['kind']
 
-export interface Origin extends Occurrence {
+export interface FaultOrigin extends FaultOccurrence {
   readonly kind: OriginKind
 }
 
@@ -350,7 +350,7 @@ export const originKinds = Object.fromEntries(rows.map((row): [string, OriginRow
   Record<OriginKind, OriginRow>
 >
 
-export function originsOf(situation: Situation): readonly Origin[] {
+export function originsOf(situation: Situation): readonly FaultOrigin[] {
   return rows.flatMap(({ kind, find }) =>
     find(situation).map((found) => ({ kind, brokers: [], subject: '', ...found })),
   )

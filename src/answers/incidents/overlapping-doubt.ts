@@ -11,40 +11,40 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { CertainImpact } from './certain-impact.ts'
-import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, type Confirmation, type Doubt } from './confirmation.ts'
-import { maxItems, type Loss, type Run } from './record.ts'
-import type { Sample } from './sample.ts'
+import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
+import { confirmationOf, type ImpactConfirmation, type UnconfirmedFailure } from './confirmation.ts'
+import { maxItems, type ServerFailure, type ImpactRun } from './record.ts'
+import type { ImpactSample } from './sample.ts'
 
 const limitedTo = memoize(
   (affected: AffectedByName, before: AffectedByName): AffectedByName =>
     new Map([...affected].filter(([name]) => before.has(name))),
 )
 
-export class OverlappingDoubt {
+export class OverlappingUnconfirmedFailure {
   readonly impactIfRefuted: ClientImpact
   /** The topics that take no writes however the doubt ends. */
   certainTopics = nothingAffected
-  readonly #doubt: Doubt
+  readonly #unconfirmed: UnconfirmedFailure
   readonly #groupsBefore: AffectedByName
-  readonly #runs = new Map<string, Run>()
+  readonly #runs = new Map<string, ImpactRun>()
 
-  constructor(doubt: Doubt, impact: SavedImpact, groupsBefore = nothingAffected) {
-    this.#doubt = doubt
+  constructor(unconfirmed: UnconfirmedFailure, impact: SavedImpact, groupsBefore = nothingAffected) {
+    this.#unconfirmed = unconfirmed
     this.#groupsBefore = groupsBefore
     this.impactIfRefuted = new ClientImpact(impact)
   }
 
-  get doubt(): Doubt {
-    return this.#doubt
+  get doubt(): UnconfirmedFailure {
+    return this.#unconfirmed
   }
 
   /** The runs of `impactIfRefuted` during the doubt, the oldest first. */
-  get runs(): readonly Run[] {
+  get runs(): readonly ImpactRun[] {
     return [...this.#runs.values()]
   }
 
-  observe(sample: Sample, { unwritable, unreadable }: CertainImpact, dating: Dating): void {
+  observe(sample: ImpactSample, { unwritable, unreadable }: CertainImpact, timing: ImpactTiming): void {
     this.certainTopics = unwritable.open
     const isAnyCoordinatorFailing = this.#groupsBefore.size === 0 && unwritable.open.has(offsetsTopic)
     const groups = isAnyCoordinatorFailing
@@ -58,14 +58,14 @@ export class OverlappingDoubt {
       stalled_groups: groups?.size ?? 0,
     }
     const limited = { ...sample, unwritable: unwritable.open, unreadable: unreadable.open, groups, counts }
-    this.impactIfRefuted.observe(limited, dating)
+    this.impactIfRefuted.observe(limited, timing)
     if (this.#runs.size >= maxItems.periods) return
     for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)
   }
 
   /** A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. */
-  judge(losses: readonly Loss[]): Exclude<Confirmation, 'improbable'> {
-    const confirmation = confirmationOf(this.#doubt, losses)
+  judge(failures: readonly ServerFailure[]): Exclude<ImpactConfirmation, 'improbable'> {
+    const confirmation = confirmationOf(this.#unconfirmed, failures)
     return confirmation === 'improbable' ? 'probable' : confirmation
   }
 }

@@ -2,10 +2,10 @@
  * What is recorded of an incident: facts and times (Unix ms), from which describe.ts makes the sentences. Records are
  * saved in the state file as they are, so their field names must not change.
  */
-import type { AlertEvent, Event, GroupImpact, Lane, TopicImpact } from '../../model/records/incident.ts'
+import type { AlertEvent, Event, GroupImpact, TimelineRow, TopicImpact } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import type { LostMember } from '../../engine/records/failovers.ts'
-import type { Origin } from './origins.ts'
+import type { FailedServer } from '../../engine/records/failovers.ts'
+import type { FaultOrigin } from './origins.ts'
 
 export interface Period {
   readonly from: number
@@ -13,7 +13,7 @@ export interface Period {
 }
 
 /** One stop or failure of one server. */
-export interface Loss extends LostMember {
+export interface ServerFailure extends FailedServer {
   /** The server stopped cleanly during a turn. */
   readonly isInTurn?: boolean | undefined
   /** When that turn expires, or would have expired. */
@@ -29,13 +29,13 @@ export interface Loss extends LostMember {
 }
 
 /** Whether a server was stopped on purpose. A broker that shuts down because its disk has failed was not. */
-export function isPlanned({ isInTurn, cause, reason }: Loss): boolean {
+export function isPlanned({ isInTurn, cause, reason }: ServerFailure): boolean {
   return reason === undefined && (isInTurn === true || cause === 'clean_stop')
 }
 
 /** Whether anything but the exporter's failed connections shows that the server was lost. */
-export function isConfirmed(loss: Loss): boolean {
-  return loss.hasEnded || loss.givenUpAt !== undefined || loss.cause !== 'unknown' || loss.isInTurn === true
+export function isConfirmed(failure: ServerFailure): boolean {
+  return failure.hasEnded || failure.givenUpAt !== undefined || failure.cause !== 'unknown' || failure.isInTurn === true
 }
 
 /** One period in which a broker responded, but did not work. */
@@ -47,7 +47,7 @@ export interface DegradedPeriod {
 }
 
 /** One period of any other fault that can cause an incident. */
-export interface FaultPeriod extends Omit<Origin, 'since'> {
+export interface FaultPeriod extends Omit<FaultOrigin, 'since'> {
   readonly from: number
   readonly until?: number | undefined
   /** The fault was already there while the cluster was healthy. */
@@ -75,10 +75,10 @@ export const worstStates = [
   'degraded',
   'under_replicated',
 ] as const
-export type Severity = (typeof worstStates)[number]
+export type ImpactSeverity = (typeof worstStates)[number]
 
 /** The states in which clients are affected. */
-export const ofClients: ReadonlySet<Severity> = new Set([
+export const ofClients: ReadonlySet<ImpactSeverity> = new Set([
   'all_brokers_down',
   'unreadable',
   'unwritable',
@@ -86,8 +86,8 @@ export const ofClients: ReadonlySet<Severity> = new Set([
 ])
 
 /** An uninterrupted period in one of these states. `min` and `max` count its partitions, groups or servers. */
-export interface Run extends Period {
-  readonly severity: Severity
+export interface ImpactRun extends Period {
+  readonly severity: ImpactSeverity
   readonly min: number
   readonly max: number
 }
@@ -99,7 +99,7 @@ export interface ImpactPeriods {
   /** The sum of the periods that the list has no room for. */
   readonly unlistedMs?: number | undefined
   /** The runs without writes, cut wherever the number of partitions doubled or halved. */
-  readonly stretches?: readonly Run[] | undefined
+  readonly stretches?: readonly ImpactRun[] | undefined
 }
 
 export interface ImpactRecord extends ImpactPeriods {
@@ -113,16 +113,16 @@ export interface ImpactRecord extends ImpactPeriods {
   /** `__consumer_offsets` took no writes, and had only one replica. */
   readonly lackedOffsetsReplica?: true | undefined
   /** The longest run of each severity. */
-  readonly runs: readonly Run[]
+  readonly runs: readonly ImpactRun[]
   readonly events: readonly Event[]
 }
 
 /** Why the check for lost records proves nothing, the weightiest reason first. */
-export const lossCheckObstacles = ['unclean_election', 'off', 'incomplete', 'start_not_seen', 'pending'] as const
-export type LossCheck = (typeof lossCheckObstacles)[number] | 'passed'
+export const dataLossCheckObstacles = ['unclean_election', 'off', 'incomplete', 'start_not_seen', 'pending'] as const
+export type DataLossCheck = (typeof dataLossCheckObstacles)[number] | 'passed'
 
 export interface DataLossRecord {
-  readonly check: LossCheck
+  readonly check: DataLossCheck
   readonly records: number
   readonly topics: readonly { readonly topic: string; readonly records: number }[]
   /** Acknowledged records of the canary that could not be read back. */
@@ -135,7 +135,7 @@ export interface IncidentRecord {
   readonly aliases: readonly string[]
   readonly from: number
   readonly until?: number | undefined
-  readonly losses: readonly Loss[]
+  readonly losses: readonly ServerFailure[]
   readonly degraded: readonly DegradedPeriod[]
   readonly faults?: readonly FaultPeriod[] | undefined
   readonly test?: TestPeriod | undefined
@@ -160,7 +160,7 @@ export interface IncidentRecord {
   readonly isStartSeen: boolean
   /** Clients were affected for longer than a leader change takes, and no turn had accepted that. */
   readonly isDisruptive: boolean
-  readonly lanes: readonly Lane[]
+  readonly lanes: readonly TimelineRow[]
   readonly notes: readonly string[]
 }
 
@@ -176,7 +176,7 @@ export const minImpactMs = 1_000
 export const briefMs = 10_000
 
 /** The probes of a failed host's servers time out one after another, within this time. It is a generous choice. */
-export const hostLostWithinMs = 20_000
+export const hostFailedWithinMs = 20_000
 
 /** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */
 export const maxItems = {
@@ -225,8 +225,8 @@ export function keepEnds<T>(items: readonly T[], max: number): readonly T[] {
   return items.length <= max ? items : [...items.slice(0, Math.ceil(max / 2)), ...items.slice(-Math.floor(max / 2))]
 }
 
-export function worseCheck(a: LossCheck, b: LossCheck): LossCheck {
-  return lossCheckObstacles.find((obstacle) => obstacle === a || obstacle === b) ?? 'passed'
+export function worseCheck(a: DataLossCheck, b: DataLossCheck): DataLossCheck {
+  return dataLossCheckObstacles.find((obstacle) => obstacle === a || obstacle === b) ?? 'passed'
 }
 
 export function sumOfDataLoss(a: DataLossRecord, b: DataLossRecord): DataLossRecord {
@@ -247,7 +247,7 @@ export function byImpact(a: TopicImpact, b: TopicImpact): number {
 }
 
 /** The longest run of each severity. */
-export function longestRuns(runs: readonly Run[]): readonly Run[] {
+export function longestRuns(runs: readonly ImpactRun[]): readonly ImpactRun[] {
   const longestFirst = runs.toSorted((a, b) => lengthOf(b) - lengthOf(a))
   return worstStates.flatMap((severity) => longestFirst.find((run) => run.severity === severity) ?? [])
 }

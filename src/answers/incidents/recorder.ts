@@ -7,7 +7,7 @@
  *
  * The limits below are choices, not measurements.
  */
-import type { AlertEvent, Incident, Lane } from '../../model/records/incident.ts'
+import type { AlertEvent, Incident, TimelineRow } from '../../model/records/incident.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { ServerName } from '../../model/records/turns.ts'
@@ -16,17 +16,17 @@ import { AvailabilityRecorder } from './availability.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { recordsSince, unstableSince } from './crash-loop.ts'
 import { describeIncident, incidentKindOf } from './describe.ts'
-import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
-import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
+import { IncidentDraft, isDataAtRisk, type SavedDraft } from './draft.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { dataLossBetween } from './events.ts'
 import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/tracking/ledger/ledger.ts'
 import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
 import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
-import { sampleOf, type Observed, type Sample } from './sample.ts'
+import { sampleOf, type ObservedSituation, type ImpactSample } from './sample.ts'
 import { simultaneousWithinMs } from './story.ts'
 import { shiftPeriod, shiftProgress } from './time-shift.ts'
-import { readingsOf, Timeline, timelineMs, type StoredLane } from './timeline.ts'
+import { readingsOf, TimelineRecorder, timelineMs, type StoredRow } from './timeline.ts'
 
 export const retentionMs = 30 * 86_400_000
 /** These two bound the state file and the heap, however often the cluster fails. */
@@ -60,7 +60,7 @@ const firstProofMs = 15_000
 const calmIntervalMs = 900
 const pruneIntervalMs = 60_000
 /** An incident's lanes reach this share of its length beyond each end, to show the healthy state around it. */
-const laneMargin = 0.05
+const timelineMargin = 0.05
 
 const clockNote =
   'The system clock was set during this incident. All times follow the new clock, and the durations leave out the jump.'
@@ -72,7 +72,7 @@ export interface SavedProgress {
   readonly sampledAt: number
   readonly knownAt?: number | undefined
   readonly draft?: SavedDraft | undefined
-  readonly lanes: readonly StoredLane[]
+  readonly lanes: readonly StoredRow[]
 }
 
 const describeFinished = memoize((record: IncidentRecord, isProvisional: boolean) =>
@@ -84,8 +84,8 @@ export class IncidentRecorder {
   readonly availability = new AvailabilityRecorder()
   /** Oldest first. */
   #finished: readonly IncidentRecord[] = []
-  #draft: Draft | undefined
-  #timeline = new Timeline()
+  #draft: IncidentDraft | undefined
+  #timeline = new TimelineRecorder()
   #sampledAt: number | undefined
   #knownAt: number | undefined
   /** Whether this process has taken the last sample. */
@@ -111,7 +111,7 @@ export class IncidentRecorder {
   }
 
   /** The facts of the newest incident while it can still change. It may be a blip that is never listed. */
-  get current(): Draft['facts'] | undefined {
+  get current(): IncidentDraft['facts'] | undefined {
     return this.#draft?.facts
   }
 
@@ -125,7 +125,7 @@ export class IncidentRecorder {
     return this.#draft !== undefined && this.#draft.facts.until === undefined
   }
 
-  observe(state: Observed & WithClockSteps, before: Observed): void {
+  observe(state: ObservedSituation & WithClockSteps, before: ObservedSituation): void {
     if (state.judgement.reachable === undefined) return
     const now = state.at.wall
     this.#followClock(state)
@@ -137,7 +137,7 @@ export class IncidentRecorder {
     const sample = sampleOf(state, this.#draft?.facts.losses ?? [])
     this.#followGaps(sample, previousAt !== undefined)
     this.#followIncident(sample, state, before)
-    this.availability.observe(state, this.#draft?.confirmation, this.#draft?.undoubtedTopics)
+    this.availability.observe(state, this.#draft?.confirmation, this.#draft?.confirmedTopics)
     this.#timeline.add(readingsOf(sample, state, this.#draft?.facts.losses ?? []), now, previousAt)
     this.#timeline.show(this.#draft?.latestRuns ?? [])
     if (this.#sampledAt !== undefined && now - this.#sampledAt > maxUnrecordedMs) {
@@ -199,8 +199,8 @@ export class IncidentRecorder {
     return record && this.#describe(record)
   }
 
-  lanes(windowMs: number, now: number): readonly Lane[] {
-    return this.#lanesOf({ from: now - windowMs, until: now })
+  lanes(windowMs: number, now: number): readonly TimelineRow[] {
+    return this.#timelineRowsOf({ from: now - windowMs, until: now })
   }
 
   save(): SavedProgress | undefined {
@@ -214,7 +214,7 @@ export class IncidentRecorder {
     }
   }
 
-  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, state?: Observed): void {
+  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, state?: ObservedSituation): void {
     this.#finished = finished.slice(-maxIncidentRecords)
     this.#unstableSince = state === undefined ? Infinity : unstableSince(state)
     this.#resume(progress)
@@ -225,14 +225,14 @@ export class IncidentRecorder {
   }
 
   #resume(progress: SavedProgress | undefined): void {
-    this.#draft = progress?.draft && new Draft(progress.draft)
-    this.#timeline = new Timeline(progress?.lanes)
+    this.#draft = progress?.draft && new IncidentDraft(progress.draft)
+    this.#timeline = new TimelineRecorder(progress?.lanes)
     this.#sampledAt = progress?.sampledAt
     this.#knownAt = progress?.knownAt
     this.#recordedSince = progress?.recordedSince
   }
 
-  #followClock(state: Observed & WithClockSteps): void {
+  #followClock(state: ObservedSituation & WithClockSteps): void {
     this.#steadySince ??= state.at.mono
     for (const step of this.#clock.newSteps(state)) {
       this.#shift(step)
@@ -259,17 +259,17 @@ export class IncidentRecorder {
   }
 
   /** Whether this state can be skipped: there is no draft, nothing has changed, and the last sample is recent. */
-  #isCalm(state: Observed, before: Observed): boolean {
+  #isCalm(state: ObservedSituation, before: ObservedSituation): boolean {
     const isRecent = this.#isRunning && state.at.wall - (this.#sampledAt ?? 0) < calmIntervalMs
     const isSame =
       state.failovers === before.failovers &&
-      state.ledger.booked === before.ledger.booked &&
+      state.ledger.recorded === before.ledger.recorded &&
       dataLossBetween(before, state) === undefined
     return this.#draft === undefined && isRecent && isSame
   }
 
   /** A gap lasts from the last sample that knew the partitions' availability to the next one that does. */
-  #followGaps({ at, isKnown, isRecovered }: Sample, isContinuous: boolean): void {
+  #followGaps({ at, isKnown, isRecovered }: ImpactSample, isContinuous: boolean): void {
     if (!isContinuous || !isKnown) this.#observedSince = undefined
     if (this.#observedSince === undefined) this.#provenAt = undefined
     if (this.#observedSince === undefined && this.#knownAt !== undefined) {
@@ -285,16 +285,16 @@ export class IncidentRecorder {
     this.#knownAt = at
   }
 
-  #followIncident(sample: Sample, state: Observed, before: Observed): void {
+  #followIncident(sample: ImpactSample, state: ObservedSituation, before: ObservedSituation): void {
     const { at } = sample
     const found = dataLossBetween(before, state)
     const endedAt = this.#draft?.facts.until
     if (endedAt !== undefined) {
       const isNewTest = this.#test !== undefined && this.#test.startedAt >= endedAt
-      const losses = this.#draft?.facts.losses ?? []
-      const wasRemoval = losses.length > 0 && losses.every(({ isRemoved }) => isRemoved === true)
-      if (sample.hasSign && at - endedAt <= relapseMs && !isNewTest && !wasRemoval) this.#reopen(endedAt)
-      else if (sample.hasSign || at - endedAt > aftermathMs) this.#finish()
+      const failures = this.#draft?.facts.losses ?? []
+      const wasRemoval = failures.length > 0 && failures.every(({ isRemoved }) => isRemoved === true)
+      if (sample.hasSymptom && at - endedAt <= relapseMs && !isNewTest && !wasRemoval) this.#reopen(endedAt)
+      else if (sample.hasSymptom || at - endedAt > aftermathMs) this.#finish()
     }
     if (
       this.#draft !== undefined &&
@@ -304,7 +304,7 @@ export class IncidentRecorder {
     ) {
       this.#split(this.#draft, sample, state)
     }
-    if (this.#draft === undefined && (sample.hasSign || (found !== undefined && isDataAtRisk(found)))) {
+    if (this.#draft === undefined && (sample.hasSymptom || (found !== undefined && isDataAtRisk(found)))) {
       this.#draft = this.#open(sample, state)
     }
     const draft = this.#draft
@@ -315,7 +315,7 @@ export class IncidentRecorder {
     }
     if (this.#test !== undefined) draft.addTest(this.#test.servers, { from: this.#test.startedAt, until: at })
     // A hang takes longer to detect than a crash, so a fault can be older than the one that opened the incident.
-    if (state.ledger.booked !== before.ledger.booked) {
+    if (state.ledger.recorded !== before.ledger.recorded) {
       draft.change({ from: Math.min(draft.facts.from, this.#startOf(sample, state).from) })
     }
     const refuted = draft.observe(sample, state, before)
@@ -331,27 +331,30 @@ export class IncidentRecorder {
    * shows a broker that has been degraded since 60 s. The incident starts at 70 s, because `maxBackdatingMs` is 30 s.
    * It never starts before the end of the last gap or of the previous incident.
    */
-  #startOf({ at, unwritable }: Sample, { failovers, judgement }: Observed): { firstSign: number; from: number } {
-    const signs = [
-      ...failovers.records.flatMap(({ members }) => members.filter(isStillLost)).map(({ lostAt }) => lostAt),
+  #startOf(
+    { at, unwritable }: ImpactSample,
+    { failovers, judgement }: ObservedSituation,
+  ): { firstSymptom: number; from: number } {
+    const symptoms = [
+      ...failovers.records.flatMap(({ members }) => members.filter(isStillDown)).map(({ lostAt }) => lostAt),
       ...[...(judgement.degradation?.brokers.values() ?? [])].map(({ since }) => since),
     ]
-    let firstSign = Math.min(at, ...signs)
-    for (const { since } of unwritable.values()) firstSign = Math.min(firstSign, since)
+    let firstSymptom = Math.min(at, ...symptoms)
+    for (const { since } of unwritable.values()) firstSymptom = Math.min(firstSymptom, since)
     const previousEnd = this.#finished.findLast(({ until = at }) => until <= at)?.until ?? -Infinity
-    return { firstSign, from: Math.max(firstSign, at - maxBackdatingMs, this.#observedSince ?? at, previousEnd) }
+    return { firstSymptom, from: Math.max(firstSymptom, at - maxBackdatingMs, this.#observedSince ?? at, previousEnd) }
   }
 
-  #open(sample: Sample, state: Observed, notes: readonly string[] = []): Draft {
-    const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillLost))
-    const { firstSign, from } = this.#startOf(sample, state)
+  #open(sample: ImpactSample, state: ObservedSituation, notes: readonly string[] = []): IncidentDraft {
+    const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillDown))
+    const { firstSymptom, from } = this.#startOf(sample, state)
     const observedSince = this.#observedSince ?? sample.at
     // A fault that is dated to the first 5 s of observation may be older, because the first polls take time. So its
     // start counts as unseen, unless the cluster was proven healthy (say at 1 s) before a server went down (at 3 s).
-    const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSign >= this.#provenAt
+    const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSymptom >= this.#provenAt
     const isStartSeen =
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
-    return Draft.open({ id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes })
+    return IncidentDraft.open({ id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes })
   }
 
   /** A gap between the recovery and the relapse is now part of the incident. */
@@ -367,15 +370,15 @@ export class IncidentRecorder {
    * it was last seen. After a gap of up to 60 s, or with a recovery after 715 s, it ends at `now`. It also ends
    * at `now` if a fault lasted beyond 702 s. Until then, a server may count as down only for lack of a first probe.
    */
-  #close(draft: Draft, now: number): void {
+  #close(draft: IncidentDraft, now: number): void {
     const gap = this.#lastGap
-    const isEndUnseen =
+    const isEndUnobserved =
       gap !== undefined &&
       lengthOf(gap) > maxBridgedGapMs &&
       now - gap.until <= firstProofMs &&
       gap.from > draft.facts.from &&
       draft.latestRuns.every(({ until }) => until <= gap.until + simultaneousWithinMs)
-    if (!isEndUnseen) {
+    if (!isEndUnobserved) {
       draft.change({ until: now })
       return
     }
@@ -384,7 +387,7 @@ export class IncidentRecorder {
     draft.change({ until: gap.from, notes: [...draft.facts.notes, note] })
   }
 
-  #split(draft: Draft, sample: Sample, state: Observed): void {
+  #split(draft: IncidentDraft, sample: ImpactSample, state: ObservedSituation): void {
     const { id, notes } = draft.facts
     const note = 'The cluster had not recovered when another failure began. The next incident has the rest.'
     draft.change({ until: this.#sampledAt, notes: [...notes, note] })
@@ -413,8 +416,8 @@ export class IncidentRecorder {
     const earlier = ofLoop.length === 0 && isJoined ? [previous] : ofLoop
     const record = earlier.reduceRight((later, other) => joined(other, later), own)
     const { from, until = now } = record
-    const marginMs = (until - from) * laneMargin
-    const lanes = this.#lanesOf({ from: from - marginMs, until: until + marginMs })
+    const marginMs = (until - from) * timelineMargin
+    const lanes = this.#timelineRowsOf({ from: from - marginMs, until: until + marginMs })
     return [...this.#finished.slice(0, this.#finished.length - earlier.length), { ...record, lanes }]
   }
 
@@ -429,8 +432,8 @@ export class IncidentRecorder {
     )
   }
 
-  #lanesOf(period: Period): readonly Lane[] {
-    const from = this.#draft?.doubtedSince
+  #timelineRowsOf(period: Period): readonly TimelineRow[] {
+    const from = this.#draft?.unconfirmedSince
     return this.#timeline.lanes(period, from === undefined ? undefined : { from, until: Infinity })
   }
 

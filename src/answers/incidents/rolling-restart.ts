@@ -11,7 +11,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
 import { diagnose } from './causes.ts'
 import { isDataAtRisk } from './draft.ts'
-import type { NamedServer } from './loss-text.ts'
+import type { ServerIdentity } from './loss-text.ts'
 import {
   bounded,
   briefMs,
@@ -24,7 +24,7 @@ import {
   sumOfDataLoss,
   type ImpactRecord,
   type IncidentRecord,
-  type Loss,
+  type ServerFailure,
 } from './record.ts'
 import { maxFailoverMs, simultaneousWithinMs } from './story.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
@@ -53,29 +53,30 @@ const minQuorumServers = 3
  * - A broker on host B is stopped between 95 s and 105 s, and none on host A is (`stops`).
  * - Servers are stopped in turns, but none on host A at that time (`isOnStoppedNode` is false).
  */
-function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
-  const downMs = (loss.backAt ?? loss.overAt ?? now) - loss.lostAt
-  if (isPlanned(loss)) return loss.isInTurn === true || downMs <= maxRestartMs
-  if (loss.kind === 'broker' || !loss.hasEnded || loss.cause !== 'unknown' || downMs > maxQuorumRestartMs) return false
+function isRestart(failure: ServerFailure, all: readonly ServerFailure[], now: number): boolean {
+  const downMs = (failure.backAt ?? failure.overAt ?? now) - failure.lostAt
+  if (isPlanned(failure)) return failure.isInTurn === true || downMs <= maxRestartMs
+  if (failure.kind === 'broker' || !failure.hasEnded || failure.cause !== 'unknown' || downMs > maxQuorumRestartMs)
+    return false
   // An operator waits for a server before stopping the next, and takes turns for all nodes or for none.
-  const isLeftDown = all.some(({ lostAt }) => lostAt > loss.lostAt + minOutageMs && lostAt < loss.lostAt + downMs)
+  const isLeftDown = all.some(({ lostAt }) => lostAt > failure.lostAt + minOutageMs && lostAt < failure.lostAt + downMs)
   const isOtherNodeDown = all.some(
     ({ host, lostAt, backAt = now }) =>
-      host !== loss.host && lostAt < loss.lostAt - minOutageMs && backAt > loss.lostAt,
+      host !== failure.host && lostAt < failure.lostAt - minOutageMs && backAt > failure.lostAt,
   )
   // Nothing links an exit to the stop of a broker on another node, however close the two are.
   const stops = all.filter(
     (other) =>
       isPlanned(other) &&
-      Math.abs(other.lostAt - loss.lostAt) <= minOutageMs &&
-      other.lostAt < loss.lostAt + downMs &&
-      (other.backAt ?? now) > loss.lostAt,
+      Math.abs(other.lostAt - failure.lostAt) <= minOutageMs &&
+      other.lostAt < failure.lostAt + downMs &&
+      (other.backAt ?? now) > failure.lostAt,
   )
-  if (stops.length > 0 && stops.every(({ host }) => host !== loss.host)) return false
+  if (stops.length > 0 && stops.every(({ host }) => host !== failure.host)) return false
   const inTurns = all.filter(({ isInTurn }) => isInTurn === true)
   const isOnStoppedNode = inTurns.some(
     ({ host, lostAt, backAt = now }) =>
-      host === loss.host && lostAt <= loss.lostAt + minOutageMs && backAt > loss.lostAt,
+      host === failure.host && lostAt <= failure.lostAt + minOutageMs && backAt > failure.lostAt,
   )
   return !isLeftDown && !isOtherNodeDown && (inTurns.length === 0 || isOnStoppedNode)
 }
@@ -85,7 +86,7 @@ function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
  * because a quorum of only one or two voters is lost in every restart.
  */
 function hasLostMajority({ losses, faults = [] }: Record, now: number): boolean {
-  const voters = losses.filter((loss) => loss.kind !== 'broker' && !isPlanned(loss))
+  const voters = losses.filter((failure) => failure.kind !== 'broker' && !isPlanned(failure))
   const downAt = (at: number): number =>
     voters.filter(({ lostAt, backAt = now }) => lostAt <= at + simultaneousWithinMs && backAt > at).length
   return faults.some(({ kind, from }) => kind === 'quorum_lost' && downAt(from) > 1)
@@ -94,11 +95,13 @@ function hasLostMajority({ losses, faults = [] }: Record, now: number): boolean 
 /** Whether nothing happened but restarts, and the symptoms that they bring about. */
 export function hasOnlyRestarts(record: Record, now: number): boolean {
   const { losses, dataLoss } = record
-  if (losses.length === 0 || !losses.every((loss) => isRestart(loss, losses, now)) || isDataAtRisk(dataLoss))
+  if (losses.length === 0 || !losses.every((failure) => isRestart(failure, losses, now)) || isDataAtRisk(dataLoss))
     return false
   if (hasLostMajority(record, now)) return false
   const { roots, unexplainedFrom } = diagnose(record)
-  return unexplainedFrom === undefined && roots.length > 0 && roots.every(({ loss }) => loss !== undefined)
+  return (
+    unexplainedFrom === undefined && roots.length > 0 && roots.every(({ serverFailure }) => serverFailure !== undefined)
+  )
 }
 
 /** Whether nothing failed but the servers of a failover test, while it ran. */
@@ -106,7 +109,7 @@ export function isCausedByTest(record: Record): boolean {
   const { test } = record
   if (test === undefined) return false
   const { roots, unexplainedFrom } = diagnose(record)
-  const isTested = ({ kind, id, nodeId = id }: NamedServer): boolean =>
+  const isTested = ({ kind, id, nodeId = id }: ServerIdentity): boolean =>
     [id, nodeId].some((name) => test.servers.includes(serverKey({ kind, id: name })))
   // A loss is dated to the start of the probe that failed, which can precede the test.
   const isInTime = (at: number): boolean => at >= test.from - simultaneousWithinMs && at <= test.until
@@ -130,11 +133,11 @@ function isHarmlessTest(record: Record, now: number): boolean {
  * Whether the losses look deliberate. A quorum server that exits may have crashed, so it needs a planned stop on the
  * same host. The exits of three different servers are enough too, as in a rolling restart of a ZooKeeper ensemble.
  */
-export function showsIntent(losses: readonly Loss[]): boolean {
-  const stoppedHosts = new Set(losses.filter(isPlanned).map(({ host }) => host))
-  const exits = losses.filter((loss) => !isPlanned(loss))
+export function showsIntent(failures: readonly ServerFailure[]): boolean {
+  const stoppedHosts = new Set(failures.filter(isPlanned).map(({ host }) => host))
+  const exits = failures.filter((failure) => !isPlanned(failure))
   if (new Set(exits.map(serverKey)).size >= minQuorumServers) return true
-  return losses.length > 0 && exits.every(({ host }) => stoppedHosts.has(host))
+  return failures.length > 0 && exits.every(({ host }) => stoppedHosts.has(host))
 }
 
 const stopAlerts: readonly AlertName[] = [
@@ -154,7 +157,10 @@ function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolea
   const waitMs = faultKinds.broker_down.waitSeconds * 1_000
   return (
     until === undefined &&
-    losses.some((loss) => isPlanned(loss) && loss.isInTurn !== true && (loss.backAt ?? now) - loss.lostAt >= waitMs)
+    losses.some(
+      (failure) =>
+        isPlanned(failure) && failure.isInTurn !== true && (failure.backAt ?? now) - failure.lostAt >= waitMs,
+    )
   )
 }
 
@@ -194,11 +200,11 @@ export function awaitsNextRestart(record: Record, at: number): boolean {
 export function continuesRollingRestart(earlier: Record, later: Record, now: number): boolean {
   if (!awaitsNextRestart(earlier, later.from) || later.test !== undefined) return false
   const restarted = new Set(earlier.losses.map(serverKey))
-  const isNextServer = later.losses.every((loss) => !restarted.has(serverKey(loss)))
+  const isNextServer = later.losses.every((failure) => !restarted.has(serverKey(failure)))
   const all = [...earlier.losses, ...later.losses]
   // An exit that may be a crash must not hide in planned work, nor turn that work into a failure.
   if (all.some(isPlanned) && !showsIntent(all)) return false
-  return isNextServer && hasOnlyRestarts(later, now) && all.every((loss) => isRestart(loss, all, now))
+  return isNextServer && hasOnlyRestarts(later, now) && all.every((failure) => isRestart(failure, all, now))
 }
 
 export function joined(earlier: Record, later: Record): Record {

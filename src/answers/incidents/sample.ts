@@ -17,20 +17,20 @@ import {
 import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
 import { hasOneOffsetsReplica } from '../../engine/questions/groups/internal-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
-import { isDoubted, isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
+import { isOnlySeenByExporter, isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { Ledger } from '../../engine/tracking/ledger/ledger.ts'
 import { opensIncident } from './origins.ts'
-import type { Loss, Severity } from './record.ts'
+import type { ServerFailure, ImpactSeverity } from './record.ts'
 
-export interface Observed extends Situation {
+export interface ObservedSituation extends Situation {
   readonly failovers: FailoverHistory
   readonly ledger: Ledger
   readonly sources: ReadonlyMap<string, SourceStatus>
 }
 
-export interface Sample {
+export interface ImpactSample {
   /** Unix ms. */
   readonly at: number
   /** Whether the availability of the partitions is known. If not, nothing counts as affected. */
@@ -46,8 +46,8 @@ export interface Sample {
   /** The quorums that Kafka needs. */
   readonly quorums: readonly (readonly [QuorumKind, QuorumVerdict])[]
   /** For each severity, the number of partitions, groups or servers in that state. */
-  readonly counts: Readonly<Record<Severity, number>>
-  readonly hasSign: boolean
+  readonly counts: Readonly<Record<ImpactSeverity, number>>
+  readonly hasSymptom: boolean
   /** Fresh facts show that clients are served and that redundancy is back. */
   readonly isRecovered: boolean
 }
@@ -64,41 +64,41 @@ const withoutTopic = memoize((account: Account, topic: string): Pick<Account, 'o
  * after 19 s and the canary's after 22 s, clients were affected for 19 s.
  */
 function unwritableOf(
-  { ledger: { unwritable }, judgement }: Observed,
-  losses: readonly Loss[],
+  { ledger: { unwritable }, judgement }: ObservedSituation,
+  failures: readonly ServerFailure[],
 ): Pick<Account, 'open' | 'count'> {
   const canary =
-    unwritable.count > 0 && losses.some(({ kind }) => kind === 'broker') ? canaryTopicOf(judgement) : undefined
+    unwritable.count > 0 && failures.some(({ kind }) => kind === 'broker') ? canaryTopicOf(judgement) : undefined
   return canary !== undefined && unwritable.open.has(canary) ? withoutTopic(unwritable, canary) : unwritable
 }
 
-/** `losses` are those of the current incident. */
-export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
+/** `failures` are those of the current incident. */
+export function sampleOf(state: ObservedSituation, failures: readonly ServerFailure[]): ImpactSample {
   const { at, judgement, ledger, failovers } = state
   const isKnown = ledger.isKnown && (ledger.unwritable.count > 0 || !isOutageOutOfSight(state))
-  const [unwritable, unreadable] = isKnown ? [unwritableOf(state, losses), ledger.unavailable] : []
+  const [unwritable, unreadable] = isKnown ? [unwritableOf(state, failures), ledger.unavailable] : []
   const groups = isKnown ? ledger.groups?.open : undefined
   const servers = allServers(state).filter((server) => !isControllerOfCombinedNode(server, state))
   const quorums = [...judgement.quorums].filter(([kind]) => decidesFailover(state, kind))
   const brokers = [...judgement.brokers.values()]
-  const lost = failovers.records.flatMap(({ until, members }) => (until === undefined ? members : []))
+  const failed = failovers.records.flatMap(({ until, members }) => (until === undefined ? members : []))
   const counts = {
     all_brokers_down: brokers.every((broker) => broker.state === 'down') ? brokers.length : 0,
     unreadable: unreadable?.count ?? 0,
     unwritable: unwritable?.count ?? 0,
     quorum_lost: quorums.filter(([kind]) => isQuorumStillLost(state, kind)).length,
     stalled_groups: groups?.size ?? 0,
-    servers_down: lost.filter(
-      (member) => isStillLost(member) && !isDoubted(member) && !isControllerOfCombinedNode(member, state),
+    servers_down: failed.filter(
+      (member) => isStillDown(member) && !isOnlySeenByExporter(member) && !isControllerOfCombinedNode(member, state),
     ).length,
     degraded: judgement.degradation?.brokers.size ?? 0,
     under_replicated: judgement.underReplicated ?? 0,
   }
   const isVoterAbsent = quorums.some(([, { absent }]) => absent.length > 0)
   // A cluster that the exporter has never seen has no incident: the configured address may be wrong.
-  const hasSign =
+  const hasSymptom =
     brokers.length > 0 &&
-    (lost.length > 0 ||
+    (failed.length > 0 ||
       (isKnown && ledger.unwritable.count > 0) ||
       isVoterAbsent ||
       opensIncident(state) ||
@@ -113,12 +113,12 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
     servers,
     quorums,
     counts,
-    hasSign,
-    isRecovered: !hasSign && isKnown && isHealthProven(state),
+    hasSymptom,
+    isRecovered: !hasSymptom && isKnown && isHealthProven(state),
   }
 }
 
-export function affectsClients({ counts }: Sample): boolean {
+export function affectsClients({ counts }: ImpactSample): boolean {
   return counts.unwritable > 0 || counts.stalled_groups > 0 || counts.all_brokers_down > 0
 }
 

@@ -15,11 +15,11 @@ import {
 } from '../../model/records/incident.ts'
 import { brokers, capitalize, count, list, records, truncate } from '../../model/text/text.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
-import { causeKinds, type Cause } from './cause-kinds.ts'
+import { causeKinds, type IncidentCause } from './cause-kinds.ts'
 import type { ConsequenceKind } from './cause-traits.ts'
 import { extentOf, extentText, peakText } from './extent.ts'
 import { maxNameLength, outcomeOf, wholeShare } from './outcome.ts'
-import { hostLostWithinMs, lengthOf, type Period, type Run } from './record.ts'
+import { hostFailedWithinMs, lengthOf, type Period, type ImpactRun } from './record.ts'
 
 /** A state of the whole cluster that a cause brought about. */
 export interface Consequence {
@@ -27,7 +27,7 @@ export interface Consequence {
   /** When it began. undefined: not known. */
   readonly at: number | undefined
   /** Whether the failure of this server can have a part in it. */
-  readonly involves: (server: Cause['servers'][number]) => boolean
+  readonly involves: (server: IncidentCause['servers'][number]) => boolean
 }
 
 export interface StoryFacts extends Pick<
@@ -43,7 +43,7 @@ export interface StoryFacts extends Pick<
   | 'isLowerBound'
   | 'ending'
 > {
-  readonly causes: readonly Cause[]
+  readonly causes: readonly IncidentCause[]
   /** The time of the last observation. A period without an end counts until then. */
   readonly now: number
   /** The periods in which clients were affected, in any order. They may overlap. */
@@ -60,7 +60,7 @@ export interface StoryFacts extends Pick<
   readonly isTest?: boolean | undefined
   readonly consequences?: readonly Consequence[] | undefined
   /** How many partitions took no writes at each time. The topics have only their peaks. */
-  readonly stretches?: readonly Run[] | undefined
+  readonly stretches?: readonly ImpactRun[] | undefined
   /** When Kafka had elected new leaders in place of the lost brokers, if the impact went on after that. */
   readonly failedOverAt?: number | undefined
   readonly lackedOffsetsReplica?: boolean | undefined
@@ -106,13 +106,13 @@ function failoverOf({
   isLowerBound,
 }: StoryFacts): Period | undefined {
   const at = ending.kind === 'failover' ? ending.at : failedOverAt
-  const mayHaveLoss = dataLoss.state === 'lost' || dataLoss.isSuspected === true
+  const mayHaveDataLoss = dataLoss.state === 'lost' || dataLoss.isSuspected === true
   const [first] = causes
-  if (at === undefined || first === undefined || mayHaveLoss || isLowerBound) return undefined
+  if (at === undefined || first === undefined || mayHaveDataLoss || isLowerBound) return undefined
   return (kind === 'outage' || isTest === true) && isOneFailure(causes) ? { from: first.at, until: at } : undefined
 }
 
-function isOneFailure(causes: readonly Cause[]): boolean {
+function isOneFailure(causes: readonly IncidentCause[]): boolean {
   const [first] = causes
   return (
     first !== undefined &&
@@ -125,12 +125,12 @@ function isOneFailure(causes: readonly Cause[]): boolean {
 }
 
 /** Servers that were lost with their host are reported as that host, at the time of the first of them. */
-function withEachHostOnce(causes: readonly Cause[]): readonly Cause[] {
-  const reported: Cause[] = []
+function withEachHostOnce(causes: readonly IncidentCause[]): readonly IncidentCause[] {
+  const reported: IncidentCause[] = []
   for (const cause of causes) {
     const { hosts = [], at, servers } = cause
     const mentionOf = (host: string) =>
-      reported.find((each) => each.hosts?.includes(host) && at - each.at < hostLostWithinMs)
+      reported.find((each) => each.hosts?.includes(host) && at - each.at < hostFailedWithinMs)
     const unreported = hosts.filter((host) => mentionOf(host) === undefined)
     const mention = hosts.map(mentionOf).at(-1)
     const text = `${unreported.length === 1 ? 'host' : 'hosts'} ${list(unreported)} became unreachable`
@@ -188,7 +188,10 @@ const maxCausesInTitle = 3
  * The first causes. The last place goes to the fault that began the costliest impact, if that came later. With faults
  * at 0, 10, 20 and 300 s, a limit of 3 and the main outage from 300 s, those at 0, 10 and 300 s are named.
  */
-function mainCauses({ causes, stretches = [], impactPeriods, now }: FactsWithImpact, limit: number): readonly Cause[] {
+function mainCauses(
+  { causes, stretches = [], impactPeriods, now }: FactsWithImpact,
+  limit: number,
+): readonly IncidentCause[] {
   const spans: readonly (Span & { readonly max?: number })[] = stretches.length > 0 ? stretches : impactPeriods
   const [worst] = spans
     .map(({ from, until = now, max = 1 }) => ({ from, cost: max * (until - from) }))
@@ -218,16 +221,16 @@ function titleOf(facts: FactsWithImpact): string {
  */
 export const simultaneousWithinMs = 2_000
 
-const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < simultaneousWithinMs
+const isTogether = (a: IncidentCause, b: IncidentCause): boolean => b.at - a.at < simultaneousWithinMs
 
 /** Whether a fault was only found after `other`, and may have begun before it. */
-const mayPrecede = ({ earliest = Infinity }: Cause, other: Cause): boolean => earliest <= other.at
+const mayPrecede = ({ earliest = Infinity }: IncidentCause, other: IncidentCause): boolean => earliest <= other.at
 
 // What clients suffered
 
 function impactSentence(facts: FactsWithImpact): string {
   const { state, records: lost, topics } = facts.dataLoss
-  const loss = lost === undefined ? 'acknowledged records' : records(lost)
+  const lostText = lost === undefined ? 'acknowledged records' : records(lost)
   const where =
     topics.length > 0
       ? ` of ${namesText(
@@ -238,7 +241,7 @@ function impactSentence(facts: FactsWithImpact): string {
       : ''
   const clauses = [
     ...withConnectionClause(facts, availabilityClause(facts)),
-    ...(state === 'lost' ? [`Kafka lost ${loss}${where}`] : []),
+    ...(state === 'lost' ? [`Kafka lost ${lostText}${where}`] : []),
     ...(facts.dataLoss.isSuspected === true ? ['acknowledged records may be lost'] : []),
   ]
   return asSentences([clauses.join('; '), ...timeoutClause(facts)])
@@ -345,11 +348,11 @@ function groupEffects(facts: FactsWithImpact): readonly string[] {
   const { groups = [], moreGroups } = facts
   const [longest] = groups
   if (longest === undefined) {
-    const isUnseen =
+    const isUnobserved =
       facts.origin === 'exporter' &&
       facts.groups === undefined &&
       facts.topics.some(({ topic }) => topic === offsetsTopic)
-    return isUnseen ? ['consumer groups may have been unable to commit offsets'] : []
+    return isUnobserved ? ['consumer groups may have been unable to commit offsets'] : []
   }
   const total = groups.length + moreGroups
   const subject =
@@ -373,13 +376,13 @@ function timeoutClause({ causes }: FactsWithImpact): readonly string[] {
 
 const maxListedCauses = 4
 
-function hintText({ kind, hosts }: Cause): string {
+function hintText({ kind, hosts }: IncidentCause): string {
   const { typicalOf } = causeKinds[kind]
   return typicalOf === undefined || hosts !== undefined ? '' : ` (typical of ${typicalOf})`
 }
 
 /** The time of a cause whose start was not seen is only when it was found. */
-function whenText(cause: Cause, previous: Cause, absences: readonly Period[] = []): string {
+function whenText(cause: IncidentCause, previous: IncidentCause, absences: readonly Period[] = []): string {
   const gap =
     cause.isStartUnseen === true ? absences.findLast(({ from }) => from >= previous.at && from < cause.at) : undefined
   if (gap !== undefined) return `after ${elapsedText(lengthOf(gap))} without observation`
@@ -395,7 +398,7 @@ const consequenceTexts: Readonly<Record<ConsequenceKind, string>> = {
 }
 
 /** The last cause before the consequence that can have brought it about. Slow responses alone explain none. */
-function causeOf({ at, involves }: Consequence, causes: readonly Cause[]): Cause | undefined {
+function causeOf({ at, involves }: Consequence, causes: readonly IncidentCause[]): IncidentCause | undefined {
   const candidates = causes.filter(({ kind, servers }) => kind !== 'slow' && servers.some(involves))
   if (at === undefined) return causes.length === 1 ? candidates[0] : undefined
   return candidates.findLast((cause) => cause.at < at + simultaneousWithinMs)
@@ -416,7 +419,7 @@ function causeSentences(facts: FactsWithImpact): string {
   const results = consequences.filter(
     (result) => !listed.some((cause) => causeKinds[cause.kind].implies === result.kind),
   )
-  const resultsOf = (cause: Cause) => results.filter((result) => causeOf(result, causes) === cause)
+  const resultsOf = (cause: IncidentCause) => results.filter((result) => causeOf(result, causes) === cause)
   const [opening = '', ...later] = listed.map((cause, index) => {
     const previous = listed[index - 1]
     const what = previous ? `${whenText(cause, previous, absences)}, ${cause.text}` : `${cause.text}${hintText(cause)}`
@@ -430,7 +433,7 @@ function causeSentences(facts: FactsWithImpact): string {
 }
 
 /** `text` is the clause of the first cause. */
-function beginningOf({ causes, kind, origin, isTest }: FactsWithImpact, first: Cause, text: string): string {
+function beginningOf({ causes, kind, origin, isTest }: FactsWithImpact, first: IncidentCause, text: string): string {
   if (kind === 'maintenance' || isTest === true)
     return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}`
   if (kind === 'unconfirmed' && origin === 'exporter')

@@ -1,29 +1,36 @@
 /** Puts all that may have caused an incident into one form: lost servers, degraded brokers and the other faults. */
 import { isSameServer } from '../../model/records/turns.ts'
 import { sources } from '../../model/sources.ts'
-import { isDoubted } from '../../engine/tracking/failovers/confirmation.ts'
+import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
 import { causeKinds, isOfCertificate, type CauseKind } from './cause-kinds.ts'
-import type { Traits } from './cause-traits.ts'
+import type { CauseTraits } from './cause-traits.ts'
 import { isOwnFailure } from './confirmation.ts'
 import { isSucceededBy } from './episodes.ts'
 import {
   degradedLabels,
-  lossTitle,
-  lossVerbOf,
+  failureTitle,
+  failureVerbOf,
   serversByKindText,
   serversWere,
-  silentVerb,
+  unresponsiveVerb,
   unconfirmedVerb,
   were,
-  type NamedServer,
+  type ServerIdentity,
 } from './loss-text.ts'
 import { inBrackets, originKinds } from './origins.ts'
-import { briefMs, isPlanned, type DegradedPeriod, type FaultPeriod, type Loss, type RecordFacts } from './record.ts'
+import {
+  briefMs,
+  isPlanned,
+  type DegradedPeriod,
+  type FaultPeriod,
+  type ServerFailure,
+  type RecordFacts,
+} from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
 
-export interface Suspect {
+export interface CandidateCause {
   readonly kind: CauseKind
-  readonly servers: readonly NamedServer[]
+  readonly servers: readonly ServerIdentity[]
   /** When it was first seen. */
   readonly from: number
   /** It may have begun as early as this. */
@@ -33,20 +40,20 @@ export interface Suspect {
   /** Like `until`, but no later than the last observation. */
   readonly seenUntil: number
   /** The clause for these servers, if they all had this fault. A loss also says how many times it happened. */
-  readonly textFor: (servers: readonly NamedServer[], times?: number) => string
+  readonly textFor: (servers: readonly ServerIdentity[], times?: number) => string
   /** Exactly one of these three is set. */
-  readonly loss?: Loss
+  readonly serverFailure?: ServerFailure
   readonly degraded?: DegradedPeriod
   readonly fault?: FaultPeriod
 }
 
-type Seen = Omit<Suspect, 'earliest' | 'seenUntil'>
+type Seen = Omit<CandidateCause, 'earliest' | 'seenUntil'>
 
 /** The earliest first. */
-export function suspectsOf(record: RecordFacts): readonly Suspect[] {
+export function candidateCausesOf(record: RecordFacts): readonly CandidateCause[] {
   const lastSeenAt = record.until ?? record.seenUntil ?? Infinity
   return [
-    ...record.losses.map((loss) => ofLoss(loss, record)),
+    ...record.losses.map((failure) => ofFailure(failure, record)),
     ...record.degraded.map((period) => ofDegraded(period, record)),
     ...(record.faults ?? []).map(ofFault),
   ]
@@ -69,18 +76,18 @@ const pollMs = sources.disks.pace.alertMs + sources.disks.pace.deadlineMs
  * - A setting changed at 75 s at the earliest.
  */
 function earliestOf(seen: Seen, { demotions = [] }: RecordFacts): number {
-  const { from, loss } = seen
+  const { from, serverFailure } = seen
   // A shutdown and a failed disk both begin by taking replicas out of their ISRs.
   const firstDemotion = (withinMs: number): number | undefined =>
     demotions.find((at) => at >= from - withinMs && at <= from + simultaneousWithinMs)
-  if (loss?.cause === 'clean_stop') return Math.min(from, firstDemotion(shutdownMs) ?? from - briefMs)
+  if (serverFailure?.cause === 'clean_stop') return Math.min(from, firstDemotion(shutdownMs) ?? from - briefMs)
   if (isOfDisk(seen)) return Math.min(from, firstDemotion(pollMs) ?? from - pollMs)
   return traitsOf(seen).about === 'setting' ? from - pollMs : from
 }
 
 /** A combined node is one server, whose broker and controller have the same id. */
-export function shareServer(a: Suspect, b: Suspect): boolean {
-  const nodeOf = ({ kind, id, nodeId = id }: NamedServer) =>
+export function shareServer(a: CandidateCause, b: CandidateCause): boolean {
+  const nodeOf = ({ kind, id, nodeId = id }: ServerIdentity) =>
     ({ kind: kind === 'controller' ? 'broker' : kind, id: nodeId }) as const
   return a.servers.some((server) => b.servers.some((other) => isSameServer(nodeOf(server), nodeOf(other))))
 }
@@ -93,18 +100,19 @@ export function shareServer(a: Suspect, b: Suspect): boolean {
 const probeTimeoutMs = 10_000
 
 /** The losses of earlier releases have no verdict, so the incident's periods of doubt decide for them. */
-export function isUnconfirmed(loss: Loss, { unconfirmed, losses }: RecordFacts): boolean {
-  if (loss.confirmation !== undefined) return isDoubted(loss) || loss.confirmation === 'unwitnessed'
-  if (loss.givenUpAt !== undefined) return false
-  if (loss.kind === 'broker')
+export function isUnconfirmed(failure: ServerFailure, { unconfirmed, losses }: RecordFacts): boolean {
+  if (failure.confirmation !== undefined) return isOnlySeenByExporter(failure) || failure.confirmation === 'unwitnessed'
+  if (failure.givenUpAt !== undefined) return false
+  if (failure.kind === 'broker')
     return unconfirmed.some(
-      ({ from, until }) => loss.lostAt < until && (loss.backAt ?? until) > from && !isOwnFailure(loss, from, losses),
+      ({ from, until }) =>
+        failure.lostAt < until && (failure.backAt ?? until) > from && !isOwnFailure(failure, from, losses),
     )
-  return !loss.hasEnded && unconfirmed.some(({ from }) => Math.abs(loss.lostAt - from) <= probeTimeoutMs)
+  return !failure.hasEnded && unconfirmed.some(({ from }) => Math.abs(failure.lostAt - from) <= probeTimeoutMs)
 }
 
 /** A process cannot exit while its disk hangs, so a kill looks like a hang. */
-export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded }: RecordFacts): boolean {
+export function mayHaveBeenKilled({ kind, id, cause, lostAt }: ServerFailure, { degraded }: RecordFacts): boolean {
   const wasDegraded = degraded.some(
     ({ from, until = Infinity, ...period }) => period.id === id && from <= lostAt && until >= lostAt,
   )
@@ -116,8 +124,8 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded 
  * connections for 40 s, yet its session does not end and no leader moves. Kafka would have dropped a dead broker. This
  * proves nothing if the loss lasted under 10 s, or overlaps a gap or a time without a controller.
  */
-function hasKeptSession(loss: Loss, { faults, gaps, demotions = [] }: RecordFacts): boolean {
-  const { cause, lostAt, givenUpAt, backAt = lostAt, overAt = Infinity } = loss
+function hasKeptSession(failure: ServerFailure, { faults, gaps, demotions = [] }: RecordFacts): boolean {
+  const { cause, lostAt, givenUpAt, backAt = lostAt, overAt = Infinity } = failure
   if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt < briefMs || faults === undefined) return false
   // Even a restart within the session timeout costs a broker its leaderships.
   if (demotions.some((at) => at >= lostAt && at <= overAt)) return false
@@ -125,60 +133,68 @@ function hasKeptSession(loss: Loss, { faults, gaps, demotions = [] }: RecordFact
   return !blind.some(({ from, until = Infinity }) => from < backAt && until > lostAt)
 }
 
-export function howLost(
-  loss: Loss,
+export function howItFailed(
+  failure: ServerFailure,
   record: RecordFacts,
-): { readonly cause: Loss['cause'] | 'unconfirmed'; readonly verb: string } {
-  if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbOf(loss) }
-  if (isUnconfirmed(loss, record) || (loss.confirmation === undefined && hasKeptSession(loss, record)))
+): { readonly cause: ServerFailure['cause'] | 'unconfirmed'; readonly verb: string } {
+  if (isPlanned(failure)) return { cause: 'clean_stop', verb: failureVerbOf(failure) }
+  if (isUnconfirmed(failure, record) || (failure.confirmation === undefined && hasKeptSession(failure, record)))
     return { cause: 'unconfirmed', verb: unconfirmedVerb }
-  return { cause: loss.cause, verb: mayHaveBeenKilled(loss, record) ? silentVerb : lossVerbOf(loss) }
+  return { cause: failure.cause, verb: mayHaveBeenKilled(failure, record) ? unresponsiveVerb : failureVerbOf(failure) }
 }
 
-function ofLoss(loss: Loss, record: RecordFacts): Seen {
-  const { reason, lostAt, backAt, overAt } = loss
-  const { cause, verb } = howLost(loss, record)
-  const textFor: Suspect['textFor'] = (servers, times) => lossTitle(loss, servers, times, verb)
+function ofFailure(failure: ServerFailure, record: RecordFacts): Seen {
+  const { reason, lostAt, backAt, overAt } = failure
+  const { cause, verb } = howItFailed(failure, record)
+  const textFor: CandidateCause['textFor'] = (servers, times) => failureTitle(failure, servers, times, verb)
   const kind = reason === 'disk_failed' || reason === 'disk_full' ? reason : cause === 'unknown' ? 'down' : cause
-  return { kind, servers: [loss], from: lostAt, until: backAt ?? overAt ?? Infinity, textFor, loss }
+  return {
+    kind,
+    servers: [failure],
+    from: lostAt,
+    until: backAt ?? overAt ?? Infinity,
+    textFor,
+    serverFailure: failure,
+  }
 }
 
 function ofDegraded(degraded: DegradedPeriod, record: RecordFacts): Seen {
   const { id, reason, from } = degraded
   const { until = Infinity } = record.degraded.find((next) => isSucceededBy(degraded, next)) ?? degraded
-  const textFor: Suspect['textFor'] = (servers) => `${serversWere(servers)} ${degradedLabels[reason]}`
+  const textFor: CandidateCause['textFor'] = (servers) => `${serversWere(servers)} ${degradedLabels[reason]}`
   return { kind: reason, servers: [{ kind: 'broker', id }], from, until, textFor, degraded }
 }
 
 function ofFault(fault: FaultPeriod): Seen {
   const { kind, subject, from, until = Infinity } = fault
   const { began } = originKinds[kind]
-  const textFor: Suspect['textFor'] = (servers) => began(serversByKindText(servers), fault, were(servers))
-  const suspect = { from, until, textFor, fault }
-  if (kind === 'voter_missing') return { ...suspect, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
+  const textFor: CandidateCause['textFor'] = (servers) => began(serversByKindText(servers), fault, were(servers))
+  const candidate = { from, until, textFor, fault }
+  if (kind === 'voter_missing') return { ...candidate, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
   if (isOfCertificate(fault)) {
-    const [server, id] = subject.split(' ') as [NamedServer['kind'], string]
+    const [server, id] = subject.split(' ') as [ServerIdentity['kind'], string]
     const isBootstrap = server === 'broker' && id.includes(':')
     return isBootstrap
       ? {
-          ...suspect,
+          ...candidate,
           kind,
           servers: [],
           textFor: () => began(`bootstrap server ${id}`, fault, 'was'),
         }
-      : { ...suspect, kind, servers: [{ kind: server, id }] }
+      : { ...candidate, kind, servers: [{ kind: server, id }] }
   }
   const ids = kind === 'quorum_lost' ? [] : fault.brokers
-  return { ...suspect, kind, servers: ids.map((id) => ({ kind: 'broker', id: String(id) })) }
+  return { ...candidate, kind, servers: ids.map((id) => ({ kind: 'broker', id: String(id) })) }
 }
 
-export const traitsOf = ({ kind, fault }: Seen): Traits => causeKinds[fault?.kind ?? kind]
+export const traitsOf = ({ kind, fault }: Seen): CauseTraits => causeKinds[fault?.kind ?? kind]
 
-export const isOfDisk = (suspect: Seen): boolean => suspect.fault !== undefined && traitsOf(suspect).about === 'disk'
+export const isOfDisk = (candidate: Seen): boolean =>
+  candidate.fault !== undefined && traitsOf(candidate).about === 'disk'
 
 /** The clause for the chronology, which has room for a directory's path. */
-export function eventTextOf(suspect: Suspect): string {
-  const { servers, fault, textFor } = suspect
-  if (!isOfDisk(suspect)) return textFor(servers)
+export function eventTextOf(candidate: CandidateCause): string {
+  const { servers, fault, textFor } = candidate
+  if (!isOfDisk(candidate)) return textFor(servers)
   return `${serversByKindText(servers)} reported that a log directory is offline${inBrackets(fault?.subject ?? '')}`
 }

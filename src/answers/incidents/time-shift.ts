@@ -1,19 +1,19 @@
 /** Names the points in time of the incident that is being recorded. They move when the system clock is set. */
 import type { AlertEvent, Event } from '../../model/records/incident.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../model/time/time-shift.ts'
-import { lostMemberShifts } from '../../engine/tracking/failovers/server-loss.ts'
+import { failedServerShifts } from '../../engine/tracking/failovers/server-loss.ts'
 import type { SavedDurations, SavedImpact, Total } from './client-impact.ts'
 import type { DraftFacts, SavedDraft } from './draft.ts'
-import type { Advice, DegradedPeriod, FaultPeriod, Loss, Period, Run, TestPeriod } from './record.ts'
+import type { Advice, DegradedPeriod, FaultPeriod, ServerFailure, Period, ImpactRun, TestPeriod } from './record.ts'
 import type { SavedProgress } from './recorder.ts'
-import type { StoredLane } from './timeline.ts'
+import type { StoredRow } from './timeline.ts'
 
 const period = { from: time, until: time }
 
 export const shiftPeriod = fieldsOf<Period>(period)
 
 const events = eachOf(fieldsOf<Event>({ at: time, evidence: fixed }))
-const runs = eachOf(fieldsOf<Run>({ ...period, min: fixed, max: fixed }))
+const runs = eachOf(fieldsOf<ImpactRun>({ ...period, min: fixed, max: fixed }))
 const durations = fieldsOf<SavedDurations>({
   totals: eachOf(fieldsOf<Total>({ from: time, until: time, ms: fixed, partitions: fixed })),
   count: fixed,
@@ -38,7 +38,7 @@ const facts = fieldsOf<DraftFacts>({
   changedAt: time,
   crashLoopFrom: time,
   fingerprint: fixed,
-  losses: eachOf(fieldsOf<Loss>({ ...lostMemberShifts, turnUntil: time })),
+  losses: eachOf(fieldsOf<ServerFailure>({ ...failedServerShifts, turnUntil: time })),
   degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
   faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),
   test: fieldsOf<TestPeriod>({ ...period, servers: fixed }),
@@ -53,18 +53,18 @@ const facts = fieldsOf<DraftFacts>({
   notes: fixed,
 })
 
-const doubt = fieldsOf<NonNullable<SavedDraft['doubt']>>({
+const unconfirmedFailure = fieldsOf<NonNullable<SavedDraft['doubt']>>({
   from: time,
   underReplicated: fixed,
   impactBefore: shiftImpact,
 })
 
-const segments = eachOf(fieldsOf<StoredLane['segments'][number]>(period))
+const segments = eachOf(fieldsOf<StoredRow['segments'][number]>(period))
 
 export const shiftProgress = fieldsOf<SavedProgress>({
   recordedSince: time,
   sampledAt: time,
   knownAt: time,
-  draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt }),
-  lanes: eachOf(fieldsOf<StoredLane>({ segments })),
+  draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt: unconfirmedFailure }),
+  lanes: eachOf(fieldsOf<StoredRow>({ segments })),
 })

@@ -3,7 +3,7 @@
  * failover on a cluster with 50,000 topics adds only a few objects.
  */
 
-/** `doubtedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts. */
+/** `unconfirmedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts. */
 export type TopicDay = readonly [day: number, unwritableMs: number, unobservedMs: number, doubtedMs: number]
 
 export interface TopicDays {
@@ -21,14 +21,16 @@ export function withDay(topic: TopicDays, added: TopicDay): TopicDays {
 }
 
 /** Doubted time was either an outage, or a time in which the exporter could not see the topic. */
-export function withoutDoubt(entry: TopicDay, isOutage: boolean): TopicDay {
-  const [day, unwritableMs, unobservedMs, doubtedMs] = entry
-  if (doubtedMs === 0) return entry
-  return isOutage ? [day, unwritableMs + doubtedMs, unobservedMs, 0] : [day, unwritableMs, unobservedMs + doubtedMs, 0]
+export function withoutUnconfirmed(entry: TopicDay, isOutage: boolean): TopicDay {
+  const [day, unwritableMs, unobservedMs, unconfirmedMs] = entry
+  if (unconfirmedMs === 0) return entry
+  return isOutage
+    ? [day, unwritableMs + unconfirmedMs, unobservedMs, 0]
+    : [day, unwritableMs, unobservedMs + unconfirmedMs, 0]
 }
 
 export const hasLostWrites = ({ days }: TopicDays): boolean =>
-  days.some(([, unwritableMs, , doubtedMs]) => unwritableMs + doubtedMs > 0)
+  days.some(([, unwritableMs, , unconfirmedMs]) => unwritableMs + unconfirmedMs > 0)
 
 /** Calls `compute` once for each key, so that what was shared before a change is shared after it. */
 export function shared<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {

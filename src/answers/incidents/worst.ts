@@ -10,17 +10,17 @@ import {
   ofClients,
   type ImpactRecord,
   type RecordFacts,
-  type Run,
-  type Severity,
+  type ImpactRun,
+  type ImpactSeverity,
 } from './record.ts'
 
-export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefined {
+export function worstRun({ runs, stretches = [] }: ImpactRecord): ImpactRun | undefined {
   const real = runs.filter((run) => lengthOf(run) >= minImpactMs)
-  const runOf = (severity: Severity): Run | undefined => real.find((run) => run.severity === severity)
+  const runOf = (severity: ImpactSeverity): ImpactRun | undefined => real.find((run) => run.severity === severity)
   const writes = costliest(stretches) ?? runOf('unwritable')
   if (writes === undefined)
     return real.find((run) => ofClients.has(run.severity) || lengthOf(run) >= minOutageMs) ?? real[0]
-  const shareOf = ({ from, until }: Run): number =>
+  const shareOf = ({ from, until }: ImpactRun): number =>
     (Math.min(until, writes.until) - Math.max(from, writes.from)) / lengthOf(writes)
   // A graver state names the moment only if it makes up most of it. Of 100 s without writes, all brokers must be down
   // for 50 s, or as many partitions be offline for 90 s. The shares are choices: with smaller ones, a brief state would
@@ -45,8 +45,8 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefine
  * Example: 40 partitions take no writes for 20 s, which costs 40 × 20² = 16,000. If 2 of them stay so until 60 s, the
  * whole costs 2 × 60² = 7,200, and the first 20 s are the worst. Until 100 s, the whole costs 20,000 and is the worst.
  */
-function costliest(stretches: readonly Run[]): Run | undefined {
-  let worst: { readonly run: Run; readonly cost: number } | undefined
+function costliest(stretches: readonly ImpactRun[]): ImpactRun | undefined {
+  let worst: { readonly run: ImpactRun; readonly cost: number } | undefined
   for (const [index, first] of stretches.entries()) {
     let run = { ...first, until: first.from }
     let partitions = Infinity
@@ -61,7 +61,7 @@ function costliest(stretches: readonly Run[]): Run | undefined {
   return worst?.run
 }
 
-const worstTexts: Readonly<Record<Severity, (number: number) => string>> = {
+const worstTexts: Readonly<Record<ImpactSeverity, (number: number) => string>> = {
   all_brokers_down: (number) => (number === 1 ? 'the only broker down' : `${allOf(number)} brokers down`),
   unreadable: (number) => `${count(number, 'partition')} offline`,
   unwritable: (number) => `${count(number, 'partition')} without writes`,
@@ -72,7 +72,7 @@ const worstTexts: Readonly<Record<Severity, (number: number) => string>> = {
   under_replicated: (number) => `${count(number, 'partition')} under-replicated`,
 }
 
-export function worstText(run: Run, { from, gaps, isStartSeen, impact }: RecordFacts): string {
+export function worstText(run: ImpactRun, { from, gaps, isStartSeen, impact }: RecordFacts): string {
   const touchesGap = gaps.some((gap) => gap.from <= run.until && gap.until >= run.from)
   const isLowerBound = touchesGap || (!isStartSeen && run.from - from < minOutageMs)
   const duration = `${isLowerBound ? 'at least ' : ''}${elapsedText(lengthOf(run))}`

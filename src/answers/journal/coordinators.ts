@@ -22,7 +22,7 @@ import { newSessionEnds } from '../../engine/tracking/transitions.ts'
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 
 /** A dead host may alternate between these failure reasons for days, so a change between them is not logged. */
-const silentReasons: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
+const unresponsiveReasons: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
 
 /**
  * Journal entries for ZooKeeper servers and KRaft controllers that are unreachable or refuse to report their state. If
@@ -54,7 +54,8 @@ function serverEntry(
   address: string,
   failure: Failure | undefined,
 ): readonly Entry[] {
-  const reasonKey = failure && (silentReasons.includes(failure.reason) ? 'silent' : `${failure.reason} ${problem}`)
+  const reasonKey =
+    failure && (unresponsiveReasons.includes(failure.reason) ? 'silent' : `${failure.reason} ${problem}`)
   if (!logged.hasChanged(address, reasonKey ?? '')) return []
   if (failure !== undefined) return [entry(problem, { address, reason: failure.reason, detail: failure.detail })]
   return [entry(problem === 'controller_refuses' ? 'controller_answers' : 'zookeeper_answers', { address })]
@@ -83,7 +84,7 @@ function withBrokerNames({ judgement }: State, found: Entry): Entry {
   return ids.every((id) => judgement.brokers.has(Number(id))) ? { ...found, pageFields: { noun: 'broker' } } : found
 }
 
-function lossKind(state: State, kind: QuorumKind) {
+function quorumLossKind(state: State, kind: QuorumKind) {
   if (!decidesFailover(state, kind)) return 'quorum_lost_not_needed'
   const { reachable, health } = state.judgement
   // In KRaft's combined mode, a lost quorum means that most brokers are down. So do not log that Kafka still serves,
@@ -104,7 +105,7 @@ function availabilityEntries(
   const pageFields = { countedBy: verdict.isCountedByProbes === true ? 'probes' : 'leader' }
   const entries: Entry[] = []
   if (logged.hasChanged(`${kind} lost`, available === undefined ? undefined : !available)) {
-    entries.push({ ...entry(available === true ? 'quorum_back' : lossKind(state, kind), fields), pageFields })
+    entries.push({ ...entry(available === true ? 'quorum_back' : quorumLossKind(state, kind), fields), pageFields })
   }
   const hasMargin = hasMarginNow(verdict)
   const isWarningOver = hasMargin === true && (available === false || wouldShowLostVoter(state, kind))

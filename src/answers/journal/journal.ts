@@ -7,7 +7,7 @@ import type { State } from '../../engine/store.ts'
 import { adviceWithCautions } from '../advice/full-advice.ts'
 import { textOf } from '../advice/sentences.ts'
 import { missingAclTexts, addressAdvice, reportedProblems } from '../advice/setup-text.ts'
-import type { Access } from '../../engine/subjects/brokers/access.ts'
+import type { HiddenResources } from '../../engine/subjects/brokers/access.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import { isHealthProven } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { wouldShowOutage } from '../../engine/tracking/fault-ends.ts'
@@ -119,7 +119,7 @@ export class Journal {
   }
 
   #accessEntries({ judgement: { access } }: State): readonly Entry[] {
-    return (Object.keys(missingAclTexts) as (keyof Access)[]).flatMap((name) => {
+    return (Object.keys(missingAclTexts) as (keyof HiddenResources)[]).flatMap((name) => {
       const refused = access[name]
       if (refused === undefined || !this.#logged.hasChanged(name, refused > 0)) return []
       return [entry(refused > 0 ? 'permission_missing' : 'permission_given', { permission: missingAclTexts[name] })]

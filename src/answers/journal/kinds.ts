@@ -8,12 +8,12 @@ import type { AddressProblemName } from '../../engine/subjects/brokers/addresses
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { CanaryCause } from '../../engine/subjects/canary/canary.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
-import type { LossCause, MemberKind } from '../../engine/records/failovers.ts'
+import type { ServerFailureCause, MemberKind } from '../../engine/records/failovers.ts'
 import type { TruncationFields } from './data-loss.ts'
 
 type Fields = Readonly<Record<string, string | number>>
 
-interface Kind<Facts> {
+interface EntryKind<Facts> {
   readonly level: 'info' | 'warn'
   /** The `msg` of the log line. The details of the event are logged as separate fields. */
   readonly message: string | ((facts: Facts) => string)
@@ -26,10 +26,10 @@ interface Kind<Facts> {
 const ofLevel =
   (level: 'info' | 'warn') =>
   <Facts = object>(
-    message: Kind<Facts>['message'],
-    page: Kind<Facts>['page'] | string,
+    message: EntryKind<Facts>['message'],
+    page: EntryKind<Facts>['page'] | string,
     milestone?: 'milestone',
-  ): Kind<Facts> => ({
+  ): EntryKind<Facts> => ({
     level,
     message,
     page: typeof page === 'string' ? () => page : page,
@@ -121,9 +121,9 @@ const kinds = {
   partitions_moved: info('partition reassignment finished', 'partition reassignment finished'),
 
   // The page has separate sections for failovers and next steps. `analyze` parses these log lines.
-  server_lost: warn<Lost>('server became unavailable', hidden),
-  server_back: info<Lost>('server is available again', hidden),
-  server_removed: info<Lost>('unavailable server is no longer expected to return', hidden),
+  server_lost: warn<ServerFailureFields>('server became unavailable', hidden),
+  server_back: info<ServerFailureFields>('server is available again', hidden),
+  server_removed: info<ServerFailureFields>('unavailable server is no longer expected to return', hidden),
   next_steps: warn('next steps', hidden),
   nothing_to_do: info('no further action is needed', hidden),
 
@@ -331,7 +331,7 @@ const kinds = {
 
 export type KindName = keyof typeof kinds
 
-type FactsOf<Name extends KindName> = (typeof kinds)[Name] extends Kind<infer Facts> ? Facts : never
+type FactsOf<Name extends KindName> = (typeof kinds)[Name] extends EntryKind<infer Facts> ? Facts : never
 
 /** A journal entry: one change in the cluster. It produces both a log line and a sentence on the status page. */
 export interface Entry {
@@ -349,7 +349,7 @@ export interface Entry {
 }
 
 export function entry<Name extends KindName>(kind: Name, facts: FactsOf<Name> & Fields): Entry {
-  const { level, message }: Kind<never> = kinds[kind]
+  const { level, message }: EntryKind<never> = kinds[kind]
   return { kind, level, message: typeof message === 'string' ? message : message(facts as never), fields: facts }
 }
 
@@ -368,7 +368,7 @@ export function pageTextOfLogLine(kind: KindName, facts: Readonly<Record<string,
 
 /** Returns undefined if the page does not show this entry. */
 export function pageText({ kind, fields, pageFields }: Entry): string | undefined {
-  const { page }: Kind<never> = kinds[kind]
+  const { page }: EntryKind<never> = kinds[kind]
   const text = page({ ...fields, ...pageFields } as never)
   return text && capitalize(text)
 }
@@ -377,10 +377,10 @@ export function isMilestone({ kind }: Entry): boolean {
   return kinds[kind].isMilestone
 }
 
-interface Lost {
+interface ServerFailureFields {
   readonly kind: MemberKind
   readonly member: string
-  readonly cause: LossCause
+  readonly cause: ServerFailureCause
   readonly losses: number
   /** ISO 8601. */
   readonly lost_at: string
@@ -454,7 +454,7 @@ const voterNoun = ({ kind, noun }: OfVoters): string => noun ?? (kind === 'zooke
 
 const quorums = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const satisfies Record<QuorumKind, string>
 
-interface Voters extends OfQuorum {
+interface VoterFields extends OfQuorum {
   readonly serving?: number
   readonly voters?: number
   readonly majority?: number
@@ -464,7 +464,7 @@ interface Voters extends OfQuorum {
 
 /** Appends the voter counts, as in `ZooKeeper: quorum is back (2 of 3 voters serve, 2 needed)`. A single voter gets `ofOnlyVoter` instead. */
 function withVoters(text: string, ofOnlyVoter?: string) {
-  return ({ kind, serving, voters, majority, countedBy }: Voters): string => {
+  return ({ kind, serving, voters, majority, countedBy }: VoterFields): string => {
     if (voters === 1 && ofOnlyVoter !== undefined)
       return `the only ${kind === 'kraft' ? 'controller' : 'ZooKeeper server'} ${ofOnlyVoter}`
     const ending = serving === 1 ? 's' : ''

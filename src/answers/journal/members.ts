@@ -3,9 +3,9 @@
  * recovered.
  */
 import type { State } from '../../engine/store.ts'
-import { changedLosses } from '../../engine/tracking/failovers/failovers.ts'
+import { changedFailures } from '../../engine/tracking/failovers/failovers.ts'
 import { newListing, type Listing } from '../../engine/tracking/transitions.ts'
-import type { LostMember } from '../../engine/records/failovers.ts'
+import type { FailedServer } from '../../engine/records/failovers.ts'
 import { entry, type Entry } from './kinds.ts'
 
 const maxListedTopics = 5
@@ -79,14 +79,14 @@ class MembershipTracker<T> {
  */
 export function failoverEntries({ failovers: before }: State, { failovers: after }: State): readonly Entry[] {
   if (before === after) return []
-  const { settled, over } = changedLosses(before.records, after.records)
+  const { settled, over } = changedFailures(before.records, after.records)
   return [
     ...settled.filter((member) => !over.includes(member)).map((member) => entry('server_lost', factsOf(member))),
     ...over.map((member) => entry(member.isRemoved === true ? 'server_removed' : 'server_back', factsOf(member))),
   ]
 }
 
-function factsOf({ kind, id, cause, losses, reason, lostAt, ...others }: LostMember) {
+function factsOf({ kind, id, cause, losses, reason, lostAt, ...others }: FailedServer) {
   const { givenUpAt, electedAt, backAt, overAt } = others
   const times = { lost_at: lostAt, given_up_at: givenUpAt, elected_at: electedAt, back_at: backAt, over_at: overAt }
   const known = Object.entries(times).flatMap(([name, at]) =>

@@ -37,7 +37,7 @@ const sinceCondition =
     return times.length === 0 ? undefined : wallOf(Math.min(...times), at)
   }
 
-function sinceLoss({ failovers }: State, { broker, address }: Fields): number | undefined {
+function sinceFailure({ failovers }: State, { broker, address }: Fields): number | undefined {
   const id = String(broker ?? address)
   const members = failovers.records.flatMap((record) => (record.until === undefined ? record.members : []))
   return members.findLast((member) => member.id === id && member.backAt === undefined)?.lostAt
@@ -72,9 +72,9 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
 
   broker_silent: {
     wasKnown: wasAddressProbed,
-    since: (after, fields) => sinceLoss(after, fields) ?? sinceCondition('broker_down')(after, fields),
+    since: (after, fields) => sinceFailure(after, fields) ?? sinceCondition('broker_down')(after, fields),
   },
-  zookeeper_silent: { wasKnown: wasEnsembleRead, since: sinceLoss },
+  zookeeper_silent: { wasKnown: wasEnsembleRead, since: sinceFailure },
   zookeeper_refuses: { wasKnown: wasEnsembleRead },
   controller_refuses: { wasKnown: (before) => hasFreshData(before, 'quorum') },
   no_controller: { wasKnown: ({ judgement }) => judgement.controller !== undefined },

@@ -8,7 +8,7 @@ import { listHas } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { podText } from '../../model/facts/pods.ts'
 import { isSameServer, serversIn, stopOf, type Stop } from '../../model/records/turns.ts'
-import { runsUnseen } from '../../engine/subjects/brokers/brokers.ts'
+import { isRunningUnreachable } from '../../engine/subjects/brokers/brokers.ts'
 import { isImpaired } from '../../engine/subjects/brokers/standing.ts'
 import { areLogEndsWithheld } from '../../engine/questions/partitions/stalled-writes.ts'
 import { hasLagJustFallen } from '../../engine/questions/partitions/followers.ts'
@@ -25,7 +25,7 @@ import {
 import { nextSteps } from '../advice/next-steps.ts'
 import { idsOf, type Step } from '../advice/recovery.ts'
 import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
-import { hasOfflineReplicas, noEffects, without, type Effects } from '../../engine/questions/what-if/without.ts'
+import { hasOfflineReplicas, noEffects, without, type StopEffects } from '../../engine/questions/what-if/without.ts'
 import { withNewConnections } from '../../engine/questions/what-if/new-connections.ts'
 import {
   exceptServers,
@@ -50,12 +50,12 @@ import {
   fails,
   holds,
   ruleOf,
-  type Cause,
-  type Evidence,
+  type ObjectionCause,
+  type PremiseResult,
   type GateSituation,
   type Objection,
   type PremiseName,
-  type Question,
+  type StopQuestion,
 } from '../../engine/questions/what-if/objections.ts'
 import { areOthersReplicating } from './replicating.ts'
 import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
@@ -65,7 +65,7 @@ import { problemsOfMigration } from '../../engine/questions/migration/problems.t
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
-export interface Premise extends Evidence {
+export interface Premise extends PremiseResult {
   readonly name: PremiseName
 }
 
@@ -95,13 +95,13 @@ export interface StopVerdict {
 }
 
 /** The may-stop question, plus the effects that the stop would have on partitions. */
-interface Case extends Question {
-  readonly effects: Effects
+interface Case extends StopQuestion {
+  readonly effects: StopEffects
   readonly isByRack: boolean
 }
 
 /** Checks one premise. Returns undefined if the premise does not apply to these servers. */
-type Check = (question: Case) => Evidence | undefined
+type Check = (question: Case) => PremiseResult | undefined
 
 const forBrokers =
   (check: Check): Check =>
@@ -203,7 +203,7 @@ function judgePremises(
   { takenAt, isByRack = false }: StopRequest,
 ): readonly Premise[] {
   const judge = (running: readonly number[]): readonly Premise[] => {
-    const question: Question = { situation, stop, running: new Set(running), held, takenAt }
+    const question: StopQuestion = { situation, stop, running: new Set(running), held, takenAt }
     const effects =
       arePartitionsJudged(situation) || areMajoritiesJudged(situation) || running.length === 0
         ? without(situation, question)
@@ -298,7 +298,7 @@ function mayNeedNewAddress({ judgement }: Situation, { brokers }: Stop): boolean
  * Objections that are waived when the next steps themselves recommend the restart. The next steps have already waited
  * for the replicas that can come back, so waiting longer would not make the restart safer.
  */
-const costsOfAnyRestart: readonly Cause[] = [
+const costsOfAnyRestart: readonly ObjectionCause[] = [
   'unwritable',
   'single_replica',
   'min_isr_refused',
@@ -324,7 +324,7 @@ const costsOfAnyRestart: readonly Cause[] = [
  * Objections that are waived for the restart of a controller that has stopped electing leaders. They exist to protect
  * failover, but failover does not work anyway until this controller is restarted.
  */
-const costsOfControllerRestart: readonly Cause[] = [
+const costsOfControllerRestart: readonly ObjectionCause[] = [
   'no_failover',
   'silent_replica',
   'quorum_in_doubt',
@@ -336,7 +336,7 @@ const costsOfControllerRestart: readonly Cause[] = [
  * Objections that are waived for the stop of a degraded broker. Such a broker may not respond to the requests that
  * would remove them, and its coordinators cannot finish loading.
  */
-const costsOfDegradedStop: readonly Cause[] = ['loading', 'load_unconfirmed', 'old_settings', 'min_isr_unread']
+const costsOfDegradedStop: readonly ObjectionCause[] = ['loading', 'load_unconfirmed', 'old_settings', 'min_isr_unread']
 
 /**
  * Whether an objection is waived for a restart that the next steps recommend. Such an objection cannot be avoided, and
@@ -370,7 +370,7 @@ function areMajoritiesJudged({ judgement }: Situation): boolean {
   return judgement.service.replication === 'raft' && judgement.hasMetadata
 }
 
-function isServing({ situation, running }: Question): boolean {
+function isServing({ situation, running }: StopQuestion): boolean {
   const shares = situation.judgement.replication?.perBroker
   return arePartitionsJudged(situation) && [...running].some((id) => (shares?.get(id)?.inSync ?? 0) > 0)
 }
@@ -384,20 +384,20 @@ function isServing({ situation, running }: Question): boolean {
  * - The broker is not registered.
  * - The exporter can never confirm the quorum, because of its configuration or a missing ACL.
  */
-function hasQuorum(question: Case): Evidence | undefined {
+function hasQuorum(question: Case): PremiseResult | undefined {
   const { situation, running } = question
   if (running.size === 0 || !arePartitionsJudged(situation)) return undefined
   const evidence = canFailOver(question)
   // Where the service hides its quorum, any broker may be a voter.
   if (isServing(question) || !situation.judgement.service.hasQuorum) return evidence
   const isRegistered = (id: number): boolean =>
-    !['silent', 'unregistered'].includes(situation.judgement.brokers.get(id)?.doubt ?? '')
+    !['silent', 'unregistered'].includes(situation.judgement.brokers.get(id)?.takeoverObstacle ?? '')
   const isUnprovable = ({ cause }: Objection): boolean =>
     cause === 'quorum_refused' || (cause === 'quorum_unread' && !situation.sources.has('configs'))
   return [...running].some(isRegistered) && !evidence.objections.some(isUnprovable) ? evidence : undefined
 }
 
-function isMetadataCurrent(question: Case): Evidence {
+function isMetadataCurrent(question: Case): PremiseResult {
   const { judgement } = question.situation
   if (arePartitionsJudged(question.situation))
     return isTopologyCurrent(question) ? holds : fails({ cause: 'old_metadata' })
@@ -406,7 +406,7 @@ function isMetadataCurrent(question: Case): Evidence {
   return fails(unprobed.length > 0 ? { cause: 'not_probed', brokers: unprobed } : { cause: 'no_metadata' })
 }
 
-function isMinIsrCurrent(question: Case): Evidence {
+function isMinIsrCurrent(question: Case): PremiseResult {
   const { situation, effects } = question
   const unread = effects.partitions.find(({ cause }) => cause === 'min_isr_unread')
   if (unread !== undefined) return fails({ cause: whyMinIsrIsUnread(situation, unread), partitions: unread.partitions })
@@ -416,9 +416,14 @@ function isMinIsrCurrent(question: Case): Evidence {
   return areBrokerConfigsKnown(situation) ? holds : assumes('broker_settings_unread')
 }
 
-const onlyCopyCauses: readonly Cause[] = ['only_copy', 'only_replica', 'only_copy_serving', 'last_readable_copy']
+const onlyCopyCauses: readonly ObjectionCause[] = [
+  'only_copy',
+  'only_replica',
+  'only_copy_serving',
+  'last_readable_copy',
+]
 
-function keepsReplicas({ situation, effects }: Case): Evidence | undefined {
+function keepsReplicas({ situation, effects }: Case): PremiseResult | undefined {
   if (!arePartitionsJudged(situation)) {
     const certain = effects.partitions.filter(({ cause }) => cause === 'leaderless' || cause === 'single_replica')
     return certain.length === 0 ? undefined : { objections: certain }
@@ -441,7 +446,7 @@ function mayCatchUp(situation: GateSituation, id: number): boolean {
   // The log ends of a broker that is out of reach cannot be read, so nothing shows that it is stuck.
   const isOutOfReach =
     broker?.state === 'down' && broker.reason !== 'hung' && currentAttempt(situation, 'broker', id) === undefined
-  if (isOutOfReach || runsUnseen(broker) || hasLagJustFallen(situation, id)) return true
+  if (isOutOfReach || isRunningUnreachable(broker) || hasLagJustFallen(situation, id)) return true
   const trend = judgement.degradation?.catchUp.get(id) ?? 'unknown'
   if (trend !== 'unknown') return trend === 'shrinking'
   const willBeKnown = sources.has('replicas') && !areLogEndsWithheld(situation)
@@ -453,7 +458,7 @@ function mayCatchUp(situation: GateSituation, id: number): boolean {
  * Objects to stopping a broker that has the last complete copy of a partition. This applies even if the broker is
  * already down, because the caller may be about to replace its disk.
  */
-function keepsCopies(question: Case): Evidence | undefined {
+function keepsCopies(question: Case): PremiseResult | undefined {
   const { situation, stop, running, effects } = question
   const objections = effects.partitions.filter(({ cause }) => onlyCopyCauses.includes(cause))
   if (objections.length > 0) return { objections }
@@ -472,7 +477,7 @@ function keepsCopies(question: Case): Evidence | undefined {
  * Objects to a stop while a group or transaction coordinator is loading its state. The stop would either move more
  * groups to that busy coordinator, or force another broker to load the same state from the start.
  */
-function areCoordinatorsLoaded(question: Case): Evidence {
+function areCoordinatorsLoaded(question: Case): PremiseResult {
   const { judgement, sources } = question.situation
   const coordinators = unloadedCoordinators(question)
   if (coordinators === undefined) {
@@ -488,7 +493,7 @@ function areCoordinatorsLoaded(question: Case): Evidence {
   return fails({ cause: loading.length > 0 ? 'loading' : 'load_unconfirmed', brokers })
 }
 
-function hasNoReassignments({ situation: { judgement }, running }: Case): Evidence {
+function hasNoReassignments({ situation: { judgement }, running }: Case): PremiseResult {
   const table = judgement.partitions
   const ids = [...running]
   const isMoved = (row: number): boolean =>
@@ -505,12 +510,12 @@ const startingBrokers = memoize((situation: Situation): readonly number[] =>
   ),
 )
 
-function haveAllStarted({ situation, isByRack }: Case): Evidence {
+function haveAllStarted({ situation, isByRack }: Case): PremiseResult {
   const brokers = [...new Set([...startingBrokers(situation), ...(isByRack ? joiningNodes(situation) : [])])]
   return brokers.length === 0 ? holds : fails({ cause: 'starting', brokers })
 }
 
-function areTopicsVisible({ situation: { judgement } }: Case): Evidence | undefined {
+function areTopicsVisible({ situation: { judgement } }: Case): PremiseResult | undefined {
   if (judgement.partitions === undefined) return undefined
   return judgement.hidesTopics ? fails({ cause: 'hidden_topics' }) : holds
 }

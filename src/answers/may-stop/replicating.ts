@@ -4,24 +4,24 @@
  * it leader.
  */
 import { sharedLeadership } from '../../engine/questions/what-if/shared-isrs.ts'
-import type { Effects } from '../../engine/questions/what-if/without.ts'
+import type { StopEffects } from '../../engine/questions/what-if/without.ts'
 import { degradedAdvice } from '../advice/replication-faults.ts'
 import { areLogEndsWithheld, isProgressKnown } from '../../engine/questions/partitions/stalled-writes.ts'
 import {
   assumes,
   holds,
-  type Evidence,
+  type PremiseResult,
   type Objection,
-  type Question,
+  type StopQuestion,
 } from '../../engine/questions/what-if/objections.ts'
 
-export function areOthersReplicating(question: Question, { faultyReplica }: Effects): Evidence {
+export function areOthersReplicating(question: StopQuestion, { faultyReplica }: StopEffects): PremiseResult {
   const { situation, running } = question
   const isKnown = isProgressKnown(situation, running)
   const isUnreadable = !situation.sources.has('offsets') || areLogEndsWithheld(situation)
-  const doubt: Objection | undefined = isUnreadable || isKnown ? undefined : { cause: 'progress_unknown' }
+  const unknownProgress: Objection | undefined = isUnreadable || isKnown ? undefined : { cause: 'progress_unknown' }
   // The caller can accept the first objection, so it must not hide the others.
-  const found = [aboutToBeOnlyCopy(question), faultyReplica ?? doubt]
+  const found = [aboutToBeOnlyCopy(question), faultyReplica ?? unknownProgress]
   const objections = found.filter((objection) => objection !== undefined)
   if (objections.length > 0) return { objections }
   return isKnown ? holds : assumes('offsets_unread')
@@ -31,7 +31,7 @@ export function areOthersReplicating(question: Question, { faultyReplica }: Effe
  * Objects to stopping a leader that its followers cannot fetch from, while its ISRs are still full. The leader may
  * shrink them to itself between the answer and the stop.
  */
-function aboutToBeOnlyCopy({ situation, running }: Question): Objection | undefined {
+function aboutToBeOnlyCopy({ situation, running }: StopQuestion): Objection | undefined {
   const advice = degradedAdvice(situation).find(
     ({ broker, obstacle }) => running.has(broker) && obstacle?.kind === 'soon_only_copy',
   )

@@ -24,7 +24,7 @@ export interface Round {
   readonly accept: readonly StopReason[]
 }
 
-export interface Plan {
+export interface RestartOrder {
   /**
    * The rounds of restarts, in order. Empty if no plan is possible: may-stop would always refuse one of the rounds, and
    * `--accept` cannot override that refusal.
@@ -38,7 +38,7 @@ export interface Plan {
  * Returns undefined if the partitions are not known. If the facts were read again for a request that arrived at
  * `takenAt`, the first round is judged like a request for a turn.
  */
-export function planRestarts(situation: GateSituation, takenAt?: number): Plan | undefined {
+export function planRestarts(situation: GateSituation, takenAt?: number): RestartOrder | undefined {
   const table = situation.judgement.partitions
   if (table === undefined || (situation.judgement.margins === undefined && !arePartitionsJudged(situation)))
     return undefined
@@ -93,7 +93,7 @@ function groupBrokers(
   // to wait for them anyway.
   const isDue = (id: number): boolean =>
     leavingServers(situation).brokers.has(id) ||
-    isInDoubt(judgement.brokers.get(id)) ||
+    isUnreliable(judgement.brokers.get(id)) ||
     table.offline.values.includes(id)
   // The same holds for a fault such as a crash loop, but that broker's own stop may have to wait for the ones above.
   const due = [...ids.filter(isDue), ...ids.filter((id) => !isDue(id) && blocksOtherStops(situation, id))]
@@ -114,8 +114,10 @@ function groupBrokers(
 }
 
 /** The doubt about a broker that has just come back ends with the next metadata, so it does not change the order. */
-function isInDoubt(broker: Broker | undefined): boolean {
-  return broker !== undefined && broker.state !== 'unknown' && !broker.canTakeOver && broker.doubt !== 'restarted'
+function isUnreliable(broker: Broker | undefined): boolean {
+  return (
+    broker !== undefined && broker.state !== 'unknown' && !broker.canTakeOver && broker.takeoverObstacle !== 'restarted'
+  )
 }
 
 /** Picks as many waiting brokers as can be down together, with at most one KRaft voter among them. */

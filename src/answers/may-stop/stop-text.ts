@@ -9,7 +9,7 @@ import {
   acceptableReasons,
   ruleOf,
   type Assumption,
-  type Cause,
+  type ObjectionCause,
   type Objection,
   type PremiseName,
   type StopReason,
@@ -36,7 +36,7 @@ import { hostsText } from '../advice/host-steps.ts'
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import type { State } from '../../engine/store.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
-import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
+import { isImpaired, type TakeoverObstacle } from '../../engine/subjects/brokers/standing.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { mayBeHybrid } from '../../engine/questions/quorum/controller-response.ts'
@@ -69,7 +69,7 @@ export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   turn: 'no other turn conflicts with this stop',
 }
 
-export interface Sentence {
+export interface ObjectionSentence {
   readonly text: string
   /** The flag, ACL or setting that would supply the missing fact or end the objection. */
   readonly todo?: string | undefined
@@ -79,7 +79,7 @@ const describeCluster = grantAdvice('Describe on the cluster')
 const listControllers = 'List each controller in --kafka.controller.'
 const allowConf = "Add conf to ZooKeeper's 4lw.commands.whitelist, or let the exporter read /zookeeper/config."
 
-export const assumptionTexts: Readonly<Record<Assumption, Sentence>> = {
+export const assumptionTexts: Readonly<Record<Assumption, ObjectionSentence>> = {
   quorum_refused: { text: 'the exporter is not authorized to describe the KRaft quorum', todo: describeCluster },
   controller_refused: { text: 'the controller denies the request that would show that it acts', todo: describeCluster },
   quorum_not_watched: { text: 'the KRaft quorum is not watched', todo: 'Remove --no-source.quorum.' },
@@ -154,12 +154,12 @@ function hostsNote({ state, objection: { brokers: ids = [] } }: Phrases): string
 
 const keepDisk = 'Keep the disk: an empty or a new one loses these records.'
 
-const onlyCopy = (phrases: Phrases): Sentence => ({
+const onlyCopy = (phrases: Phrases): ObjectionSentence => ({
   text: `${phrases.brokers} ${phrases.ofBrokers('holds', 'hold')} a complete copy of ${phrases.partitions}, and no other running broker does`,
   todo: keepDisk,
 })
 
-const cutOff = (phrases: Phrases): Sentence => {
+const cutOff = (phrases: Phrases): ObjectionSentence => {
   const setting = phrases.objection.setting ?? 'configuration'
   const lacks =
     phrases.objection.quorum === 'kraft'
@@ -171,9 +171,10 @@ const cutOff = (phrases: Phrases): Sentence => {
   }
 }
 
-const ofMigration = ({ state, objection }: Phrases): Sentence => obstacleText(objection.migration ?? 'loading', state)
+const ofMigration = ({ state, objection }: Phrases): ObjectionSentence =>
+  obstacleText(objection.migration ?? 'loading', state)
 
-const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
+const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => ObjectionSentence>> = {
   not_probed: (phrases) => ({
     text: `the exporter cannot probe ${phrases.brokers}`,
     todo: "Check the exporter's credentials, and that it can reach every advertised address. Until then, check the ISRs yourself before you use --force.",
@@ -427,7 +428,7 @@ const quorumNames = { zookeeper: 'ZooKeeper', kraft: 'the controller quorum' } a
 const quorumReasons: readonly StopReason[] = ['quorum', 'no-failover', 'unproven-quorum', 'cut-off']
 
 /** Leaves out a remedy that the service does not offer, and an ACL that Kafka has not asked for. */
-export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): Sentence {
+export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): ObjectionSentence {
   const sentence = assumptionTexts[assumption]
   const isUnreadWithoutDenial =
     (assumption === 'broker_settings_unread' && (access.brokerConfigs ?? 0) === 0) ||
@@ -442,7 +443,7 @@ export function assumptionText({ judgement: { service, access } }: State, assump
   return isOutOfReach ? { text: sentence.text } : sentence
 }
 
-export function objectionText(state: State, objection: Objection): Sentence {
+export function objectionText(state: State, objection: Objection): ObjectionSentence {
   const { brokers: ids = [], quorum = 'kraft', groups = 0 } = objection
   const { first = 0, count: number = 0 } = objection.partitions ?? {}
   const layout = state.judgement.partitions?.layout
@@ -535,7 +536,7 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
   const mayHaveProcess = (id: number): boolean => isDegraded(id) || mayBeStarting(state, 'broker', id)
   if (ids.every((id) => presenceOf(state, id) === 'down' && !mayHaveProcess(id))) {
-    return ['Yes.', ...absenceText(state, ids), ...noStartWarning(state, stop)].join(' ')
+    return ['Yes.', ...unavailabilityText(state, ids), ...noStartWarning(state, stop)].join(' ')
   }
   const isStalled = (state.judgement.stalls?.rows.length ?? 0) > 0 || degradedAdvice(state).length > 0
   const isHealthy =
@@ -546,7 +547,7 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
     : 'Yes. Every partition keeps a leader and accepts writes.'
 }
 
-function absenceText(state: State, ids: readonly number[]): readonly string[] {
+function unavailabilityText(state: State, ids: readonly number[]): readonly string[] {
   const exited = ids.filter((id) => wasSeenToExit(state, 'broker', id))
   const others = ids.filter((id) => !exited.includes(id))
   const stillListed = others.filter((id) => state.judgement.brokers.get(id)?.isListed === true)
@@ -613,9 +614,9 @@ function failedServers(state: State): ReadonlyMap<string, string> {
   return new Map(failed.slice(0, maxFailedServers))
 }
 
-type Absence = Doubt | 'offline' | 'behind'
+type ReplicaUnavailability = TakeoverObstacle | 'offline' | 'behind'
 
-const absences: Readonly<Record<Absence, readonly [singular: string, plural: string]>> = {
+const unavailabilityVerbs: Readonly<Record<ReplicaUnavailability, readonly [singular: string, plural: string]>> = {
   silent: ['does not answer', 'do not answer'],
   unregistered: ['is not registered with the cluster', 'are not registered with the cluster'],
   restarted: ['has only just come back', 'have only just come back'],
@@ -628,20 +629,24 @@ const absences: Readonly<Record<Absence, readonly [singular: string, plural: str
 function missingReplicas(state: State, objections: readonly Objection[]): readonly string[] {
   const offline = state.judgement.partitions?.offline
   const failed = failedServers(state)
-  const absenceOf = new Map<number, Absence>()
+  const unavailabilityOf = new Map<number, ReplicaUnavailability>()
   for (const { missing = [], partitions } of objections) {
     for (const id of missing) {
       if (failed.has(`broker ${id}`)) continue
       const isOffline = offline !== undefined && listHas(offline, partitions?.first ?? -1, id)
       const broker = state.judgement.brokers.get(id)
-      const doubt = isImpaired(broker?.degraded) ? 'impaired' : broker === undefined ? 'silent' : broker.doubt
-      absenceOf.set(id, doubt ?? (isOffline ? 'offline' : 'behind'))
+      const obstacle = isImpaired(broker?.degraded)
+        ? 'impaired'
+        : broker === undefined
+          ? 'silent'
+          : broker.takeoverObstacle
+      unavailabilityOf.set(id, obstacle ?? (isOffline ? 'offline' : 'behind'))
     }
   }
-  return Object.entries(absences).flatMap(([absence, [singular, plural]]) => {
-    const ids = [...absenceOf].filter(([, found]) => found === absence).map(([id]) => id)
+  return Object.entries(unavailabilityVerbs).flatMap(([unavailability, [singular, plural]]) => {
+    const ids = [...unavailabilityOf].filter(([, found]) => found === unavailability).map(([id]) => id)
     if (ids.length === 0) return []
-    const lags = absence === 'behind' ? replicaLagSuffix(state).trim() : ''
+    const lags = unavailability === 'behind' ? replicaLagSuffix(state).trim() : ''
     return [lags === '' ? `${capitalize(brokers(ids))} ${ids.length === 1 ? singular : plural}.` : lags]
   })
 }

@@ -66,12 +66,12 @@ export interface TurnEffects {
   readonly save: (deadlineMs: number) => Promise<void>
   readonly record: (entries: readonly Entry[]) => void
   /** Why good news from the store cannot be trusted now. */
-  readonly doubt?: () => keyof typeof doubts | undefined
+  readonly uncertainty?: () => keyof typeof uncertaintyTexts | undefined
   readonly otherTurns?: OtherTurns
   readonly lease?: LeasedTurns | undefined
 }
 
-export const doubts = {
+export const uncertaintyTexts = {
   error: "Not known: the exporter had an internal error with this cluster. See the exporter's log.",
   stopping: 'Not known: this exporter is shutting down, or no longer watches this cluster.',
   reload: 'Not known: the configuration was reloaded, and the brokers have not confirmed the state yet.',
@@ -89,13 +89,13 @@ interface Request {
   readonly startWithinMs: number | undefined
 }
 
-interface Grant extends TurnChange {
+interface TurnGrant extends TurnChange {
   readonly answer: TurnAnswer | undefined
   readonly turn?: Turn
 }
 
 export function turnRequests(store: Store, effects: TurnEffects): TurnRequests & EvictionTurns {
-  const { refresh, save, record, doubt, otherTurns, lease } = effects
+  const { refresh, save, record, uncertainty, otherTurns, lease } = effects
   const now = (): State => {
     store.tick()
     return store.state
@@ -107,9 +107,9 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     query: URLSearchParams,
     leaseProblem?: string,
   ): StopAnswer | undefined {
-    const cause = doubt?.()
-    const text = cause === undefined ? leaseProblem && leaseDoubt(leaseProblem) : doubts[cause]
-    const answer = unlessInDoubt(decision?.answer, query, text)
+    const cause = uncertainty?.()
+    const text = cause === undefined ? leaseProblem && leaseUncertaintyText(leaseProblem) : uncertaintyTexts[cause]
+    const answer = unlessUncertain(decision?.answer, query, text)
     if (decision === undefined || answer?.answer !== 'yes') return answer
     const objection = otherTurns?.objectionTo(decision.stop)
     return objection === undefined ? answer : withOtherTurn(answer, objection, hasForce(query))
@@ -120,7 +120,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     { query, caller, durationMs, startWithinMs }: Request,
     requestedAt: number,
     leaseProblem?: string,
-  ): Grant {
+  ): TurnGrant {
     // A caller that has disconnected would never learn of its turn, and the turn would only block others.
     if (caller.signal.aborted)
       return { answer: { answer: 'unknown', text: 'Not known: the caller has disconnected.', reasons: [] } }
@@ -142,12 +142,12 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     return { answer: { ...answer, text, turnUntil, ...(isRenewed && { isRenewed }) }, turns, turn }
   }
 
-  function recordGrant({ answer, turn }: Grant): void {
+  function recordGrant({ answer, turn }: TurnGrant): void {
     if (answer !== undefined && turn !== undefined) record([takenEntry(turn, answer)])
   }
 
   /** With a Lease, only a forced turn is granted this way. It is added to the Lease as soon as that is possible. */
-  function grantHere(grant: Grant): TurnAnswer | undefined {
+  function grantHere(grant: TurnGrant): TurnAnswer | undefined {
     recordGrant(grant)
     if (grant.turns !== undefined) store.setTurns(grant.turns)
     return grant.answer
@@ -160,7 +160,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     requestedAt: number,
     endsAt: number,
   ): Promise<TurnAnswer | undefined> {
-    const result = await shared.change((): Grant & { readonly refreshFor?: number } => {
+    const result = await shared.change((): TurnGrant & { readonly refreshFor?: number } => {
       const neededAt = afterLastTurn(requestedAt)
       const canRefresh = neededAt > requestedAt && neededAt < endsAt - saveTimeoutMs
       return canRefresh ? { answer: undefined, refreshFor: neededAt } : judge(request, neededAt)
@@ -298,7 +298,7 @@ export function foreignEntries(taken: readonly Turn[], released: readonly Turn[]
   ]
 }
 
-function leaseDoubt(problem: string): string {
+function leaseUncertaintyText(problem: string): string {
   return `Not known: another replica may have granted a turn, and the Lease is unavailable (${problem}).`
 }
 
@@ -307,9 +307,15 @@ function notKnown(text: string): StopAnswer {
 }
 
 /** Turns a yes into "not known" if there is a doubt. A forced yes does not rest on the state. */
-function unlessInDoubt(answer: StopAnswer | undefined, query: URLSearchParams, doubt?: string): StopAnswer | undefined {
-  if (doubt === undefined || answer?.answer !== 'yes' || answer.isForced === true) return answer
-  return hasForce(query) ? { answer: 'yes', text: `Forced. ${doubt}`, reasons: [], isForced: true } : notKnown(doubt)
+function unlessUncertain(
+  answer: StopAnswer | undefined,
+  query: URLSearchParams,
+  uncertainty?: string,
+): StopAnswer | undefined {
+  if (uncertainty === undefined || answer?.answer !== 'yes' || answer.isForced === true) return answer
+  return hasForce(query)
+    ? { answer: 'yes', text: `Forced. ${uncertainty}`, reasons: [], isForced: true }
+    : notKnown(uncertainty)
 }
 
 /** Releases nothing if a name is `missing`. */

@@ -28,7 +28,7 @@ const yieldMs = 6_000
 const maxYieldMs = 60_000
 const forgetMs = 600_000
 
-interface Attempt {
+interface StopAttempt {
   /** When the turn was first seen. A renewal does not change this. */
   readonly since: number
   readonly eviction: TurnEviction
@@ -50,7 +50,7 @@ export class UnusedTurns {
   readonly #reader: PodReader
   readonly #clock: Clock
   readonly #end: EndEviction
-  #attempts: ReadonlyMap<Turn, Attempt> = new Map()
+  #attempts: ReadonlyMap<Turn, StopAttempt> = new Map()
   /** The last one of each pod, oldest first. */
   #unused: readonly UnusedTurn[] = []
 
@@ -102,7 +102,7 @@ export class UnusedTurns {
   #followTurns(): void {
     const now = this.#clock().mono
     const before = [...this.#attempts.values()]
-    const attempts = new Map<Turn, Attempt>()
+    const attempts = new Map<Turn, StopAttempt>()
     for (const turn of heldTurns(this.#state().turns)) {
       const { eviction } = turn
       if (eviction === undefined || this.#reader.access(eviction.namespace) === 'denied') continue
@@ -125,7 +125,7 @@ export class UnusedTurns {
     )
   }
 
-  async #check({ servers }: Turn, attempt: Attempt): Promise<void> {
+  async #check({ servers }: Turn, attempt: StopAttempt): Promise<void> {
     const { eviction } = attempt
     const fate = this.#fateOf(eviction)
     if (fate === 'terminating' || (fate === 'gone' && servers.some(({ phase }) => phase !== 'running'))) return

@@ -58,7 +58,7 @@ export interface FixStep {
   readonly properties: readonly string[]
 }
 
-export type Reassignment =
+export type ReassignmentFix =
   | {
       readonly kind: 'plan'
       readonly text: string
@@ -178,7 +178,7 @@ export function fixesOf(
   state: State,
   found: FoundRisks,
   options: ReviewOptions,
-): { readonly steps: readonly LinkedStep[]; readonly reassignment: Reassignment } {
+): { readonly steps: readonly LinkedStep[]; readonly reassignment: ReassignmentFix } {
   const { partitions: known, service, hasIsr } = state.judgement
   // No command is known to be safe, and waiting does not change that.
   if (!hasIsr) {
@@ -221,7 +221,7 @@ export function fixesOf(
   return { steps: [...clientConfigSteps(state, steps), ...steps], reassignment }
 }
 
-export function noPlan(reason: string): Reassignment {
+export function noPlan(reason: string): ReassignmentFix {
   return { kind: 'refused', text: `No reassignment plan: ${reason}.` }
 }
 
@@ -352,7 +352,7 @@ function reassignmentOf(
   { state, found, fixes }: Context,
   table: PartitionTable,
   planBlocker: string | undefined,
-): Reassignment {
+): ReassignmentFix {
   const { moves, postponed, unknown } = fixes
   if (moves.length > 0) {
     const added = moves.reduce((sum, move) => sum + move.added.length, 0)
@@ -391,7 +391,7 @@ function racklessBrokers({ judgement }: State): readonly number[] {
   return ids.length === judgement.brokers.size ? [] : ids
 }
 
-function reassignmentSteps(context: Context, reassignment: Reassignment): readonly LinkedStep[] {
+function reassignmentSteps(context: Context, reassignment: ReassignmentFix): readonly LinkedStep[] {
   const { found, fixes, tools, options } = context
   if (reassignment.kind !== 'plan') {
     const blocked = replicaRisks.filter((kind) => kind !== 'topic min_isr_one')

@@ -6,10 +6,10 @@ import type { UnusableTopic } from '../../engine/questions/groups/internal-topic
 import type { KafkaTools } from '../advice/commands.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 
-const uses = { groups: 'consumer groups', transactions: 'transactions', share_groups: 'share groups' }
+const featureNames = { groups: 'consumer groups', transactions: 'transactions', share_groups: 'share groups' }
 
 export function unusableTitle(topics: readonly UnusableTopic[]): string {
-  return `${capitalize(fullList(topics.map(({ use }) => uses[use])))} cannot work`
+  return `${capitalize(fullList(topics.map(({ use }) => featureNames[use])))} cannot work`
 }
 
 export function unusableReason(topics: readonly UnusableTopic[]): string {

@@ -23,7 +23,7 @@ export interface Move {
   readonly added: readonly number[]
 }
 
-export interface Placement {
+export interface PlacementPlan {
   /** In the order of the goals. */
   readonly moves: readonly Move[]
   /** Topic -> the number of its partitions that need a move, but exceed `maxMoves`. */
@@ -37,8 +37,8 @@ export function placeReplicas(
   goals: readonly TopicGoal[],
   maxMoves = Infinity,
   leaving: LeavingBrokers = new Map(),
-): Placement {
-  const planner = new Planner(partitions, racks, leaving)
+): PlacementPlan {
+  const planner = new PlacementPlanner(partitions, racks, leaving)
   const moves: Move[] = []
   const postponed = new Map<string, number>()
   for (const goal of goals) {
@@ -60,7 +60,7 @@ export function reassignmentJson(moves: readonly Move[]): string {
   return `{"version":1,"partitions":[\n${lines.join(',\n')}\n]}\n`
 }
 
-interface Broker {
+interface PlacementBroker {
   readonly id: number
   /** Racks are numbered from 0. A broker without a rack has a number of its own. */
   readonly rack: number
@@ -72,11 +72,11 @@ interface Broker {
   movesLed: number
 }
 
-class Planner {
+class PlacementPlanner {
   readonly #partitions: Partitions
   /** Sorted by id. */
-  readonly #brokers: readonly Broker[]
-  readonly #byId: ReadonlyMap<number, Broker>
+  readonly #brokers: readonly PlacementBroker[]
+  readonly #byId: ReadonlyMap<number, PlacementBroker>
   /** Existing replicas move only if every broker has a rack. Otherwise a move might stay within one real rack. */
   readonly #knowsRacks: boolean
   /** Replication factor -> the fewest replicas that the fullest rack can have. */
@@ -143,9 +143,9 @@ class Planner {
   }
 
   /** In a rack with too many replicas, the preferred leader stays first, then the leader, then the emptiest brokers. */
-  #keep(current: readonly Broker[], leader: number | undefined, limit: number): readonly Broker[] {
-    const rank = (broker: Broker): number => (broker === current[0] ? 0 : broker.id === leader ? 1 : 2)
-    const dropped: Broker[] = []
+  #keep(current: readonly PlacementBroker[], leader: number | undefined, limit: number): readonly PlacementBroker[] {
+    const rank = (broker: PlacementBroker): number => (broker === current[0] ? 0 : broker.id === leader ? 1 : 2)
+    const dropped: PlacementBroker[] = []
     for (const broker of [...current].sort((a, b) => rank(a) - rank(b) || a.replicas - b.replicas)) {
       if (this.#replicasInRackOf(broker) < limit) {
         this.#occupy(broker)
@@ -158,8 +158,8 @@ class Planner {
   }
 
   /** Chooses the broker with the fewest replicas, among those whose racks have the fewest of this partition. */
-  #add(chosen: readonly Broker[]): Broker {
-    let best: Broker | undefined
+  #add(chosen: readonly PlacementBroker[]): PlacementBroker {
+    let best: PlacementBroker | undefined
     for (const broker of this.#brokers) {
       const order =
         best === undefined
@@ -175,16 +175,16 @@ class Planner {
     return best
   }
 
-  #replicasInRackOf({ rack }: Broker): number {
+  #replicasInRackOf({ rack }: PlacementBroker): number {
     return this.#inRack[rack] ?? 0
   }
 
   /** Counts a replica in the broker's rack, and returns the new count. */
-  #occupy(broker: Broker): number {
+  #occupy(broker: PlacementBroker): number {
     return (this.#inRack[broker.rack] = this.#replicasInRackOf(broker) + 1)
   }
 
-  #brokerOf(id: number | undefined): Broker {
+  #brokerOf(id: number | undefined): PlacementBroker {
     const broker = this.#byId.get(id ?? -1)
     if (broker === undefined) throw new Error(`broker ${id} has a replica, but is not among the brokers of the plan`)
     return broker
@@ -192,14 +192,17 @@ class Planner {
 }
 
 /** Kafka fails over to the next replica in the list. The rotation spreads a failed broker's leaders over the others. */
-function rotated(added: readonly Broker[], preferred: Broker | undefined): readonly Broker[] {
+function rotated(
+  added: readonly PlacementBroker[],
+  preferred: PlacementBroker | undefined,
+): readonly PlacementBroker[] {
   if (preferred === undefined || added.length < 2) return added
   const by = preferred.movesLed++ % added.length
   return [...added.slice(by), ...added.slice(0, by)]
 }
 
 /** Fills the racks in rounds of one broker each. The nth replica then lands in round `result[n]`. */
-function bestSpreads(brokers: readonly Broker[], rackCount: number): readonly number[] {
+function bestSpreads(brokers: readonly PlacementBroker[], rackCount: number): readonly number[] {
   const sizes = new Int32Array(rackCount)
   const rounds = brokers.map(({ rack }) => (sizes[rack] = (sizes[rack] ?? 0) + 1))
   return [0, ...rounds.sort((a, b) => a - b)]

@@ -4,44 +4,44 @@
  */
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import type { Loss } from '../../engine/subjects/redundancy/margins.ts'
+import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import type { RiskSeverity } from '../../engine/subjects/risks/config-kinds.ts'
 import type { Affected, RiskName } from '../../engine/questions/risks/kinds.ts'
 import { riskGaps, risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
-import { marginDoubts } from '../../engine/questions/what-if/tolerance.ts'
+import { marginCaveats } from '../../engine/questions/what-if/tolerance.ts'
 import {
   fixesOf,
   fixOnService,
   noPlan,
   type FixStep,
   type LinkedStep,
-  type Reassignment,
+  type ReassignmentFix,
   type ReviewOptions,
 } from './fix-steps.ts'
 import { riskText, type RiskText } from './risk-text.ts'
 
-export type { FixStep, Reassignment, ReviewOptions }
+export type { FixStep, ReassignmentFix, ReviewOptions }
 
 export interface RiskStatus extends RiskName, Affected, RiskText {
   readonly severity: RiskSeverity
 }
 
-export interface BrokerLoss extends Loss {
+export interface BrokerFailureImpact extends FailureImpact {
   readonly broker: number
 }
 
 export interface RiskReport {
   /** The fixes of all risks, in a safe order. Each risk's `fix` refers to them by number, from 1. */
   readonly steps: readonly FixStep[]
-  readonly reassignment: Reassignment
+  readonly reassignment: ReassignmentFix
   /** undefined without current metadata. */
   readonly risks: readonly RiskStatus[] | undefined
   /** What could not be checked, as sentences. */
   readonly unchecked: readonly string[]
   /** The brokers whose failure would affect clients now, worst first. undefined: unknown. */
-  readonly losses: readonly BrokerLoss[] | undefined
+  readonly losses: readonly BrokerFailureImpact[] | undefined
   /** Why a failure may cost more than `losses` says, as sentences. */
-  readonly lossDoubts: readonly string[]
+  readonly failureCaveats: readonly string[]
 }
 
 export function riskReportOf(state: State, options: ReviewOptions = {}): RiskReport {
@@ -53,7 +53,7 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
       reassignment: noPlan('the exporter has no current metadata of the cluster'),
       unchecked: ['The exporter has no current metadata of the cluster.'],
       losses: undefined,
-      lossDoubts: [],
+      failureCaveats: [],
     }
   }
   const { steps, reassignment } = fixesOf(
@@ -66,8 +66,8 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
     steps: steps.map(({ step }) => step),
     reassignment,
     unchecked: uncheckedOf(state),
-    losses: brokerLossImpactsOf(state),
-    lossDoubts: lossDoubtsOf(state),
+    losses: brokerFailureImpactsOf(state),
+    failureCaveats: failureCaveatsOf(state),
   }
 }
 
@@ -103,10 +103,10 @@ function uncheckedOf(state: State): readonly string[] {
   ].filter((text) => text !== false)
 }
 
-function brokerLossImpactsOf({ judgement: { margins } }: State): readonly BrokerLoss[] | undefined {
+function brokerFailureImpactsOf({ judgement: { margins } }: State): readonly BrokerFailureImpact[] | undefined {
   if (margins === undefined) return undefined
   const losses = [...margins.losses]
-    .map(([broker, loss]) => ({ broker, ...loss }))
+    .map(([broker, impact]) => ({ broker, ...impact }))
     .filter(({ leaderless, unwritable = 0 }) => leaderless + unwritable > 0)
   if (losses.length === 0 && !margins.complete) return undefined
   return losses.sort(
@@ -115,13 +115,13 @@ function brokerLossImpactsOf({ judgement: { margins } }: State): readonly Broker
 }
 
 /** Why a broker failure may cost more than the margins say, as sentences. */
-export function lossDoubtsOf(state: State): readonly string[] {
+export function failureCaveatsOf(state: State): readonly string[] {
   if (state.judgement.brokers.size === 1) return []
-  const { impaired, isQuorumUnknown, losesQuorum } = marginDoubts(state)
+  const { impaired, isQuorumUnknown, losesQuorum } = marginCaveats(state)
   return [
     impaired.length > 0 && `The replicas on degraded ${brokers(impaired)} may be unable to take over.`,
     isQuorumUnknown && 'A failover needs the quorum, and it is not known whether the quorum works.',
     losesQuorum &&
       'The failure of a broker that is also a controller would lose the quorum, so nothing would fail over.',
-  ].filter((doubt) => doubt !== false)
+  ].filter((caveat) => caveat !== false)
 }

@@ -8,7 +8,7 @@ import {
   canaryTopicConfigs,
 } from '../../model/facts/canary-topic.ts'
 import { brokers, capitalize, list, records, timeOfDay, truncate } from '../../model/text/text.ts'
-import type { CanarySetup, Uncovered } from '../../engine/tracking/faults/setup.ts'
+import type { CanarySetupProblem, Uncovered } from '../../engine/tracking/faults/setup.ts'
 import type { Wording } from './finding.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { aclCaution } from '../../model/text/acl-advice.ts'
@@ -22,7 +22,7 @@ export function canaryLossText({ at, records: lost }: { readonly at: number; rea
   }
 }
 
-export function canarySetupText(setup: CanarySetup, tools: KafkaTools, service: ServiceTraits): Wording {
+export function canarySetupText(setup: CanarySetupProblem, tools: KafkaTools, service: ServiceTraits): Wording {
   const { problem, topic } = setup
   const reason = setup.reason ? ` (${truncate(setup.reason, 100)})` : ''
   const finding = (why: string, advice: string): Wording => ({
@@ -54,12 +54,12 @@ export function canarySetupText(setup: CanarySetup, tools: KafkaTools, service: 
 }
 
 /** The option that would fix the finding, or why it has not. */
-function creationAdvice({ creationProblem: problem }: Pick<CanarySetup, 'creationProblem'>): string {
+function creationAdvice({ creationProblem: problem }: Pick<CanarySetupProblem, 'creationProblem'>): string {
   return problem ? `--canary.create-topic failed (${truncate(problem)}). Fix that` : 'Set --canary.create-topic'
 }
 
 /** Lists the replicas, because Kafka's own placement does not always make every broker a leader. */
-function createCommand({ topic, brokers: all }: CanarySetup, tools: KafkaTools, service: ServiceTraits): string {
+function createCommand({ topic, brokers: all }: CanarySetupProblem, tools: KafkaTools, service: ServiceTraits): string {
   const create = `${tools.command('kafka-topics.sh')} --create --topic ${topic}`
   // These services may refuse listed replicas, and most configs.
   if (service.reassignments === 'no' || !service.hasDisks)

@@ -9,7 +9,7 @@ import type { LogEvent } from '../../model/facts/log-event.ts'
 import { brokers } from '../../model/text/text.ts'
 
 /** A change that the exporter observed, or an event from a followed log. Part of the public JSON. */
-export interface Change {
+export interface RecentChange {
   /** ISO 8601 time of the newest occurrence. undefined if the log line has no readable timestamp. */
   readonly at: string | undefined
   readonly text: string
@@ -21,7 +21,7 @@ export interface Change {
 }
 
 /** A change that the exporter observed itself. */
-export interface ObservedChange extends Change {
+export interface ObservedChange extends RecentChange {
   /** The change begins or ends an outage, so it stays visible however many changes follow. */
   readonly isMilestone?: boolean | undefined
 }
@@ -149,7 +149,7 @@ const components = {
 } as const
 
 /** One change for each kind of notable log event, with its newest line and its number of occurrences. */
-function changesInLogs(events: readonly LogEvent[]): readonly Change[] {
+function changesInLogs(events: readonly LogEvent[]): readonly RecentChange[] {
   const found = new Map<string, { event: LogEvent; count: number; firstAt: number | undefined }>()
   for (const event of events) {
     const text = notableEvents.has(event.event) ? event.text : abandonedWorkText(event)
@@ -163,7 +163,7 @@ function changesInLogs(events: readonly LogEvent[]): readonly Change[] {
     const firstAt = times.length === 0 ? undefined : Math.min(...times)
     found.set(key, { event: isNewer ? { ...event, text } : known.event, count: (known?.count ?? 0) + 1, firstAt })
   }
-  return [...found.values()].map(({ event: { at, component, severity, text }, count, firstAt }): Change => ({
+  return [...found.values()].map(({ event: { at, component, severity, text }, count, firstAt }): RecentChange => ({
     at: dateText(at),
     text: `${components[component]}: ${text.length > maxTextLength ? `${text.slice(0, maxTextLength)}...` : text}`,
     count,
@@ -184,8 +184,8 @@ const maxMilestonesShown = 5
 const maxLogEventsShown = 5
 
 /** The changes to show, newest first. */
-export function lastChanges(observed: readonly ObservedChange[], events: readonly LogEvent[]): readonly Change[] {
-  const byTime = ({ at: a = '' }: Change, { at: b = '' }: Change): number => Number(b > a) - Number(b < a)
+export function lastChanges(observed: readonly ObservedChange[], events: readonly LogEvent[]): readonly RecentChange[] {
+  const byTime = ({ at: a = '' }: RecentChange, { at: b = '' }: RecentChange): number => Number(b > a) - Number(b < a)
   const logChanges = changesInLogs(events).toSorted(byTime)
   const critical = logChanges.filter(({ severity }) => severity === 'critical').slice(0, maxLogEventsShown)
   return [

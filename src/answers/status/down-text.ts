@@ -51,7 +51,7 @@ export function downClause(state: State, findings: readonly TypedFinding[], quot
   const ownMembers = members.filter((member) => hostOf(member) === undefined)
   const failing = ownBrokers.filter(({ id }) => cannotStart(state, Number(id)))
   const unprobed = ownMembers.filter(({ address }) => address === undefined)
-  const silent = [...ownBrokers, ...ownMembers].filter((server) => ![...failing, ...unprobed].includes(server))
+  const unresponsive = [...ownBrokers, ...ownMembers].filter((server) => ![...failing, ...unprobed].includes(server))
   return [
     ...clauseOf(
       hosts.map(({ host }) => ({ kind: 'host', id: host })),
@@ -59,7 +59,7 @@ export function downClause(state: State, findings: readonly TypedFinding[], quot
       'are unreachable',
     ),
     ...clauseOf(failing, 'cannot start', 'cannot start'),
-    ...clauseOf(silent, 'does not answer', 'do not answer'),
+    ...clauseOf(unresponsive, 'does not answer', 'do not answer'),
     ...clauseOf(unprobed, 'is missing from the quorum', 'are missing from the quorum'),
   ].join(', and ')
 }

@@ -5,18 +5,18 @@
 import { crashLoopPodText } from '../advice/pod-text.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
-import { lossTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
+import { failureTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
-import { lossesOf } from '../../engine/questions/servers/processes.ts'
+import { failedServersOf } from '../../engine/questions/servers/processes.ts'
 import { isPodCause } from '../../model/facts/pod-state.ts'
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { State } from '../../engine/store.ts'
-import { isDoubted, isUnconfirmedFailover } from '../../engine/tracking/failovers/confirmation.ts'
+import { isOnlySeenByExporter, isUnconfirmedFailover } from '../../engine/tracking/failovers/confirmation.ts'
 import { withoutUnconfirmedImpact } from '../../engine/tracking/failovers/failovers.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
-import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
+import type { ServerFailureCause, FailedServer, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
@@ -62,7 +62,7 @@ export interface FailoverDataLossStatus {
 export interface FailoverMemberStatus {
   readonly kind: 'broker' | 'zookeeper' | 'controller'
   readonly id: string
-  readonly cause: LossCause
+  readonly cause: ServerFailureCause
   readonly reason?: ExitCause | undefined
   readonly losses: number
   readonly lostAt: string
@@ -127,7 +127,7 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
           backAt: isoOf(backAt),
           overAt: isoOf(overAt),
           ...(isRemoved === true && { isRemoved }),
-          ...(isDoubted({ confirmation }) && { isUnconfirmed: true }),
+          ...(isOnlySeenByExporter({ confirmation }) && { isUnconfirmed: true }),
         }),
       ),
     }))
@@ -135,14 +135,14 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
 
 /** The title of a failover, such as `Brokers 1 and 2 crashed`. */
 function titleOf({ members }: Failover): string {
-  const clauseOf = (member: LostMember, servers: readonly LostMember[]): string =>
-    lossTitle(withCommonCause(member), servers, member.losses)
+  const clauseOf = (member: FailedServer, servers: readonly FailedServer[]): string =>
+    failureTitle(withCommonCause(member), servers, member.losses)
   const alike = [...groupBy(members, (member) => clauseOf(member, [])).values()]
   return capitalize(alike.flatMap((same) => (same[0] === undefined ? [] : clauseOf(same[0], same))).join('; '))
 }
 
 /** A title counts all losses of a server, so it must call neither a crash a clean stop, nor the reverse. */
-function withCommonCause(member: LostMember): LostMember {
+function withCommonCause(member: FailedServer): FailedServer {
   const { cause, earlierCauses = [] } = member
   const isMixed = earlierCauses.some((earlier) => (earlier === 'clean_stop') !== (cause === 'clean_stop'))
   return isMixed ? { ...member, cause: 'unknown' } : member
@@ -169,7 +169,7 @@ function stepsOf(failover: Failover): readonly FailoverStep[] {
     .map(({ at, text }) => ({ at: iso(at), afterSeconds: Math.max(0, Math.round((at - from) / 100) / 10), text }))
 }
 
-function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>): string {
+function failoverDataLossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>): string {
   return `${records(lost)} of ${list(topics.map(({ topic }) => truncate(topic, 60)))} ${lost === 1 ? 'was' : 'were'} lost`
 }
 
@@ -189,7 +189,7 @@ function costText(failover: Failover, mayLast: boolean): string {
     earlierImpactMs > 0 ? `; ${durationText(Math.round(earlierImpactMs / 1_000))} of it before this failure` : ''
   const affectedFor = mayLast ? 'have been affected for at least ' : `were affected for ${boundOf(failover)}`
   const texts = [
-    ...(dataLoss ? [lossText(dataLoss)] : []),
+    ...(dataLoss ? [failoverDataLossText(dataLoss)] : []),
     ...(unwritableMs >= 500
       ? [
           `writes ${affectedFor}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
@@ -217,7 +217,7 @@ export function failoverLine(failover: FailoverStatus): string {
 }
 
 function lastCauseText(state: Situation, broker: number): string | undefined {
-  const losses = lossesOf(state).filter(({ kind, id }) => kind === 'broker' && id === String(broker))
+  const losses = failedServersOf(state).filter(({ kind, id }) => kind === 'broker' && id === String(broker))
   const { reason, startError } = losses.toSorted((a, b) => a.lostAt - b.lostAt).at(-1) ?? {}
   // The probes alone can show a failed start, and the pod's own sentence has what Kubernetes reports.
   if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))

@@ -57,9 +57,9 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
     return [...leading.map((finding) => (finding === noAccess ? explained : finding)), ...quorums, ...trailing]
   }
   const plain = problems.map((problem) => findingOf(state, problem, false, option))
-  const isDoubt = ({ kind, severity }: TypedFinding): boolean =>
+  const isUncertain = ({ kind, severity }: TypedFinding): boolean =>
     severity === 'critical' || severity === 'unknown' || kind === 'min_isr_unread' || kind === 'cannot_connect'
-  const serves = ![...plain, ...trailing].some(isDoubt)
+  const serves = ![...plain, ...trailing].some(isUncertain)
   const worded = serves ? problems.map((problem) => findingOf(state, problem, true, option)) : plain
   const ordered = largestOutageFirst(state, withoutRepeatedSteps(worded))
   const notices = serves ? trailing.map((each) => ({ ...each, text: each.whileServing ?? each.text })) : trailing

@@ -142,8 +142,8 @@ function positionsText(positions: readonly Position[] = [], label = 'Last commit
 const maxResetsShown = 2
 
 /** Empty if the group's offsets have not been reset in any of the topics. */
-export function resetsText({ use }: GroupVerdict, topics: readonly { readonly topic: string }[]): string {
-  const shown = use.resets.filter(({ topic }) => topics.some((each) => each.topic === topic)).slice(-maxResetsShown)
+export function resetsText({ usage }: GroupVerdict, topics: readonly { readonly topic: string }[]): string {
+  const shown = usage.resets.filter(({ topic }) => topics.some((each) => each.topic === topic)).slice(-maxResetsShown)
   return shown
     .map(({ topic, kind, records: number, former }) => {
       const what =
@@ -155,20 +155,20 @@ export function resetsText({ use }: GroupVerdict, topics: readonly { readonly to
     .join(' ')
 }
 
-function rebalancingText({ use }: GroupVerdict): DiagnosisText {
+function rebalancingText({ usage }: GroupVerdict): DiagnosisText {
   return said(
-    `The group has been rebalancing for at least ${timeText(activityOf(use).rebalancingMs)}, and has committed nothing meanwhile.`,
+    `The group has been rebalancing for at least ${timeText(activityOf(usage).rebalancingMs)}, and has committed nothing meanwhile.`,
     'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
   )
 }
 
 function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): DiagnosisText {
   const { kind, topic, partitions, worst } = diagnosis
-  const { partition, offset, waitedMs: unmovedMs } = worst.past
-  const { idleMs, trend, hadMembers } = activityOf(verdict.use)
+  const { partition, offset, waitedMs: unmovedMs } = worst.commitHistory
+  const { idleMs, trend, hadMembers } = activityOf(verdict.usage)
   const name = `${topicText(topic)}-${partition}`
   const names = partitions === 1 ? name : `${name} and ${count(partitions - 1, 'more partition')}`
-  const failover = worst.past.followsFailover
+  const failover = worst.commitHistory.followsFailover
     ? " The partition's leader or the group's coordinator had changed just before."
     : ''
   const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.${failover}`
@@ -273,9 +273,11 @@ function connectorHint({ id }: GroupVerdict): string {
     : ''
 }
 
-function noConsumersText({ group, use, totals, topics, isRetired }: GroupVerdict): DiagnosisText {
-  if (use.successor !== undefined)
-    return said(`The id looks generated, and ${nameText(use.successor)} has taken over, so this group raises no alert.`)
+function noConsumersText({ group, usage, totals, topics, isRetired }: GroupVerdict): DiagnosisText {
+  if (usage.successor !== undefined)
+    return said(
+      `The id looks generated, and ${nameText(usage.successor)} has taken over, so this group raises no alert.`,
+    )
   if (group !== undefined && topics.length === 0 && !readsTopics(group))
     return said('The group coordinates processes, such as the workers of Kafka Connect. It reads no topics.')
   return said(
@@ -337,7 +339,7 @@ function stallText({ offsetsPartition, since, cause }: StalledGroup): string {
 }
 
 export function memberOf({ topic, worst }: OfPartition, { group }: GroupVerdict): Member | undefined {
-  const { partition } = worst.past
+  const { partition } = worst.commitHistory
   return group && membersOf(group).find(({ assignment }) => assignment?.get(topic)?.includes(partition) === true)
 }
 
@@ -402,7 +404,7 @@ export interface GroupCommand {
 }
 
 /** Share groups and streams groups have tools of their own. */
-const hasTool = ({ use }: GroupVerdict): boolean => use.type === 'classic' || use.type === 'consumer'
+const hasTool = ({ usage }: GroupVerdict): boolean => usage.type === 'classic' || usage.type === 'consumer'
 
 const resetCosts = {
   before_start: 'The group never processes the deleted records, and skips no others.',
@@ -433,7 +435,7 @@ export function commandsFor(
 
 /** For all topics at once, because the consumers would skip the records of a topic that is left out. */
 function restoreCommand({ topics, losses }: GroupVerdict, start: string): GroupCommand {
-  const lines = [...topics.map(({ use }) => use), ...losses]
+  const lines = [...topics.map(({ usage }) => usage), ...losses]
     .filter(({ topic }) => isPrintable(topic))
     .flatMap(({ topic, expired = [] }) => expired.map(({ partition, offset }) => `${topic},${partition},${offset}`))
   const condition = losses.some(({ expired }) => expired !== undefined)

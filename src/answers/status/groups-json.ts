@@ -66,8 +66,8 @@ export function groupJsonOf(verdict: GroupVerdict): GroupJson {
     skippedRecords: losses.reduce((sum, { records }) => sum + records, 0),
     partition: ofPartition && {
       topic: ofPartition.topic,
-      partition: ofPartition.worst.past.partition,
-      offset: Number.isNaN(ofPartition.worst.past.offset) ? undefined : ofPartition.worst.past.offset,
+      partition: ofPartition.worst.commitHistory.partition,
+      offset: Number.isNaN(ofPartition.worst.commitHistory.offset) ? undefined : ofPartition.worst.commitHistory.offset,
       member: member && memberText(member),
     },
     entries: limits.flatMap(({ entry }) => (entry > 0 ? [entry] : [])),

@@ -38,7 +38,7 @@ export function withLabel(groups: readonly GroupVerdict[], label: string | null)
   return groups.filter(({ limits }) => limits.some(({ labels }) => labels[name] === label.slice(name.length + 1)))
 }
 
-export interface Wording {
+export interface GroupWording {
   /** A word or two: `stalled`, `keeping up`. */
   readonly label: string
   /** The evidence and the steps, as sentences. Either can be empty. */
@@ -46,7 +46,7 @@ export interface Wording {
   readonly advice: string
 }
 
-export function wordingOf(verdict: GroupVerdict): Wording {
+export function wordingOf(verdict: GroupVerdict): GroupWording {
   const { diagnosis, also, topics } = verdict
   // Until Kafka works again, a step for the consumers would contradict the first one.
   const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'

@@ -9,7 +9,7 @@ import type { Situation } from '../../engine/situation.ts'
 import type { TypedFinding } from './finding.ts'
 import { subjectOf, type PartitionSubject } from './partitions.ts'
 
-interface Outage {
+interface PartitionOutage {
   readonly finding: TypedFinding
   readonly subject: PartitionSubject
   /** Only partitions with a single replica, which are offline in every restart, or the canary's are affected. */
@@ -28,7 +28,7 @@ export function largestOutageFirst(situation: Situation, all: readonly TypedFind
   })
   if (partitions === undefined || measurable.length < 2 || measurable[0]?.finding !== all[0]) return all
   const isNeeded = (row: number): boolean => listLength(partitions.replicas, row) > 1 && !isCanary(partitions, row)
-  const outages = measurable.map(({ finding, matches }): Outage => {
+  const outages = measurable.map(({ finding, matches }): PartitionOutage => {
     const isExpendable = !partitions.leader.some((_, row) => matches(row) && isNeeded(row))
     return { finding, subject: subjectOf(partitions, matches), isExpendable }
   })

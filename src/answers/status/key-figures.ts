@@ -15,12 +15,12 @@ export interface BrokerTally {
 
 export function brokerTally(nodes: readonly NodeOverview[]): BrokerTally {
   const brokers = nodes.filter(({ kind }) => kind === 'broker')
-  const silent = brokers.filter(({ answers }) => !answers)
+  const unresponsive = brokers.filter(({ answers }) => !answers)
   return {
-    up: brokers.length - silent.length,
+    up: brokers.length - unresponsive.length,
     total: brokers.length,
-    planned: silent.filter(({ level }) => level === 'maintenance').length,
-    unknown: silent.filter(({ level }) => level === 'unknown').length,
+    planned: unresponsive.filter(({ level }) => level === 'maintenance').length,
+    unknown: unresponsive.filter(({ level }) => level === 'unknown').length,
   }
 }
 

@@ -7,16 +7,16 @@ import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts
 import { idsOf, type Step } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import type { LoggedErrorStatus } from './status-json.ts'
-import { complaintQuote } from '../../engine/subjects/complaints.ts'
+import { repeatedErrorQuote } from '../../engine/subjects/complaints.ts'
 
 /** `others` are the findings that come before these. If none of them is a problem, an error may become the headline. */
 export function errorFindingsOf(situation: Situation, others: readonly TypedFinding[]): readonly TypedFinding[] {
   const { shown, more } = shownErrors(situation)
   const isServing = others.every(({ severity }) => severity === 'note')
   const given = others.flatMap((finding) => finding.steps ?? [])
-  const advised = [...(situation.complaints?.values() ?? [])]
+  const advised = [...(situation.repeatedErrors?.values() ?? [])]
     .flatMap(({ line }) => line ?? [])
-    .filter((line) => others.some(({ advice }) => advice.includes(complaintQuote(line))))
+    .filter((line) => others.some(({ advice }) => advice.includes(repeatedErrorQuote(line))))
   const unsaid = shown
     .filter(({ error }) => !advised.some(({ kind }) => kind === error.kind))
     .filter((quoted) => !given.some((step) => isQuotedBy(step, quoted)))

@@ -5,13 +5,13 @@ import { migrationFlag } from '../../model/facts/migration.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import { brokers, records } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { migrationOf, phases, type Migration, type Phase } from '../../engine/questions/migration/phase.ts'
+import { migrationOf, phases, type Migration, type MigrationPhase } from '../../engine/questions/migration/phase.ts'
 import { problemsOfMigration, type MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { compareSettings } from '../../engine/questions/migration/settings.ts'
 
 export interface MigrationStatus {
-  readonly phase?: Phase | undefined
-  readonly zkMigrationState?: (typeof phases)[Phase]
+  readonly phase?: MigrationPhase | undefined
+  readonly zkMigrationState?: (typeof phases)[MigrationPhase]
   readonly pendingBrokers: readonly number[]
   readonly pendingControllers: readonly string[]
   readonly zookeeperLag?: number | undefined
@@ -23,7 +23,7 @@ export interface MigrationStatus {
   readonly notKnown: readonly string[]
 }
 
-const phaseTexts: Readonly<Record<Phase, string>> = {
+const phaseTexts: Readonly<Record<MigrationPhase, string>> = {
   initial: 'Phase 1 of 5, initial: a broker is still the controller.',
   metadata_load:
     'Phase 2 of 5, metadata load: the KRaft controller is copying the metadata from ZooKeeper. Nothing fails over meanwhile.',

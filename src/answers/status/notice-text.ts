@@ -87,7 +87,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   })),
   over_limit: each(unknowns.overLimitText),
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
-  brokers_unsettled: (faults) => faults.map(unknowns.unsettledText),
+  brokers_unsettled: (faults) => faults.map(unknowns.undecidedBrokersText),
   partitions_unknown: (_, state) => [unknowns.partitionsUnknownText(state)],
   stalls_unwatched: each(unknowns.stallsUnwatchedText),
   writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),
@@ -100,7 +100,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   ],
   broker_crash_loop: (faults, state) =>
     detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run, state)])),
-  controller_silent: each(unknowns.controllerSilentText),
+  controller_silent: each(unknowns.controllerUnresponsiveText),
   metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),
   quorum_unstable: (faults, state) =>
     detailsOf(faults)
@@ -114,7 +114,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
         ),
       })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
-  zookeeper_silent: each(unknowns.zookeeperSilentText),
+  zookeeper_silent: each(unknowns.zookeeperUnresponsiveText),
   quorum_suspect: unprovenQuorumTexts,
   quorum_unwatched: unprovenQuorumTexts,
   address_wrong: (faults, _, option) =>

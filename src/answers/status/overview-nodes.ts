@@ -50,13 +50,13 @@ export interface NodeOverview {
   readonly writeMs?: number | undefined
   /** The canary's writes through this broker fail. The cause may be another broker. */
   readonly doWritesFail?: boolean | undefined
-  readonly disk?: DiskUsage | undefined
+  readonly disk?: FullestLogDir | undefined
   /** Absent for a server that is not running, or that a provider runs. */
   readonly stop: StopOverview | undefined
 }
 
 /** The fullest log directory of a broker. */
-export interface DiskUsage {
+export interface FullestLogDir {
   /** From 0 to 1. Brokers report the size of the volume from Kafka 3.3 on. */
   readonly usedShare: number | undefined
   readonly text: string
@@ -127,13 +127,13 @@ function brokerNode(state: State, id: number, broker: Broker, lag: ReplicaLag | 
   }
 }
 
-interface Explanation {
+interface ConditionText {
   /** Replaces the usual word for the condition. */
   readonly word?: string
   readonly detail?: string
 }
 
-function explain(state: State, id: number, kind: BrokerCondition['kind'], lag: ReplicaLag | undefined): Explanation {
+function explain(state: State, id: number, kind: BrokerCondition['kind'], lag: ReplicaLag | undefined): ConditionText {
   if (kind === 'up') return {}
   if (kind === 'crash_loop') return { detail: `Up, but has failed ${crashLoopOf(state, id)?.failures ?? 0} times` }
   if (kind === 'not_in_quorum') return { detail: 'Its controller does not follow the quorum leader' }
@@ -159,7 +159,7 @@ function roleOf(state: State, id: number): string | undefined {
   return kraftVoters(state)?.some((voter) => voter.id === id) === true ? 'controller' : undefined
 }
 
-function diskOf(state: State, id: number): DiskUsage | undefined {
+function diskOf(state: State, id: number): FullestLogDir | undefined {
   const { usedShare, bytes, isLastReport } = diskFigures(state, id)
   const hasProblem = state.judgement.disks.some(({ broker }) => broker === id)
   if (usedShare !== undefined)

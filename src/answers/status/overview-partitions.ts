@@ -11,8 +11,8 @@ import {
   replicasOf,
   totalsByFault,
   unwritableCauses,
-  type Fault,
-  type Faults,
+  type PartitionFault,
+  type PartitionFaults,
   type FaultTotal,
   type Replica,
   type TopicFault,
@@ -25,7 +25,7 @@ import type { PartitionHealth } from '../../engine/subjects/partitions/health.ts
 import { electionText } from './election-loss.ts'
 import { clientEffectOf } from './partitions.ts'
 
-export type { Fault, Replica, UnwritableCause }
+export type { PartitionFault, Replica, UnwritableCause }
 
 export interface AffectedPartitions {
   readonly listed: readonly AffectedTopic[]
@@ -46,7 +46,7 @@ export interface AffectedPartitions {
 export interface AffectedTopic {
   readonly topic: string
   readonly isInternal: boolean
-  readonly fault: Fault
+  readonly fault: PartitionFault
   /** What the outage of an internal topic means for clients. */
   readonly effect: string | undefined
   /** Partition numbers, such as `0-3, 7`. */
@@ -57,14 +57,14 @@ export interface AffectedTopic {
   readonly since: number | undefined
   /** The fault was already there when the exporter started. */
   readonly mayBeOlder: boolean
-  readonly placements: readonly Placement[]
+  readonly placements: readonly ReplicaLayout[]
   /** The placements do not cover all partitions, and are only examples. */
   readonly hasMorePlacements: boolean
   readonly electionLoss: string | undefined
 }
 
 /** Partitions whose replicas are on the same brokers and in the same states. */
-export interface Placement {
+export interface ReplicaLayout {
   readonly partitions: string
   readonly first: number
   readonly count: number
@@ -96,7 +96,7 @@ export function affectedPartitions(state: State): AffectedPartitions {
   }
 }
 
-interface Context extends Pick<Faults, 'faultAt'> {
+interface Context extends Pick<PartitionFaults, 'faultAt'> {
   readonly state: State
   readonly health: PartitionHealth
   readonly lossOf: ReturnType<typeof electionText>

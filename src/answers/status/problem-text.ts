@@ -115,8 +115,10 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
         advice: `Check the network between the exporter and ${allBrokersText(situation)}. ${others}`.trim(),
       }
     }
-    const areSilent = steps.some(({ reason }) => reason === 'host_silent')
-    return { text: areSilent ? 'No broker answers: connections time out or find no route.' : 'No broker answers.' }
+    const areUnresponsive = steps.some(({ reason }) => reason === 'host_silent')
+    return {
+      text: areUnresponsive ? 'No broker answers: connections time out or find no route.' : 'No broker answers.',
+    }
   },
   leaderless: (situation) => {
     const { text, count: number } = partitionsIn(situation, states.leaderless)
@@ -128,9 +130,9 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   unreachable_leader: (situation, { brokers: leaders }) => {
     const { text, count: number } = partitionsIn(situation, states.unreachableLeader)
     const { misrouted, refusing } = runningLeaders(situation)
-    const silent = leaders.filter((id) => !misrouted.includes(id) && !refusing.includes(id))
+    const unresponsive = leaders.filter((id) => !misrouted.includes(id) && !refusing.includes(id))
     const clauses = [
-      { ids: silent, fault: `which ${doOrDoes(silent)} not answer` },
+      { ids: unresponsive, fault: `which ${doOrDoes(unresponsive)} not answer` },
       { ids: misrouted, fault: 'whose advertised address leads to another server' },
       { ids: refusing, fault: `which ${doOrDoes(refusing)} not serve ${number === 1 ? 'it' : 'them'}` },
     ].flatMap(({ ids, fault }) => (ids.length === 0 ? [] : [`by ${brokers(ids)}, ${fault}`]))

@@ -17,8 +17,8 @@ import { leftoversOf } from '../risks/leftovers.ts'
 import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 import { missingStartText } from '../advice/life-text.ts'
-import { isStillLost } from '../../engine/tracking/failovers/confirmation.ts'
-import { allProcesses, lossesOf } from '../../engine/questions/servers/processes.ts'
+import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
+import { allProcesses, failedServersOf } from '../../engine/questions/servers/processes.ts'
 import { isContradicted } from '../../engine/questions/servers/silence.ts'
 import { quorumMembers } from '../../engine/tracking/server-conditions.ts'
 import { serversByKindText } from '../incidents/loss-text.ts'
@@ -29,7 +29,7 @@ import { requestQuotaText } from './request-quota.ts'
 export function remarksOf(state: State): readonly TypedFinding[] {
   const all = [
     missingStart,
-    unseenQuorumServers,
+    unreachableQuorumServers,
     requestQuota,
     reassignments,
     unbalancedLeaders,
@@ -63,10 +63,10 @@ function missingStart(state: State): readonly TypedFinding[] {
 }
 
 /** Brokers have `cannot_connect`, and an ensemble of which no server responds has `zookeeper_silent`. */
-function unseenQuorumServers(state: State): readonly TypedFinding[] {
+function unreachableQuorumServers(state: State): readonly TypedFinding[] {
   if (state.judgement.quorums.get('zookeeper')?.isProvenByBroker === true) return []
   const wasConfirmed = (address: string): boolean =>
-    lossesOf(state).some((loss) => loss.id === address && isStillLost(loss) && loss.confirmation === 'confirmed')
+    failedServersOf(state).some((loss) => loss.id === address && isStillDown(loss) && loss.confirmation === 'confirmed')
   const servers = quorumMembers(state).filter(
     ({ kind, address }) =>
       address !== undefined && isContradicted(state, { kind, id: address }) && !wasConfirmed(address),

@@ -6,13 +6,13 @@ import { timeOfDay, count, capitalize, durationText } from '../../model/text/tex
 import { failoverLine, type FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { NodeStatus, ServerStatus } from './servers.ts'
-import type { GroupAlertsStatus, GroupTroubleStatus, Status } from './status-json.ts'
+import type { GroupAlertsStatus, GroupProblemStatus, Status } from './status-json.ts'
 
 /** A piece of text, optionally with its style on the page. The terminal ignores the style. */
 export type Piece =
   string | { readonly text: string; readonly look: Finding['severity'] | 'ok' | 'strong' | 'quiet' | 'group' }
 
-export interface Line {
+export interface SectionLine {
   readonly pieces: readonly Piece[]
   /** The heading of the runbook section for this line. */
   readonly runbook?: string | undefined
@@ -20,7 +20,7 @@ export interface Line {
   readonly steps?: readonly (readonly Piece[])[]
 }
 
-export interface Section {
+export interface StatusSection {
   readonly id:
     | 'steps'
     | 'also'
@@ -37,7 +37,7 @@ export interface Section {
     | 'notes'
     | 'logs'
   readonly title: string
-  readonly lines: readonly Line[]
+  readonly lines: readonly SectionLine[]
   /** Says how many lines were left out, such as `3 more`. Empty if the section is complete. */
   readonly more: string
 }
@@ -53,7 +53,7 @@ export function sectionsOf(
   maxTopics = Infinity,
   nodeLines = status.nodes.map((node) => nodeLine(node, status)),
   maxChanges = Infinity,
-): readonly Section[] {
+): readonly StatusSection[] {
   // Default to empty lists, because the `status` command may query an older exporter whose JSON has no failovers or
   // turns.
   const { time, findings, broken, stalledGroups, groupsBehind, changes, failovers = [], turns = [] } = status
@@ -154,7 +154,7 @@ export function inSameState<Each extends Broken>(broken: readonly Each[]): reado
   return [...groupBy(broken, (each) => (each.electionLoss === undefined ? each.state : each)).values()]
 }
 
-function withAdviceOnce(groups: GroupTroubleStatus['worst']): GroupTroubleStatus['worst'] {
+function withAdviceOnce(groups: GroupProblemStatus['worst']): GroupProblemStatus['worst'] {
   return groups.map((group) => {
     const first = groups.find(({ advice }) => advice !== '' && advice === group.advice) ?? group
     return first === group ? group : { ...group, advice: `See the advice for ${first.id}.` }
@@ -162,16 +162,16 @@ function withAdviceOnce(groups: GroupTroubleStatus['worst']): GroupTroubleStatus
 }
 
 function section(
-  id: Section['id'],
+  id: StatusSection['id'],
   title: string,
-  lines: readonly Line[],
+  lines: readonly SectionLine[],
   omitted = 0,
   more = `${omitted} more`,
-): Section {
+): StatusSection {
   return { id, title, lines, more: omitted > 0 ? more : '' }
 }
 
-function groupAlertsSection(alerts: GroupAlertsStatus): Section {
+function groupAlertsSection(alerts: GroupAlertsStatus): StatusSection {
   const lines = alerts.worst.map(({ id, label, alert, severity, state }) => ({
     pieces: [groupId(id), ` ${label}: ${alert} is ${state} (${severity})`],
   }))
@@ -182,7 +182,7 @@ const sincePiece = (at: string, now: string, mayBeOlder = false): Piece =>
   quiet(`since ${timeOfDay(at)}${mayBeOlder ? ' or earlier' : ''} (${ageText(at, now)})`)
 const agoText = (at: string, now: string): string => `${timeOfDay(at)}, ${ageText(at, now)} ago`
 
-function partitionsLine(topics: Status['broken'], now: string): Line {
+function partitionsLine(topics: Status['broken'], now: string): SectionLine {
   const [first] = topics
   const [oldest] = topics.toSorted((a, b) => Date.parse(a.since) - Date.parse(b.since))
   if (first === undefined || oldest === undefined) return { pieces: [] }
@@ -199,7 +199,7 @@ function whichPartitions({ count: number, of, partitions }: Status['broken'][num
 }
 
 /** Only the newest failover and ongoing failovers show their timeline. */
-function failoverEntry(failover: FailoverStatus, isNewest: boolean, now: string): Line {
+function failoverEntry(failover: FailoverStatus, isNewest: boolean, now: string): SectionLine {
   const timeline = isNewest || failover.until === undefined ? failover.steps : []
   return {
     pieces: [quiet(`${agoText(failover.from, now)}:`), ` ${failoverLine(failover)}`],
@@ -210,14 +210,17 @@ function failoverEntry(failover: FailoverStatus, isNewest: boolean, now: string)
   }
 }
 
-function changeLine({ at, text, count: times, firstAt, severity }: Status['changes'][number], now: string): Line {
+function changeLine(
+  { at, text, count: times, firstAt, severity }: Status['changes'][number],
+  now: string,
+): SectionLine {
   const when = at === undefined ? '' : `${agoText(at, now)}: `
   const first = firstAt === undefined ? '' : `; first ${agoText(firstAt, now)}`
   const what: Piece = severity === undefined ? text : { text, look: severity === 'major' ? 'warning' : severity }
   return { pieces: [quiet(when), what, quiet(times === 1 ? '' : ` (${times} times${first})`)] }
 }
 
-function findingLine({ severity, text, advice, runbook }: Finding): Line {
+function findingLine({ severity, text, advice, runbook }: Finding): SectionLine {
   return { pieces: [{ text, look: severity }, advice === '' ? '' : ` ${advice}`], runbook }
 }
 
@@ -227,7 +230,7 @@ const stateStyles = { up: 'ok', down: 'critical', unknown: 'quiet' } as const
 const namesOnNode = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
 
 /** One line for a node: `Broker 1 answers`, or for a shared host `kafka1: broker 1 answers; ZooKeeper follows`. */
-function nodeLine({ name, servers }: NodeStatus, { turns = [], restartingPods = [] }: Status): Line {
+function nodeLine({ name, servers }: NodeStatus, { turns = [], restartingPods = [] }: Status): SectionLine {
   const inTurns = turns.flatMap((turn) => turn.servers.filter(({ isInMaintenance }) => isInMaintenance))
   const planned = [...inTurns, ...restartingPods.flatMap((pod) => pod.servers)]
   const isPlanned = (server: ServerStatus): boolean =>

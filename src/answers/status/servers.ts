@@ -16,7 +16,7 @@ import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { brokerFailure, isClosedInHandshake } from '../../engine/situation.ts'
 import type { SessionState } from '../../engine/subjects/brokers/session-state.ts'
 import { controllerIdAt, isSingleNode } from '../../engine/questions/servers/controllers.ts'
-import { currentAttempt, lifeOf } from '../../engine/questions/servers/exits.ts'
+import { currentAttempt, lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import { isOutsideQuorum, quorumServers, type QuorumRole } from '../../engine/questions/servers/quorum-servers.ts'
 import { symptoms } from '../advice/replication-clauses.ts'
 import { failureClause } from '../advice/life-text.ts'
@@ -63,9 +63,9 @@ export function quorumStatuses(state: State): readonly ServerStatus[] {
 }
 
 /** The roles of one process: a single server, or the broker and the controller of a combined node. */
-export type Roles = readonly [ServerStatus, ...ServerStatus[]]
+export type ProcessRoles = readonly [ServerStatus, ...ServerStatus[]]
 
-export function processesOf(servers: readonly ServerStatus[]): readonly Roles[] {
+export function processesOf(servers: readonly ServerStatus[]): readonly ProcessRoles[] {
   const brokerIds = new Set(servers.flatMap(({ kind, id }) => (kind === 'broker' ? (id ?? []) : [])))
   const isSecondRole = ({ kind, id }: ServerStatus): boolean => kind === 'controller' && brokerIds.has(id ?? -1)
   const secondRoles = servers.filter(isSecondRole)
@@ -170,9 +170,9 @@ export function brokerText(state: State, id: number, { omitsState = false } = {}
   }
   const planned = serversInMaintenance(state).brokers.has(id) ? 'in maintenance, ' : ''
   const { session } = broker
-  const life = lifeOf(state, 'broker', id)
-  if (life?.state === 'starting') return `${planned}${startText(state, 'broker', id, session)}`
-  if (life?.state === 'stopping')
+  const lifecycle = lifecycleOf(state, 'broker', id)
+  if (lifecycle?.state === 'starting') return `${planned}${startText(state, 'broker', id, session)}`
+  if (lifecycle?.state === 'stopping')
     return `${planned}is shutting down: ${mode === 'kraft' ? 'only its controller still runs' : 'it is still registered'}`
   return `${planned}${[downReasonText(state, id, omitsState), ...sessionTexts(session, state)].join('. ')}`
 }
@@ -192,7 +192,7 @@ function backOffText(state: State, id: string): string {
 }
 
 function quorumFailureText(state: State, kind: ServerStatus['kind'], address: string, failure: Failure): string {
-  if (lifeOf(state, kind, address)?.state === 'starting') return startText(state, kind, address)
+  if (lifecycleOf(state, kind, address)?.state === 'starting') return startText(state, kind, address)
   return exitText(state, kind, address) ?? `${failureText(failure)}${backOffText(state, address)}`
 }
 

@@ -2,12 +2,12 @@
  * The JSON of `/api/v1/status`. This is a public contract: keys may be added, but never renamed or removed. Values that
  * are not known are absent, and times are ISO 8601 in UTC. docs/reference/api.md describes each key.
  */
-import type { Action, Reason } from '../advice/recovery.ts'
+import type { Action, StepReason } from '../advice/recovery.ts'
 import type { DiagnosisKind } from '../../engine/subjects/groups/diagnosis.ts'
 import type { PartitionCounts } from '../../engine/questions/partitions/counts.ts'
 import type { QuotedError } from '../../engine/questions/servers/logged-errors.ts'
 import type { ErrorQuote } from '../../model/facts/log-errors.ts'
-import type { Change } from './changes.ts'
+import type { RecentChange } from './changes.ts'
 import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { BrokenPartitions } from './partitions.ts'
@@ -44,14 +44,14 @@ export interface Status {
   readonly groupsBehind?: ConsumerLagStatus | undefined
   /** Absent if no consumer group has an alert. */
   readonly groupAlerts?: GroupAlertsStatus | undefined
-  readonly groupsInTrouble?: GroupTroubleStatus | undefined
+  readonly groupsInTrouble?: GroupProblemStatus | undefined
   /** Absent only in the response of an older exporter. */
   readonly failovers?: readonly FailoverStatus[] | undefined
   /** Absent only in the response of an older exporter. */
   readonly turns?: readonly TurnStatus[] | undefined
   /** The pods whose servers are in maintenance without a turn. Absent if there is none. */
   readonly restartingPods?: readonly RestartingPod[] | undefined
-  readonly changes: readonly Change[]
+  readonly changes: readonly RecentChange[]
   readonly margin?: MarginStatus | undefined
   /** Absent if the canary is off, or has no current result. */
   readonly canary?: CanaryStatus | undefined
@@ -86,7 +86,7 @@ export interface StepStatus {
   readonly targets: readonly string[]
   /** How many of the targets the action must be applied to. */
   readonly needed: number
-  readonly reason: Reason
+  readonly reason: StepReason
   readonly notBeforeSeconds?: number | undefined
   /** The instruction: `Start broker 2.` */
   readonly text: string
@@ -118,7 +118,7 @@ export interface StalledGroupsStatus {
   readonly longest: readonly { readonly id: string; readonly since: string }[]
 }
 
-export interface GroupTroubleStatus {
+export interface GroupProblemStatus {
   readonly count: number
   readonly worst: readonly {
     readonly id: string

@@ -10,7 +10,7 @@ import { shownErrors, type ShownErrors } from '../../engine/questions/servers/lo
 import { unreachableHosts } from '../../engine/questions/servers/hosts.ts'
 import { partitionCounts } from '../../engine/questions/partitions/counts.ts'
 import { highRisk } from '../../engine/questions/risks/risks.ts'
-import { lastChanges, type Change } from './changes.ts'
+import { lastChanges, type RecentChange } from './changes.ts'
 import { failoversOf } from './failovers.ts'
 import { publicFinding, type TypedFinding } from './finding.ts'
 import { findingsOf, headlineOf } from './findings.ts'
@@ -29,7 +29,7 @@ import { groupAlertsOf } from './group-alerts.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
 import { wordingOf } from './groups.ts'
 import { blockedGroups } from '../../engine/questions/groups/blocked.ts'
-import { groupsInTrouble } from '../../engine/questions/groups/breaches.ts'
+import { groupsWithProblems } from '../../engine/questions/groups/breaches.ts'
 import { groupsBehind, type LaggingGroup } from '../../engine/questions/groups/consumer-lag.ts'
 import { optionNamesIn } from '../../model/text/option-names.ts'
 import { capitalize, truncate } from '../../model/text/text.ts'
@@ -42,7 +42,7 @@ export interface About {
   readonly name?: string | undefined
   /** The cluster's key under `clusters:`; undefined without a fleet. */
   readonly entry?: string | undefined
-  readonly changes: readonly Change[]
+  readonly changes: readonly RecentChange[]
   readonly decisions?: Decisions | undefined
   readonly stateFile?: StateFileProblem | undefined
 }
@@ -96,7 +96,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
     blockedGroups: blockedGroups(state)?.length,
     groupsBehind: lagging && consumerLagStatus(lagging),
     groupAlerts: about.decisions && groupAlertsOf(state, about.decisions),
-    groupsInTrouble: troubleStatus(state),
+    groupsInTrouble: groupProblemStatus(state),
     failovers: failoversOf(state.failovers.records.slice(-maxFailovers), state),
     turns: turnsOf(state),
     restartingPods: restartingPodsOf(state),
@@ -161,8 +161,8 @@ function consumerLagStatus(groups: readonly LaggingGroup[]): ConsumerLagStatus {
   return { count: groups.length, furthest }
 }
 
-function troubleStatus(state: State): Status['groupsInTrouble'] {
-  const groups = groupsInTrouble(state)
+function groupProblemStatus(state: State): Status['groupsInTrouble'] {
+  const groups = groupsWithProblems(state)
   if (groups === undefined) return undefined
   const worst = groups
     .slice(0, maxGroups)

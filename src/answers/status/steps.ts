@@ -88,9 +88,9 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
   const action = isForHosts
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
     : instruction
-  const canDoHarm = justifiedBy[step.action] !== 'any'
+  const isRisky = justifiedBy[step.action] !== 'any'
   // A look at a host replaces no disk, but it may start a broker.
-  const own = isForHosts ? [] : precautions.filter((each) => canDoHarm || isCaution(each))
+  const own = isForHosts ? [] : precautions.filter((each) => isRisky || isCaution(each))
   const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])]
   const cautions = unsaid(withEachCautionOnce([...own, ...others], [instruction].filter(isCaution)), [instruction])
   // A bare "Wait for broker 2" would leave the reader to guess why.

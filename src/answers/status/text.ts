@@ -1,7 +1,7 @@
 /**
  * Renders the status as plain text, for `kafka-ha-exporter status` and Nagios.
  */
-import { sectionsOf, type Piece, type Section } from './sections.ts'
+import { sectionsOf, type Piece, type StatusSection } from './sections.ts'
 import { processesOf } from './servers.ts'
 import { maxVerdictWords, type Status } from './status-json.ts'
 import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../../model/text/text.ts'
@@ -70,7 +70,7 @@ export function reloadLines({ reloadFailedAt }: Pick<Status, 'reloadFailedAt'>, 
 }
 
 /** Lists log files that are unread or lagging. The page shows these in its own table of logs. */
-function logSections({ logs }: Status): readonly Section[] {
+function logSections({ logs }: Status): readonly StatusSection[] {
   const lines = (logs?.troubled ?? []).map(({ path, text }) => ({ pieces: [`${path}: ${text}`] }))
   return lines.length === 0 ? [] : [{ id: 'logs', title: 'Unread or lagging log files', lines, more: '' }]
 }

@@ -31,10 +31,10 @@ export function unansweredText(fault: ShownFault<'request_unanswered'>, situatio
   const { subject, since } = fault.detail
   const broker = capitalize(brokers(fault.brokers))
   const duration = durationText(Math.round((situation.at.mono - since) / 1_000))
-  const doubt = fault.severity === 'unknown' ? ' Not known whether writes to its partitions succeed.' : ''
+  const caveat = fault.severity === 'unknown' ? ' Not known whether writes to its partitions succeed.' : ''
   const unwatched = unwatchedText(situation, fault.brokers)
   return {
-    text: `${broker} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${doubt}${unwatched}`,
+    text: `${broker} responds, but has not answered a request for ${subjects[subject]} for ${duration}.${caveat}${unwatched}`,
     advice: adviceOn(fault, situation),
   }
 }

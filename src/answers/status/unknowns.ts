@@ -1,7 +1,7 @@
 /** The wording of the faults that consist in a missing fact. */
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { slowClause } from '../advice/replication-clauses.ts'
-import { suspects as suspectsOfDegraded } from '../advice/replication-text.ts'
+import { checksByReason as suspectsOfDegraded } from '../advice/replication-text.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
 import type { OptionName } from '../../model/text/option-names.ts'
 import type { OverLimit } from '../../model/source-status.ts'
@@ -17,7 +17,7 @@ import { asksAgain, unwatchedText } from './unanswered.ts'
 import { subjectOf } from './partitions.ts'
 import { withSizeAsCause } from './size-limit.ts'
 import { listingAdvice } from './unlisted-zookeeper.ts'
-import type { DisputedFact, SilentController } from '../../engine/tracking/faults/metadata.ts'
+import type { DisputedFact, UnresponsiveController } from '../../engine/tracking/faults/metadata.ts'
 
 const lastSeen: Readonly<Record<LastOutage, string>> = {
   cluster_unreachable: 'no broker answered',
@@ -53,7 +53,7 @@ export function leadersUnprobedTexts({ judgement }: State, option: OptionName): 
     }))
 }
 
-export function unsettledText({ brokers: ids }: ShownFault<'brokers_unsettled'>): Wording {
+export function undecidedBrokersText({ brokers: ids }: ShownFault<'brokers_unsettled'>): Wording {
   return {
     text: `${capitalize(brokers(ids))} ${ids.length === 1 ? 'does' : 'do'} not answer. Not known yet whether clients are affected.`,
     advice: 'Check again in a second.',
@@ -79,11 +79,14 @@ export function stallsUnwatchedText(cause: ShownFault<'stalls_unwatched'>['detai
       }
 }
 
-export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writes_unproven'>, state: State): Wording {
-  const leaders = silent.length === 0 ? 'the leaders' : brokers(silent)
+export function writesUnprovenText(
+  { brokers: unresponsive, detail }: ShownFault<'writes_unproven'>,
+  state: State,
+): Wording {
+  const leaders = unresponsive.length === 0 ? 'the leaders' : brokers(unresponsive)
   const { omitted } = detail
   const unread = omitted === undefined ? leaders : subjectOf(omitted, omitted.includes).text
-  const unwatched = omitted === undefined ? unwatchedText(state, silent) : ''
+  const unwatched = omitted === undefined ? unwatchedText(state, unresponsive) : ''
   const others = (countFailingWrites(state) ?? 0) > 0 ? ' to the other partitions' : ''
   const wording = {
     text: `Not known whether writes${others} succeed: the exporter cannot read the offsets of ${unread}.${unwatched}`,
@@ -93,15 +96,15 @@ export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writ
         : `Clients may fail there too. Look for errors in server.log and state-change.log of ${leaders}.`,
   }
   const throttling = throttlingBrokers(state)
-  if (omitted === undefined && throttling.length > 0 && silent.every((id) => throttling.includes(id)))
+  if (omitted === undefined && throttling.length > 0 && unresponsive.every((id) => throttling.includes(id)))
     return { ...wording, advice: requestQuotaText(throttling).advice }
-  const times = silent.flatMap((id) => state.judgement.brokers.get(id)?.slowness?.times ?? [])
-  if (omitted === undefined && times.length > 0 && times.length === silent.length)
+  const times = unresponsive.flatMap((id) => state.judgement.brokers.get(id)?.slowness?.times ?? [])
+  if (omitted === undefined && times.length > 0 && times.length === unresponsive.length)
     return {
-      text: `Not known yet whether writes${others} succeed: ${slowClause({ ids: silent, times })}.${unwatched}`,
+      text: `Not known yet whether writes${others} succeed: ${slowClause({ ids: unresponsive, times })}.${unwatched}`,
       advice: `Check ${suspectsOfDegraded.slow(leaders)}.`,
     }
-  return detail.areFewSilent ? wording : withSizeAsCause(state, wording)
+  return detail.areFewUnresponsive ? wording : withSizeAsCause(state, wording)
 }
 
 export function probablyUnderMinIsrText(partitions: SomePartitions): Wording {
@@ -136,8 +139,9 @@ export function unprovenQuorumText(
       ? []
       : [kind === 'zookeeper' ? listingAdvice(state, option) : `Set ${option('kafka.controller')} to watch ${servers}.`]
   if (!isSuspect) return { text: `${text}.`, advice: watch.join(' ') }
-  const silence = cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
-  const why = cause === 'no_leader' ? 'no leader has a majority' : silence
+  const missingProof =
+    cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
+  const why = cause === 'no_leader' ? 'no leader has a majority' : missingProof
   const advice = [`Check that ${servers} are running. Until then, do not restart brokers.`, ...watch].join(' ')
   return { text: `${text}: ${why}.`, advice }
 }
@@ -154,7 +158,7 @@ export function votersUnconfirmedText(kind: ShownFault<'voters_unconfirmed'>['de
   }
 }
 
-export function zookeeperSilentText(
+export function zookeeperUnresponsiveText(
   { addresses, isAnyAnswering, isProvenByBrokers, closesConnections }: ShownFault<'zookeeper_silent'>['detail'],
   option: OptionName,
 ): Wording {
@@ -182,7 +186,7 @@ export function zookeeperSilentText(
   }
 }
 
-export function controllerSilentText({ id, mayBeHybrid }: SilentController, option: OptionName): Wording {
+export function controllerUnresponsiveText({ id, mayBeHybrid }: UnresponsiveController, option: OptionName): Wording {
   const controller = id === undefined ? 'the active controller' : `the active controller (node ${id})`
   const look = mayBeHybrid
     ? `The brokers are migrating to KRaft: check that the KRaft controllers are running, and list them in ${option('kafka.controller')}.`

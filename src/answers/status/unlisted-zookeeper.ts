@@ -13,8 +13,8 @@ export const unlistedText = 'ZooKeeper is not listed, so the exporter cannot ale
 
 /** Empty while a doubt about the quorum has the same advice. */
 export function unlistedZookeeperNotes(state: State, option: OptionName): readonly TypedFinding[] {
-  const doubts = shownFaults(state, ['quorum_suspect', 'quorum_unwatched'])
-  if (!needsZookeeperListed(state) || doubts.some(({ detail }) => detail.kind === 'zookeeper')) return []
+  const uncertainties = shownFaults(state, ['quorum_suspect', 'quorum_unwatched'])
+  if (!needsZookeeperListed(state) || uncertainties.some(({ detail }) => detail.kind === 'zookeeper')) return []
   return [{ kind: 'unlisted_zookeeper', severity: 'note', text: unlistedText, advice: listingAdvice(state, option) }]
 }
 

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import type { Clock } from '../../model/time/instant.ts'
 import { isComplete, isSameServer, isSameTurn, serverText, stopOf, type Turn } from '../../model/records/turns.ts'
 import { heldIn, type LeaseDocument, type LeasedTurn } from './lease-document.ts'
-import { firstProgress, progressOf, published, withLeased, type Progress } from './lease-progress.ts'
+import { firstProgress, progressOf, published, withLeased, type TurnProgress } from './lease-progress.ts'
 import type { Store } from '../../engine/store.ts'
 import { restoreTurn, saveTurn } from './saved-turns.ts'
 
@@ -15,7 +15,7 @@ interface Copy {
   readonly leased: LeasedTurn
   readonly turn: Omit<Turn, 'servers' | 'stop'>
   /** By `serverText`. */
-  readonly progress: Map<string, Progress>
+  readonly progress: Map<string, TurnProgress>
 }
 
 /** Completed turns stay in the Lease, because a replica that lags would take their removal for a release. */
@@ -117,7 +117,7 @@ export class LeaseMirror {
     const earlier = this.#copies.get(renewed?.grant)
     const isRunningIn = (turn: LeasedTurn | undefined, name: string): boolean =>
       turn?.servers.some((server) => server.phase === 'running' && serverText(server) === name) === true
-    const progress = restored.servers.map((server): [string, Progress] => {
+    const progress = restored.servers.map((server): [string, TurnProgress] => {
       const name = serverText(server)
       // A renewal that has crossed the server's stop is still about that stop.
       const own = isRunningIn(earlier?.leased, name) ? earlier?.progress.get(name) : undefined

@@ -10,7 +10,7 @@ import { enterTurn } from '../../engine/tracking/turn-phases.ts'
 import type { LeasedServer } from './lease-document.ts'
 import type { State } from '../../engine/store.ts'
 
-export interface Progress {
+export interface TurnProgress {
   readonly server: TurnServer
   /** The stop was known to be clean. An unclean exit after that is evidence of a failure, and not a lack of evidence. */
   readonly wasClean: boolean
@@ -32,7 +32,7 @@ function stageOf({ phase, exit, hasStopped }: LeasedServer): number {
 }
 
 /** `restored` is the server as the Lease has it. `renewed` is this replica's copy of the turn that the grant renews. */
-export function firstProgress(restored: TurnServer, renewed: Turn | undefined, state: State): Progress {
+export function firstProgress(restored: TurnServer, renewed: Turn | undefined, state: State): TurnProgress {
   const { liveness, topology, quorum, zookeeper } = state.view
   // All facts of a replica that has just started will be newer than the Lease.
   if ((liveness ?? topology ?? quorum ?? zookeeper) === undefined) return progressOf(restored)
@@ -50,16 +50,16 @@ export function firstProgress(restored: TurnServer, renewed: Turn | undefined, s
   return progressOf(leased.kind === 'broker' ? leased : own)
 }
 
-export function progressOf(server: TurnServer, before?: Progress): Progress {
+export function progressOf(server: TurnServer, before?: TurnProgress): TurnProgress {
   return { ...before, server, wasClean: before?.wasClean === true || server.exit === 'clean' }
 }
 
 /** Adds what the Lease knows and this replica has missed. `server` stays the same object if there is nothing. */
-export function withLeased(progress: Progress, leased: LeasedServer, nowMs: number): Progress {
+export function withLeased(progress: TurnProgress, leased: LeasedServer, nowMs: number): TurnProgress {
   const stage = stageOf(leased)
   if (stage === stages.running) return withoutLag(progress, nowMs)
   const { server, wasClean } = progress
-  const next = (change?: Partial<TurnServer>): Progress =>
+  const next = (change?: Partial<TurnServer>): TurnProgress =>
     progressOf(change ? { ...server, ...change } : server, { server, wasClean })
   if (server.phase === 'running')
     return stage < stages.catching_up ? next() : next({ phase: leased.phase, exit: leased.exit, since: nowMs })
@@ -67,7 +67,7 @@ export function withLeased(progress: Progress, leased: LeasedServer, nowMs: numb
   return isNews && server.phase !== 'back' ? next({ exit: leased.exit }) : next()
 }
 
-function withoutLag(progress: Progress, nowMs: number): Progress {
+function withoutLag(progress: TurnProgress, nowMs: number): TurnProgress {
   const { server, wasClean, mayLagUntil } = progress
   if (mayLagUntil === undefined) return progress
   if (server.phase !== 'down') return progressOf({ kind: server.kind, id: server.id, phase: 'running', since: nowMs })
@@ -76,7 +76,7 @@ function withoutLag(progress: Progress, nowMs: number): Progress {
 }
 
 /** What the Lease should say. Returns `leased` itself unless this replica knows of a later stage. */
-export function published({ server, wasClean, mayLagUntil }: Progress, leased: LeasedServer): LeasedServer {
+export function published({ server, wasClean, mayLagUntil }: TurnProgress, leased: LeasedServer): LeasedServer {
   if (mayLagUntil !== undefined) return leased
   const { kind, id, phase, seen } = server
   const exit = server.exit === 'unclean' && !wasClean ? undefined : server.exit

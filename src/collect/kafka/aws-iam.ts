@@ -14,7 +14,7 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
 const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest()
 
 /** AWS rejects tokens with a longer lifetime. */
-const maxLifeSeconds = 900
+const maxLifetimeSeconds = 900
 const lookupTimeoutMs = 5_000
 /**
  * Minimum time between credential lookups. Failed authentication is retried several times a second, and without this
@@ -27,7 +27,7 @@ const refreshTimeoutMs = 500
  * Cached credentials that expire within this time are reloaded before use, because MSK rejects a token that is about to
  * expire ("Session too short").
  */
-const minLifeSeconds = 30
+const minLifetimeSeconds = 30
 
 /**
  * Returns a function that signs a token for each authentication. The function reloads the credentials in two cases:
@@ -41,8 +41,8 @@ export function awsTokenProvider(region: string, find = findCredentials): () => 
   let cached: AwsCredentials | undefined
   let lookup: Promise<AwsCredentials> | undefined
   return async () => {
-    const valid = cached && secondsLeft(cached) > minLifeSeconds ? cached : undefined
-    if (valid?.expiration && secondsLeft(valid) > maxLifeSeconds) return signedToken(valid, region)
+    const valid = cached && secondsLeft(cached) > minLifetimeSeconds ? cached : undefined
+    if (valid?.expiration && secondsLeft(valid) > maxLifetimeSeconds) return signedToken(valid, region)
     // Only one lookup runs at a time, because a lookup may start a credential_process that hangs.
     lookup ??= find(region).finally(() => setTimeout(() => (lookup = undefined), minLookupIntervalMs).unref())
     const found = await deadline(lookup, valid ? refreshTimeoutMs : lookupTimeoutMs).catch((error: unknown) => {
@@ -65,7 +65,7 @@ function secondsLeft({ expiration }: AwsCredentials, now = Date.now()): number {
  */
 export function signedToken(credentials: AwsCredentials, region: string, now = new Date()): string {
   const { accessKeyId, secretAccessKey, sessionToken, expiration } = credentials
-  const seconds = Math.min(maxLifeSeconds, secondsLeft(credentials, now.getTime()))
+  const seconds = Math.min(maxLifetimeSeconds, secondsLeft(credentials, now.getTime()))
   if (seconds <= 0) throw new Error(`the AWS credentials expired at ${expiration?.toISOString()}: provide new ones`)
   const host = `kafka.${region}.amazonaws.com`
   const time = now.toISOString().replaceAll(/[-:]|\.\d+/g, '')

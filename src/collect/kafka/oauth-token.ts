@@ -25,9 +25,9 @@ export interface TokenEndpoint {
 const timeoutMs = 5_000
 const maxResponseBytes = 64 * 1024
 const maxRedirects = 3
-const maxLifeSeconds = 86_400
+const maxLifetimeSeconds = 86_400
 /** Assumed if neither the response nor the token has a lifetime. */
-const defaultLifeSeconds = 60
+const defaultLifetimeSeconds = 60
 /** A new token is fetched when less than this fraction of the cached token's lifetime is left. */
 const renewalFraction = 0.2
 /** After all styles were rejected, only one is tried for this long, so that a wrong secret does not triple the requests. */
@@ -213,7 +213,7 @@ export function readToken(text: string, nowMs = Date.now()): { readonly token: s
     (expiryOf(token) ?? 0) - nowMs / 1_000,
   ].filter((seconds) => seconds > 0)
   // JSON allows 1e999, and a token with an infinite lifetime would never be renewed.
-  return { token, lifeMs: (known.length > 0 ? Math.min(...known, maxLifeSeconds) : defaultLifeSeconds) * 1_000 }
+  return { token, lifeMs: (known.length > 0 ? Math.min(...known, maxLifetimeSeconds) : defaultLifetimeSeconds) * 1_000 }
 }
 
 /** Replaces the error of `JSON.parse`, because that error quotes the text, which may contain a token. */

@@ -8,7 +8,7 @@
 import { performance as nodePerformance } from 'node:perf_hooks'
 import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
 
-interface Account {
+interface TimeAccount {
   usedMs: number
   readonly waiting: (() => void)[]
 }
@@ -19,8 +19,8 @@ const maxSlicesPerIteration = 32
 
 /** Callers without an owner share one account. */
 const anyOwner = {}
-const accounts = new WeakMap<object, Account>()
-const waitingAccounts = new Set<Account>()
+const accounts = new WeakMap<object, TimeAccount>()
+const waitingAccounts = new Set<TimeAccount>()
 /** The `usedMs` of the account that was served last. An idle account cannot save up time beyond it. */
 let servedAtMs = 0
 let isServing = false

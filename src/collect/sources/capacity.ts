@@ -43,14 +43,14 @@ export interface Limit {
 }
 
 /** One cluster's part of the capacity. */
-export interface Allowance {
+export interface CapacityShare {
   limit(): Limit
   /** Records that the cluster now has this many partitions. Returns false, and records nothing, if they do not fit. */
   take(partitions: number): boolean
   release(): void
 }
 
-export const singleCluster: Allowance = {
+export const singleCluster: CapacityShare = {
   limit: () => ({
     partitions: maxPartitions,
     brokers: Infinity,
@@ -63,7 +63,7 @@ export const singleCluster: Allowance = {
 export class FleetCapacity {
   readonly #spareBytes: number
   /** In the order of joining. */
-  readonly #taken = new Map<Allowance, number>()
+  readonly #taken = new Map<CapacityShare, number>()
 
   /** `memoryBytes` is the memory limit of the container, if there is one. */
   constructor(memoryBytes: number | undefined) {
@@ -71,26 +71,26 @@ export class FleetCapacity {
   }
 
   /** Adds a cluster. It counts until `release`. */
-  join(): Allowance {
-    const allowance: Allowance = {
-      limit: () => this.#limitOf(allowance),
+  join(): CapacityShare {
+    const capacityShare: CapacityShare = {
+      limit: () => this.#limitOf(capacityShare),
       take: (partitions) => {
-        const fits = this.#taken.has(allowance) && partitions <= this.#limitOf(allowance).partitions
-        if (fits) this.#record(allowance, partitions)
+        const fits = this.#taken.has(capacityShare) && partitions <= this.#limitOf(capacityShare).partitions
+        if (fits) this.#record(capacityShare, partitions)
         return fits
       },
-      release: () => void this.#taken.delete(allowance),
+      release: () => void this.#taken.delete(capacityShare),
     }
-    this.#record(allowance, 0)
-    return allowance
+    this.#record(capacityShare, 0)
+    return capacityShare
   }
 
   /**
    * Takes the room of very large clusters back, the last to join first, until the rest fits. If they kept it, two of
    * them could block each other although one fits.
    */
-  #record(allowance: Allowance, partitions: number): void {
-    this.#taken.set(allowance, partitions)
+  #record(capacityShare: CapacityShare, partitions: number): void {
+    this.#taken.set(capacityShare, partitions)
     for (const [other, taken] of [...this.#taken].reverse()) {
       if (taken > maxPartitionsWithPriority && this.#free([...this.#taken.values()]) < 0) this.#taken.set(other, 0)
     }
@@ -131,8 +131,8 @@ export class FleetCapacity {
     return Math.max(unreserved, Math.min(reserved, this.#free(others)), own)
   }
 
-  #limitOf(allowance: Allowance): Limit {
-    if ([...this.#taken.keys()].indexOf(allowance) >= this.#clusters) {
+  #limitOf(capacityShare: CapacityShare): Limit {
+    if ([...this.#taken.keys()].indexOf(capacityShare) >= this.#clusters) {
       const noRoom = `its memory limit has room for only ${this.#clusters} clusters`
       return {
         partitions: 0,
@@ -141,8 +141,8 @@ export class FleetCapacity {
         advice: 'Raise the memory limit, or move this cluster to another exporter.',
       }
     }
-    const own = this.#taken.get(allowance) ?? 0
-    const others = [...this.#taken].flatMap(([other, taken]) => (other === allowance ? [] : [taken]))
+    const own = this.#taken.get(capacityShare) ?? 0
+    const others = [...this.#taken].flatMap(([other, taken]) => (other === capacityShare ? [] : [taken]))
     const withPriority = (taken: number): number => (taken <= maxPartitionsWithPriority ? taken : 0)
     const priorityRoom = this.#room(withPriority(own), others.map(withPriority), Infinity)
     const spareRoom = Math.min(this.#room(own, others, maxReserved), this.#free(others))

@@ -41,7 +41,7 @@ interface Target extends CertificateHolder {
   readonly isBootstrap?: true
 }
 
-interface Attempt {
+interface HandshakeAttempt {
   readonly at: Instant
   /** See `circumstancesOf`. */
   readonly circumstances: readonly unknown[]
@@ -58,7 +58,7 @@ const longIntervalMs = 300_000
 const maxConcurrent = 16
 
 /** A handshake would only wait, or fill the accept backlog of a paused process. */
-const silent: ReadonlySet<FailureReason | undefined> = new Set(['refused', 'timeout', 'no_route', 'hung'])
+const unresponsiveReasons: ReadonlySet<FailureReason | undefined> = new Set(['refused', 'timeout', 'no_route', 'hung'])
 
 const keyOf = ({ kind, member }: CertificateHolder): string => `${kind} ${member}`
 
@@ -75,7 +75,7 @@ export class CertificatesSource implements Source<Certificates> {
   readonly apis = ['handshake']
   readonly pace: Pace
   readonly #setup: CertificatesSetup
-  readonly #attempts = new Map<string, Attempt>()
+  readonly #attempts = new Map<string, HandshakeAttempt>()
   /** The targets with a handshake under way. It outlives its poll, so that a slow server is read and delays no other. */
   readonly #underWay = new Set<string>()
   #last: Certificates = []
@@ -150,7 +150,7 @@ export class CertificatesSource implements Source<Certificates> {
     const [at, circumstances] = [clock(), circumstancesOf(target)]
     const key = keyOf(target)
     let result: Result<PresentedChain> | undefined
-    if (!silent.has(failure) && target.rejectsHandshakes !== true) {
+    if (!unresponsiveReasons.has(failure) && target.rejectsHandshakes !== true) {
       if (this.#underWay.has(key)) return
       this.#underWay.add(key)
       result = await this.#read(target).finally(() => this.#underWay.delete(key))
@@ -160,7 +160,7 @@ export class CertificatesSource implements Source<Certificates> {
     const reading = result?.ok
       ? { kind, member, ...result.value, readAt: clock().wall, isCurrent: true }
       : last && { ...last, isCurrent: false }
-    const hasFailed = result?.ok === false && !silent.has(result.failure.reason)
+    const hasFailed = result?.ok === false && !unresponsiveReasons.has(result.failure.reason)
     this.#attempts.set(key, { at, circumstances, reading, hasFailed })
   }
 

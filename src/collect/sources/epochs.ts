@@ -42,14 +42,14 @@ const aclErrors: ReadonlySet<number> = new Set([
 ])
 
 /** A query for which OffsetForLeaderEpoch returned no end offset. */
-interface Unanswered {
+interface UnansweredQuery {
   readonly query: EpochQuery
   readonly reason: UncheckedReason
 }
 
 interface Outcome {
   readonly ends: readonly EpochEnd[]
-  readonly unanswered: readonly Unanswered[]
+  readonly unanswered: readonly UnansweredQuery[]
 }
 
 /** Always the same object for a layout, so that the store recognizes a repeat. */
@@ -118,7 +118,7 @@ export class EpochsSource extends BrokerSource<TimedBrokerSetup> implements Sour
   async #readLogEnds(
     address: Address,
     layout: Layout,
-    unanswered: readonly Unanswered[],
+    unanswered: readonly UnansweredQuery[],
   ): Promise<readonly EpochEnd[]> {
     const byRow = new Map(unanswered.map((entry) => [entry.query.row, entry]))
     const rows = Int32Array.from(byRow.keys())
@@ -168,7 +168,7 @@ function rowOf(layout: Layout, name: string, partition: number): number {
 function outcomeOf(layout: Layout, queries: readonly EpochQuery[], reply: readonly EpochEndOffset[]): Outcome {
   const byRow = new Map(reply.map((answer) => [rowOf(layout, answer.topic, answer.partition), answer]))
   const ends: EpochEnd[] = []
-  const unanswered: Unanswered[] = []
+  const unanswered: UnansweredQuery[] = []
   for (const query of queries) {
     const answer = byRow.get(query.row)
     if (answer === undefined) unanswered.push({ query, reason: 'failed' })

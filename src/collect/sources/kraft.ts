@@ -284,8 +284,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
    * voter.
    */
   #formerControllers(answers: ReadonlyMap<string, QuorumAnswer>): readonly string[] {
-    const isSilent = (text: string): boolean => (answers.get(text)?.kind ?? 'silent') === 'silent'
-    if (this.#voters.size === 0 || [...this.#voters].some(isSilent)) return []
+    const isUnresponsive = (text: string): boolean => (answers.get(text)?.kind ?? 'silent') === 'silent'
+    if (this.#voters.size === 0 || [...this.#voters].some(isUnresponsive)) return []
     return [...this.#configured].filter((text) => !this.#voters.has(text) && answers.get(text)?.kind === 'silent')
   }
 

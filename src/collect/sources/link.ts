@@ -8,7 +8,7 @@ import { firstAnswer } from '../net/first-answer.ts'
 /** The exporter's deadlines are ample while a new connection gets its first response within this time. */
 const nearbyMs = 300
 
-export interface Link {
+export interface NetworkLink {
   /** By how much all waits are longer than for a cluster nearby. At least 1. */
   readonly slowness: number
   /** No bootstrap server responded, and at least one was waited for in vain. */
@@ -20,7 +20,7 @@ export async function measureLink(
   servers: readonly Address[],
   options: ConnectionOptions,
   timeoutMs: number,
-): Promise<Link> {
+): Promise<NetworkLink> {
   if (timeoutMs <= 0) return { slowness: 1, isSilent: true }
   const startedAt = unblockedNow()
   let failures = 0

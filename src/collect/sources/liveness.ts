@@ -29,7 +29,7 @@ import { deadline } from '../net/deadline.ts'
 import type { TimedBrokerSetup } from './broker-source.ts'
 import { MetadataCache } from './metadata-cache.ts'
 import type { Poll, Triggers, Pace, Source } from './source.ts'
-import { isFirstClusterCertain, WatchedCluster } from './watched-cluster.ts'
+import { isFirstClusterCertain, ClusterIdentityGuard } from './watched-cluster.ts'
 import { MigratingBrokers } from './migration/brokers.ts'
 
 interface LivenessSetup extends TimedBrokerSetup, Triggers {
@@ -54,7 +54,7 @@ export class LivenessSource implements Source<Liveness> {
   readonly #onOwnHost = new Set<string>()
   readonly #identity: BrokerIdentity
   readonly #migrating = new MigratingBrokers(readBrokerView)
-  readonly #cluster: WatchedCluster
+  readonly #cluster: ClusterIdentityGuard
   #poll = 0
   #isFirstPoll = true
   #knownBrokers: KnownBrokers = new Map()
@@ -73,7 +73,7 @@ export class LivenessSource implements Source<Liveness> {
     this.#options = options
     this.#identity = new BrokerIdentity(options)
     this.#bootstrapServers = options.bootstrapServers.map(addressText)
-    this.#cluster = new WatchedCluster(this.#bootstrapServers)
+    this.#cluster = new ClusterIdentityGuard(this.#bootstrapServers)
     this.pace = options.pace
   }
 

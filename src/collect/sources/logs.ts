@@ -10,16 +10,16 @@ import type { Clock } from '../../model/time/instant.ts'
 import type { Logs } from '../../model/facts/logs.ts'
 import type { FactName } from '../../model/view.ts'
 import type { Poll, Counters, Pace, Source } from './source.ts'
-import type { Follower, FollowerEvents, LinesSink, LogStream } from '../logs/follow/follower.ts'
+import type { LogFollower, FollowerEvents, LinesSink, LogStream } from '../logs/follow/follower.ts'
 import { LogTriggers } from '../logs/parse/triggers.ts'
 import { RecentErrors } from '../logs/parse/recent-errors.ts'
 import type { ErrorLine, LogParser, ParserOptions, ParserSink } from '../logs/parse/parser.ts'
 import { fittingZone, maxZoneOffsetMs, zoneOffsetOf, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
-import { Repeats } from '../logs/parse/repeats.ts'
+import { RepeatFilter } from '../logs/parse/repeats.ts'
 import { Tallies, type Countable } from '../logs/parse/tallies.ts'
 
 export interface LogsOptions {
-  readonly createFollower: (counters: FollowerEvents) => Follower
+  readonly createFollower: (counters: FollowerEvents) => LogFollower
   readonly createParser: (options: ParserOptions) => LogParser
   /** The events that the rules can find in the followed logs. */
   readonly countable: readonly Countable[]
@@ -73,16 +73,16 @@ export class LogsSource implements Source<Logs> {
   readonly apis: readonly string[] = []
   readonly pace: Pace
   readonly #options: LogsOptions
-  readonly #follower: Follower
+  readonly #follower: LogFollower
   readonly #tallies: Tallies
   readonly #errors = new RecentErrors()
   readonly #triggers = new LogTriggers()
   /** Kafka and ZooKeeper are tracked separately, because their lines interleave and may be in different time zones. */
-  readonly #zoneDoubts = { kafka: new ZoneMismatchDetector(), zookeeper: new ZoneMismatchDetector() }
+  readonly #zoneDetectors = { kafka: new ZoneMismatchDetector(), zookeeper: new ZoneMismatchDetector() }
   readonly #parsers = new Map<number, FileParser>()
   /** Path -> why no line of that file can be parsed. */
   #unreadable: ReadonlyMap<string, string> = new Map()
-  readonly #repeats = new Map<string, Repeats>()
+  readonly #repeats = new Map<string, RepeatFilter>()
   readonly #lines: LinesSink
   #polling: Promise<unknown> = Promise.resolve()
   /** An exception from a parser. It is rethrown only after the reading, so that the other files are still read. */
@@ -211,10 +211,12 @@ export class LogsSource implements Source<Logs> {
         if (line.level !== undefined) this.#tallies.line(line.component, line.level)
       },
       event: (event, _, inheritsTime = false) => {
-        const dated = this.#dated(file, event)
-        this.#event(inheritsTime && !created.isBacklog ? { ...dated, readAt: this.#options.clock().wall } : dated)
+        const corrected = this.#withCorrectedTime(file, event)
+        this.#event(
+          inheritsTime && !created.isBacklog ? { ...corrected, readAt: this.#options.clock().wall } : corrected,
+        )
       },
-      error: (error) => this.#error(file, this.#dated(file, error), created.isBacklog),
+      error: (error) => this.#error(file, this.#withCorrectedTime(file, error), created.isBacklog),
     }
     const created: FileParser = { parser, path: file, sink, isBacklog: this.#isStarting }
     this.#parsers.set(stream.id, created)
@@ -242,8 +244,8 @@ export class LogsSource implements Source<Logs> {
    * too many filters, the least recently used one is evicted. The limit is needed because a glob over dated file names
    * keeps matching new paths.
    */
-  #repeatsOf(path: string): Repeats {
-    const known = this.#repeats.get(path) ?? new Repeats()
+  #repeatsOf(path: string): RepeatFilter {
+    const known = this.#repeats.get(path) ?? new RepeatFilter()
     this.#repeats.delete(path)
     this.#repeats.set(path, known)
     const [oldest] = this.#repeats.keys()
@@ -251,7 +253,7 @@ export class LogsSource implements Source<Logs> {
     return known
   }
 
-  #dated<Line extends Pick<LogEvent, 'at'>>(file: string, line: Line): Line {
+  #withCorrectedTime<Line extends Pick<LogEvent, 'at'>>(file: string, line: Line): Line {
     if (this.#options.correctsZone !== true || !this.#caughtUp.has(file) || line.at === undefined) return line
     const offsetMs = zoneOffsetOf(line.at, this.#options.clock().wall)
     return offsetMs === 0 || Math.abs(offsetMs) > maxZoneOffsetMs ? line : { ...line, at: line.at - offsetMs }
@@ -277,8 +279,8 @@ export class LogsSource implements Source<Logs> {
   }
 
   #checkZone({ file, component, at }: Pick<LogEvent, 'file' | 'component' | 'at'>, nowMs: number): void {
-    const doubt = this.#zoneDoubts[component === 'zookeeper' ? 'zookeeper' : 'kafka']
-    const minutesOff = at === undefined ? undefined : doubt.take(at, nowMs)
+    const detector = this.#zoneDetectors[component === 'zookeeper' ? 'zookeeper' : 'kafka']
+    const minutesOff = at === undefined ? undefined : detector.take(at, nowMs)
     if (minutesOff === undefined) return
     const fields = { file, minutes: minutesOff, ...fittingZone(this.#options.timeZone, minutesOff, nowMs) }
     this.#options.warn('log timestamps are in a different time zone: set --logs.time-zone', fields)

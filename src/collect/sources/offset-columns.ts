@@ -5,7 +5,7 @@ import {
   isBehind,
   mapRows,
   pendingHighWatermark,
-  type Commits,
+  type CommitChecks,
   type Layout,
   type Offsets,
   type Partitions,
@@ -121,12 +121,12 @@ export function storeRefusals(refusedSince: Map<number, number>, { listed, rows 
   }
 }
 
-export function noCommits({ partition: { length } }: Layout): Commits {
+export function noCommits({ partition: { length } }: Layout): CommitChecks {
   const unknown = (): Float64Array => new Float64Array(length).fill(Number.NaN)
   return { logEnd: unknown(), highWatermark: unknown(), requestedAt: unknown(), refused: new Set() }
 }
 
-export function storeHighWatermarks(commits: Commits, { listed, rows }: LedOffsets, requestedAt: number): void {
+export function storeHighWatermarks(commits: CommitChecks, { listed, rows }: LedOffsets, requestedAt: number): void {
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i] ?? -1
     if (row < 0) continue
@@ -141,7 +141,7 @@ export function storeHighWatermarks(commits: Commits, { listed, rows }: LedOffse
 }
 
 /** Followers report a log end offset too. Only a broker that also reported the high watermark is still the leader. */
-export function storeLogEnds(commits: Commits, { listed, rows }: LedOffsets): void {
+export function storeLogEnds(commits: CommitChecks, { listed, rows }: LedOffsets): void {
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i] ?? -1
     if (row >= 0 && !Number.isNaN(commits.highWatermark[row])) commits.logEnd[row] = listed.offsets[i] ?? Number.NaN
@@ -149,7 +149,7 @@ export function storeLogEnds(commits: Commits, { listed, rows }: LedOffsets): vo
 }
 
 /** Those of `rows` whose high watermark is below the log end offset. */
-export function rowsBehind(commits: Commits, rows: Int32Array): Int32Array {
+export function rowsBehind(commits: CommitChecks, rows: Int32Array): Int32Array {
   const behind: number[] = []
   for (const row of rows) if (isBehind(commits, row)) behind.push(row)
   return Int32Array.from(behind)

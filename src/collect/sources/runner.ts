@@ -12,7 +12,7 @@ import type { PollsBeforeScrapes } from './scrape-rhythm.ts'
 import type { Poll, Source } from './source.ts'
 
 /** The result of one poll. */
-export interface Report<Fact = unknown> {
+export interface PollReport<Fact = unknown> {
   readonly startedAt: Instant
   readonly tookMs: number
   /** The fact, or undefined if no target gave a usable response. */
@@ -36,7 +36,7 @@ export interface RunnerDeps<Fact> {
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice. */
   readonly sliceToReport?: () => Promise<void> | undefined
-  readonly report: (report: Report<Fact>) => void
+  readonly report: (report: PollReport<Fact>) => void
   /** Called with an unexpected exception, such as one from `report`. */
   readonly onUnexpectedError: (error: unknown) => void
 }

@@ -31,7 +31,7 @@ export function mayBeTiered(topic: string, { configs, service }: Pick<View, 'con
 }
 
 /** All times are in `mono` ms. */
-export class SearchRations {
+export class SearchBudgets {
   /** By broker id. */
   readonly #pausedUntil = new Map<number, number>()
 

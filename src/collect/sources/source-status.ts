@@ -6,7 +6,7 @@ import type { Failure } from '../../model/helpers/result.ts'
 import type { OverLimit, SourceStatus } from '../../model/source-status.ts'
 import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
 import { isRateLimited } from '../../model/facts/throttling.ts'
-import type { Report } from './runner.ts'
+import type { PollReport } from './runner.ts'
 import type { Counters } from './source.ts'
 
 /**
@@ -99,7 +99,7 @@ export class SourceCounters implements Counters {
     return ms
   }
 
-  polled(report: Report, now: Instant): void {
+  polled(report: PollReport, now: Instant): void {
     this.#cachedStatus = undefined
     this.#waitedFor = { running: 0, last: this.#waitedFor.running }
     const usable = report.fact !== undefined

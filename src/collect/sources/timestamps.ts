@@ -9,7 +9,7 @@ import type { View } from '../../model/view.ts'
 import { listOffsetsCall, newestTimestamp, oldestTimestamp } from '../kafka/list-offsets.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
-import { mayBeTiered, SearchRations, storageOf, type Search } from './search-rations.ts'
+import { mayBeTiered, SearchBudgets, storageOf, type Search } from './search-rations.ts'
 import { requestMarginMs, type Poll, type Source } from './source.ts'
 import { offsetsByRow } from './tier-offsets.ts'
 
@@ -53,7 +53,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     newest: new Map(),
   }
 
-  readonly #rations = new SearchRations()
+  readonly #budgets = new SearchBudgets()
 
   async observe({ view }: Poll): Promise<Timestamps | undefined> {
     const offsets = view.offsets?.value
@@ -95,9 +95,9 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     const byLeader = groupBy(longestWaitingFirst, ({ row }) => offsets.answeredBy[row])
     await Promise.all(
       answeringBrokers(view).map((broker) => {
-        const places = this.#rations.placesAt(broker.id, now)
-        const rationed = byLeader.get(broker.id)?.filter((lookup) => places[storageOf(lookup)]-- > 0) ?? []
-        return this.#lookUp(end, broker, rationed, offsets.layout)
+        const places = this.#budgets.placesAt(broker.id, now)
+        const withinBudget = byLeader.get(broker.id)?.filter((lookup) => places[storageOf(lookup)]-- > 0) ?? []
+        return this.#lookUp(end, broker, withinBudget, offsets.layout)
       }),
     )
 
@@ -130,7 +130,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     if (!answer.ok && answer.failure.isUnsent === true) return
     const times = answer.ok ? offsetsByRow(answer.value, layout) : undefined
     const missing = lookups.filter(({ row }) => times?.has(row) !== true)
-    this.#rations.noteFailed(id, missing, answer, now)
+    this.#budgets.noteFailed(id, missing, answer, now)
     if (answer.ok && missing.length > 0) {
       const detail = `ListOffsets: no time of the ${end} record for ${missing.length} of ${lookups.length} partitions`
       this.setup.counters.failed(text, { reason: 'protocol', detail })

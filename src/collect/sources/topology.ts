@@ -21,7 +21,7 @@ import type { View } from '../../model/view.ts'
 import { firstAnswer } from '../net/first-answer.ts'
 import { runInSlice } from '../net/event-loop.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
-import { singleCluster, type Allowance } from './capacity.ts'
+import { singleCluster, type CapacityShare } from './capacity.ts'
 import { HiddenTopics } from './hidden-topics.ts'
 import { LeaderEpochGuard } from './leader-epoch-guard.ts'
 import { mergeMetadata, topologyFrom, type MetadataResponse } from './merge-metadata.ts'
@@ -52,7 +52,7 @@ const maxAskedInHugeCluster = 3
 interface TopologySetup extends TimedBrokerSetup {
   readonly bootstrapServers: readonly Address[]
   /** Default: that of a single cluster. */
-  readonly allowance?: Allowance | undefined
+  readonly capacityShare?: CapacityShare | undefined
   readonly warn?: (message: string, fields: Readonly<Record<string, string>>) => void
 }
 
@@ -65,13 +65,13 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   #accepted: Topology | undefined
   /** The address of each broker that listed all topics of `#accepted` -> the time of its last return before that poll. */
   #completeFrom: ReadonlyMap<string, number | undefined> = new Map()
-  readonly #allowance = this.setup.allowance ?? singleCluster
+  readonly #capacityShare = this.setup.capacityShare ?? singleCluster
   /** When the cluster was last found too large. Undefined while it fits. */
   #refusedAt: number | undefined
 
   async observe({ view, signal }: Poll): Promise<Topology | undefined> {
     const startedAt = this.setup.clock().mono
-    const { noRoom } = this.#allowance.limit()
+    const { noRoom } = this.#capacityShare.limit()
     if (noRoom !== undefined) this.#refuse(noRoom)
     if (this.#isRefused()) return undefined
     const liveness = view.liveness?.value
@@ -99,10 +99,10 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
 
   /** Whether the cluster fits. The decoder has checked that too, but other clusters may have grown since. */
   #admit({ brokers, partitions }: Topology): boolean {
-    const limit = this.#allowance.limit()
+    const limit = this.#capacityShare.limit()
     if (brokers.length > limit.brokers) {
       this.#refuse(`it has more than ${limit.brokers} brokers`)
-    } else if (this.#allowance.take(partitions.leader.length)) {
+    } else if (this.#capacityShare.take(partitions.leader.length)) {
       this.#refusedAt = undefined
     } else {
       this.#refuse(`it has more than ${limit.partitions.toLocaleString('en-US')} partitions`)
@@ -112,7 +112,7 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
 
   #refuse(detail: string): void {
     const { clock, counters, warn } = this.setup
-    const { advice } = this.#allowance.limit()
+    const { advice } = this.#capacityShare.limit()
     if (this.#refusedAt === undefined) warn?.('the cluster does not fit into this exporter', { detail, todo: advice })
     this.#refusedAt = clock().mono
     counters.overLimit?.({ detail, advice })
@@ -268,7 +268,7 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     return this.pool.request(
       parseAddressText(text),
       (versions) => {
-        const call = metadataCall(versions, topics, this.#allowance.limit().partitions)
+        const call = metadataCall(versions, topics, this.#capacityShare.limit().partitions)
         // Only responses with all topics are large enough to be worth caching.
         if (call === undefined || topics !== 'all') return call
         const decode = (reply: Buffer) => this.#cache.decode(reply, call.version, (bytes) => call.decode(bytes))

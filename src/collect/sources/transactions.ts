@@ -32,7 +32,7 @@ const completedStates = new Set(['Empty', 'CompleteCommit', 'CompleteAbort', 'De
 /**
  * A partition whose last stable offset is below its high watermark. It is tracked while the same transaction blocks it.
  */
-interface Blockage {
+interface BlockedByTransaction {
   readonly topic: string
   readonly partition: number
   leader: number
@@ -50,7 +50,7 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
   readonly apis = ['ApiVersions', 'ListOffsets', 'DescribeProducers', 'ListTransactions']
   #layout: Layout | undefined
   /** Keyed by the partition's index in `#layout`. */
-  #blockages: ReadonlyMap<number, Blockage> = new Map()
+  #blockages: ReadonlyMap<number, BlockedByTransaction> = new Map()
 
   constructor(setup: TimedBrokerSetup) {
     super(setup, maxFrameBytes)
@@ -91,11 +91,14 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
     return hasAnswer ? columns.latest : undefined
   }
 
-  async #findLongBlocked({ layout, latest, earliest, answeredBy }: Offsets, stable: Float64Array): Promise<Blockage[]> {
+  async #findLongBlocked(
+    { layout, latest, earliest, answeredBy }: Offsets,
+    stable: Float64Array,
+  ): Promise<BlockedByTransaction[]> {
     const { mono } = this.setup.clock()
     const rowsBefore = this.#layout === undefined || this.#layout === layout ? undefined : mapRows(this.#layout, layout)
-    const blockages = new Map<number, Blockage>()
-    const longBlocked: Blockage[] = []
+    const blockages = new Map<number, BlockedByTransaction>()
+    const longBlocked: BlockedByTransaction[] = []
     await forEachRowInSlices(this.setup.counters, layout.partition.length, (row) => {
       const offset = stable[row] ?? Number.NaN
       const known = this.#blockages.get(rowsBefore?.[row] ?? row)
@@ -108,7 +111,7 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
       const partition = layout.partition[row] ?? -1
       // Update the existing object instead of copying it. Copies would be costly, because every partition may have such
       // an object.
-      const blockage: Blockage = isSame
+      const blockage: BlockedByTransaction = isSame
         ? known
         : {
             topic,
@@ -136,16 +139,16 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
    * for replication.
    */
   async #withOpenTransaction(
-    longBlocked: readonly Blockage[],
+    longBlocked: readonly BlockedByTransaction[],
     brokers: readonly AnsweringBroker[],
-  ): Promise<Blockage[]> {
+  ): Promise<BlockedByTransaction[]> {
     const requests = [...groupBy(longBlocked, ({ leader }) => leader)].flatMap(([leader, led]) =>
       Array.from({ length: Math.ceil(led.length / partitionsPerRequest) }, (_, i) => ({
         broker: brokers.find(({ id }) => id === leader),
         batch: led.slice(i * partitionsPerRequest, (i + 1) * partitionsPerRequest),
       })),
     )
-    const unblocked = new Set<Blockage>()
+    const unblocked = new Set<BlockedByTransaction>()
     await Promise.all(
       requests.map(async ({ broker, batch }) => {
         const response = broker && (await this.#request(broker, (versions) => describeProducersCall(versions, batch)))
@@ -168,7 +171,7 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
   }
 
   async #withTransactionalIds(
-    blocked: readonly Blockage[],
+    blocked: readonly BlockedByTransaction[],
     { answeredBy }: Offsets,
     { first, count }: Topic,
     brokers: readonly AnsweringBroker[],
@@ -230,8 +233,8 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
  * The blockages that an earlier source has reported, if a reload has restarted this one. Without them, the alert about a
  * hanging transaction would resolve, and fire again when the transaction has been watched for long enough.
  */
-function inherited(last: Transactions | undefined, layout: Layout): ReadonlyMap<number, Blockage> {
-  const blockages = new Map<number, Blockage>()
+function inherited(last: Transactions | undefined, layout: Layout): ReadonlyMap<number, BlockedByTransaction> {
+  const blockages = new Map<number, BlockedByTransaction>()
   for (const blocked of last?.blocked ?? []) {
     const topic = topicsByName(layout).get(blocked.topic)
     if (topic === undefined) continue
@@ -245,6 +248,10 @@ function inherited(last: Transactions | undefined, layout: Layout): ReadonlyMap<
  * Whether the same transaction still blocks the partition. Normally the last stable offset is then unchanged. But if
  * retention deletes the start of the transaction, the last stable offset moves up with the log start offset.
  */
-function isSameTransaction(known: Blockage, stableOffset: number, logStartOffset: number | undefined): boolean {
+function isSameTransaction(
+  known: BlockedByTransaction,
+  stableOffset: number,
+  logStartOffset: number | undefined,
+): boolean {
   return known.offset === stableOffset || (known.start !== undefined && logStartOffset === stableOffset)
 }

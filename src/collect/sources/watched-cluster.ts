@@ -5,7 +5,7 @@ import type { Liveness } from '../../model/facts/liveness.ts'
 
 type Targets = Liveness['targets']
 
-export class WatchedCluster {
+export class ClusterIdentityGuard {
   /** Undefined until a bootstrap server has responded. */
   id: string | undefined
   readonly #bootstrapServers: readonly string[]

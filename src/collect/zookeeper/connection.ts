@@ -26,7 +26,7 @@ import {
   saslFrame,
   watcherEventXid,
   type Credentials,
-  type Grant,
+  type SessionGrant,
   type OpName,
   type Query,
 } from './protocol.ts'
@@ -63,7 +63,7 @@ const replyHeaderBytes = 16
 
 export class SessionConnection extends RequestConnection {
   readonly #events: ConnectionEvents
-  #grant: ((response: Result<Grant | undefined>) => void) | undefined
+  #grant: ((response: Result<SessionGrant | undefined>) => void) | undefined
   /** Started when the server grants the session, and stopped when the connection closes. */
   #heartbeat: NodeJS.Timeout | undefined
   #pingedAt = -Infinity
@@ -82,7 +82,7 @@ export class SessionConnection extends RequestConnection {
     setup: ConnectionSetup,
     events: ConnectionEvents,
     deadlineMs: number,
-  ): Promise<Result<{ readonly connection: SessionConnection; readonly grant: Grant } | undefined>> {
+  ): Promise<Result<{ readonly connection: SessionConnection; readonly grant: SessionGrant } | undefined>> {
     const startedAt = unblockedNow()
     const until = startedAt + deadlineMs
     const socket = await openSocket(target, setup.tls, deadlineMs)
@@ -159,9 +159,9 @@ export class SessionConnection extends RequestConnection {
     )
   }
 
-  async #handshake(setup: ConnectionSetup, deadlineMs: number): Promise<Result<Grant | undefined>> {
+  async #handshake(setup: ConnectionSetup, deadlineMs: number): Promise<Result<SessionGrant | undefined>> {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }
-    const granted = new Promise<Result<Grant | undefined>>((resolve) => (this.#grant = resolve))
+    const granted = new Promise<Result<SessionGrant | undefined>>((resolve) => (this.#grant = resolve))
     this.socket.write(connectFrame(setup.credentials, setup.timeoutMs, setup.lastZxid))
     const timeoutDetail = `no answer to the connect request within ${Math.round(deadlineMs)} ms`
     return (await deadline(granted, deadlineMs)) ?? failed('hung', timeoutDetail)

@@ -23,7 +23,7 @@ export interface IdleConnectionSetup {
 }
 
 /** Just under the 10 s after which ZooKeeper 3.5 and newer close a connection without a session. */
-const expectedLifeMs = 9_000
+const expectedLifetimeMs = 9_000
 /**
  * Stop reconnecting if two connections in a row close within this time, because some servers close every connection
  * right away.
@@ -68,7 +68,7 @@ export function idleConnection(setup: IdleConnectionSetup): IdleConnection {
     const isSecond = isShortLived && wasShortLived
     wasShortLived = isShortLived
     if (isClosed || isSecond) return
-    void open(lost, isShortLived || ageMs >= expectedLifeMs ? undefined : closedEarly)
+    void open(lost, isShortLived || ageMs >= expectedLifetimeMs ? undefined : closedEarly)
   }
 
   return {

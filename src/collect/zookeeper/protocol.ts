@@ -32,7 +32,7 @@ export interface Credentials {
 
 export const noSession: Credentials = { id: 0n, password: Buffer.alloc(16) }
 
-export interface Grant extends Credentials {
+export interface SessionGrant extends Credentials {
   /** The negotiated session timeout. */
   readonly timeoutMs: number
 }
@@ -94,7 +94,7 @@ function frame(writer: Writer): Buffer {
 }
 
 /** Returns undefined if the session has expired. Servers before 3.4 omit the final readOnly field. */
-export function readConnectResponse(frame: Buffer): Result<Grant | undefined> {
+export function readConnectResponse(frame: Buffer): Result<SessionGrant | undefined> {
   const body = new Reader(frame)
   const version = body.int32()
   const timeoutMs = body.int32()

@@ -14,7 +14,7 @@ import { overwrittenInput, writeReport } from './report/output.ts'
 import { reportOf } from './report/report.ts'
 import { textOf } from './report/text.ts'
 import { timelineOf } from './timeline/timeline.ts'
-import type { Failover, Timeline } from './timeline/types.ts'
+import type { LoggedFailover, Timeline } from './timeline/types.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
 
 export const analyzeHelp = `usage: kafka-ha-exporter analyze [<flags>] FILE...
@@ -129,7 +129,7 @@ function inWindow(timeline: Timeline, { from, to }: TimeRange): Timeline {
     span.from <= to && (span.until === undefined || span.until >= from)
   // No log line ever marks the end of a failover that is only an expired client session or failed connections. So
   // treat such a failover as ending at its start, and not as ongoing.
-  const untilOf = (failover: Failover): number | undefined =>
+  const untilOf = (failover: LoggedFailover): number | undefined =>
     failover.until ?? (failover.scope === 'client' || failover.isDurationUnknown ? failover.from : undefined)
   return {
     ...timeline,

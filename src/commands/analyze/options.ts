@@ -121,17 +121,17 @@ function parseTime(
 ): number | undefined {
   const [, date, minutes, seconds = ':00', explicitZone = ''] = timePattern.exec(text) ?? []
   const time = `${minutes ?? '00:00'}${seconds}${explicitZone}`
-  if (date !== undefined) return parseDated(`${date} ${time}`, zone)
+  if (date !== undefined) return parseWithDate(`${date} ${time}`, zone)
   if (minutes === undefined) return undefined
   const instants = [-2, -1, 0, 1, 2].flatMap((days) => {
     const day = new Date(now + days * dayMs).toISOString().slice(0, 10)
     // When daylight saving time ends, one hour occurs twice, so try both.
-    return [undefined, Infinity].flatMap((after) => parseDated(`${day} ${time}`, zone, after) ?? [])
+    return [undefined, Infinity].flatMap((after) => parseWithDate(`${day} ${time}`, zone, after) ?? [])
   })
   return choose(instants.sort((a, b) => a - b))
 }
 
-function parseDated(text: string, zone: TimeZone, after?: number): number | undefined {
+function parseWithDate(text: string, zone: TimeZone, after?: number): number | undefined {
   const end = endOfTime(text, 0)
   return end === text.length ? new Times(zone, 0).at(text, 0, end, after) : undefined
 }

@@ -32,7 +32,7 @@ export function unansweredFetchOf({
 }
 
 /** A period in which nothing was written to a log. */
-export interface LogSilence {
+export interface LogGap {
   /** The time, line number and text of the last line before the silence. */
   readonly from: number
   readonly line: number
@@ -42,7 +42,7 @@ export interface LogSilence {
 }
 
 /** How many of a file's longest silences (periods without a log line) are kept. */
-export const maxSilences = 64
+export const maxLogGaps = 64
 
 /** A summary of one log file. Times are milliseconds since 1970, including `shiftMs`. */
 export interface LogFileFacts {
@@ -83,7 +83,7 @@ export interface LogFileFacts {
   /**
    * Periods without a log line, in time order. Only the longest periods and those just before a process start are kept.
    */
-  readonly silences: readonly LogSilence[]
+  readonly silences: readonly LogGap[]
   /**
    * The time zone correction that was added to the file's timestamps. It is derived from events shared with other logs.
    */

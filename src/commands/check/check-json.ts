@@ -16,7 +16,7 @@ import type {
 import type { Denied } from '../../engine/questions/readiness.ts'
 
 /** After a usage error or an internal error, the output has only these keys. */
-export interface Verdict {
+export interface CheckVerdict {
   readonly level: Status['level']
   readonly summary: string
   /** What to do first. Empty if there is nothing to do. */
@@ -26,7 +26,7 @@ export interface Verdict {
   readonly version: string
 }
 
-export interface CheckResult extends Verdict {
+export interface CheckResult extends CheckVerdict {
   readonly cluster: ClusterStatus
   /** What is wrong now, worst first. */
   readonly findings: readonly Finding[]
@@ -120,7 +120,7 @@ export interface PlanOutcome {
 }
 
 /** With `clusters:` in the configuration, and without --cluster. */
-export interface FleetCheckResult extends Verdict {
+export interface FleetCheckResult extends CheckVerdict {
   /** The worst first. */
   readonly clusters: readonly CheckResult[]
 }

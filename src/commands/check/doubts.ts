@@ -1,25 +1,29 @@
 /** The findings and the list "Not known" for what a check of a few seconds could not find out. */
 import { brokers, capitalize, list } from '../../model/text/text.ts'
 import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
-import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../engine/tracking/faults/doubts.ts'
+import {
+  isFailoverPending,
+  quorumUncertainties,
+  unresponsiveZookeeperServers,
+} from '../../engine/tracking/faults/doubts.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'
 import { areAllTopicsHidden, mayTurnOutAlive, watchReplicasMs } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
-import type { Observation } from './observe.ts'
+import type { CheckObservation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
 import { idsOf } from '../../answers/advice/recovery.ts'
 import { slowClause } from '../../answers/advice/replication-clauses.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
 
-export function isIncomplete({ late, isCutShort }: Observation): boolean {
+export function isIncomplete({ late, isCutShort }: CheckObservation): boolean {
   return late.length > 0 || isCutShort
 }
 
 /** A new process does not know of this run's unanswered requests, and would send them again. */
-function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }: Observation): string | undefined {
+function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }: CheckObservation): string | undefined {
   const ids = faultsOf(state, ['request_unanswered']).flatMap((fault) => fault.brokers ?? [])
   if (ids.length === 0 && areTopicConfigsUnanswered !== true && isAnyWaitingForDisk !== true) return undefined
   const awaited = areTopicConfigsUnanswered === true ? 'ZooKeeper' : 'a disk'
@@ -28,7 +32,7 @@ function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }:
 }
 
 /** The exporter waits a few seconds before it shows these. A check has ended by then. */
-function lateRequests({ state }: Observation): readonly TypedFinding[] {
+function lateRequests({ state }: CheckObservation): readonly TypedFinding[] {
   const isUnnoticed = (id: number): boolean => state.judgement.brokers.get(id)?.unanswered?.isNoticed === false
   const late = faultsOf<NoticeKind>(state, ['request_unanswered']).filter((fault) => fault.brokers?.some(isUnnoticed))
   return findingsOfFaults(
@@ -41,7 +45,7 @@ function lateRequests({ state }: Observation): readonly TypedFinding[] {
  * The status shows a slow broker only after 30 s, which a check cannot wait for. If the status lacks a slow broker, one
  * finding about all of them replaces its warning.
  */
-function withSlowBrokers(findings: readonly TypedFinding[], { state }: Observation): readonly TypedFinding[] {
+function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObservation): readonly TypedFinding[] {
   const { judgement } = state
   const degradedIn = ({ kind, problem }: TypedFinding): readonly number[] =>
     kind === 'broker_degraded' ? (problem?.brokers ?? []) : []
@@ -66,7 +70,7 @@ function withSlowBrokers(findings: readonly TypedFinding[], { state }: Observati
 }
 
 /** The exporter says after about 20 s whether a replica catches up or is stuck. A check has usually ended by then. */
-function unwatchedReplicas(observation: Observation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
+function unwatchedReplicas(observation: CheckObservation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
   const { at, judgement } = observation.state
   const waits = findings.flatMap(({ steps = [] }) => steps.filter(({ reason }) => reason === 'out_of_sync'))
   const ids = [...new Set(waits.flatMap(idsOf))]
@@ -87,7 +91,10 @@ function withRerunCaution(finding: TypedFinding, caution: string | undefined): T
 }
 
 /** The findings of the status, with those that only `check` has. Worst first. */
-export function finalFindings(findings: readonly TypedFinding[], observation: Observation): readonly TypedFinding[] {
+export function finalFindings(
+  findings: readonly TypedFinding[],
+  observation: CheckObservation,
+): readonly TypedFinding[] {
   // The exporter asks for more time, which a check does not have.
   const isStarting = ({ kind }: TypedFinding): boolean =>
     kind === 'starting' || (kind === 'writes_unproven' && observation.isCutShort)
@@ -108,7 +115,7 @@ export function finalFindings(findings: readonly TypedFinding[], observation: Ob
       .filter((finding) => !isStarting(finding))
       .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
     ...(observation.isCutShort ? [] : missing),
-    ...silentServers(observation),
+    ...unresponsiveServers(observation),
     ...unwatchedReplicas(observation, findings),
   ]
   return worstFirst(withSlowBrokers(all, observation))
@@ -126,7 +133,7 @@ function unknown(text: string, runbook?: string, advice = ''): TypedFinding {
   return { kind: 'doubt', severity: 'unknown', text, advice, runbook }
 }
 
-export function missingFacts(observation: Observation): TypedFinding {
+export function missingFacts(observation: CheckObservation): TypedFinding {
   const { state, late } = observation
   if (areAllTopicsHidden(state)) {
     const text = 'Not known whether Kafka is serving: this user may not see any topic.'
@@ -141,12 +148,12 @@ export function missingFacts(observation: Observation): TypedFinding {
   )
 }
 
-function unprovenQuorums(observation: Observation): readonly TypedFinding[] {
+function unprovenQuorums(observation: CheckObservation): readonly TypedFinding[] {
   const { state, zookeeperServers, late, isCutShort } = observation
-  return quorumDoubts(state, zookeeperServers).flatMap(({ kind, doubt }) => {
-    const isLate = isCutShort || (doubt === 'unasked' && late.length > 0)
-    if (doubt === 'hidden' || isLate) return []
-    if (doubt === 'unasked')
+  return quorumUncertainties(state, zookeeperServers).flatMap(({ kind, uncertainty }) => {
+    const isLate = isCutShort || (uncertainty === 'unasked' && late.length > 0)
+    if (uncertainty === 'hidden' || isLate) return []
+    if (uncertainty === 'unasked')
       return unknown('Not known whether ZooKeeper has a quorum: no broker reported its configs in time.')
     const onService = (forOperator: string, forUser = providerAdvice): string =>
       state.judgement.service.isManaged ? forUser : forOperator
@@ -155,7 +162,7 @@ function unprovenQuorums(observation: Observation): readonly TypedFinding[] {
       const text = 'Not known whether the controllers have a quorum: no leader was confirmed in time.'
       return unknown(text, 'KafkaQuorumLost', onService(`Check that the controllers are running. ${caution}`))
     }
-    if (doubt === 'electing') {
+    if (uncertainty === 'electing') {
       const text =
         'Not known whether ZooKeeper has a quorum: it is electing a leader, or too few of its servers are running.'
       const again = rerunCaution(observation) === undefined ? ', and check again' : ''
@@ -180,10 +187,10 @@ function unprovenQuorums(observation: Observation): readonly TypedFinding[] {
   })
 }
 
-function silentServers({ state }: Observation): readonly TypedFinding[] {
-  const silent = silentZookeeperServers(state)
-  if (silent.length === 0) return []
-  const text = `ZooKeeper has a quorum, but does not answer at ${list(silent)}: one more failure may lose it.`
+function unresponsiveServers({ state }: CheckObservation): readonly TypedFinding[] {
+  const unresponsive = unresponsiveZookeeperServers(state)
+  if (unresponsive.length === 0) return []
+  const text = `ZooKeeper has a quorum, but does not answer at ${list(unresponsive)}: one more failure may lose it.`
   const advice = state.judgement.service.isManaged
     ? providerAdvice
     : 'Start ZooKeeper there, or check that this host can reach it.'
@@ -191,7 +198,7 @@ function silentServers({ state }: Observation): readonly TypedFinding[] {
 }
 
 /** Sentences for the list "Not known". */
-export function limitsOf(observation: Observation): readonly string[] {
+export function limitsOf(observation: CheckObservation): readonly string[] {
   const { state, hasSparedBrokers, withheld, late, refused } = observation
   if (!isClusterSeen(state)) return []
   const moreTime = rerunCaution(observation) === undefined ? ' A longer --timeout distinguishes the two.' : ''
@@ -214,10 +221,10 @@ export function limitsOf(observation: Observation): readonly string[] {
 }
 
 /** A quorum that `check` cannot ask about has no finding, and the status mentions it only after its first seconds. */
-function hiddenQuorums({ state, zookeeperServers }: Observation): readonly string[] {
-  return quorumDoubts(state, zookeeperServers).flatMap((proof) => {
+function hiddenQuorums({ state, zookeeperServers }: CheckObservation): readonly string[] {
+  return quorumUncertainties(state, zookeeperServers).flatMap((proof) => {
     const { isManaged } = state.judgement.service
-    if (proof.doubt !== 'hidden') return []
+    if (proof.uncertainty !== 'hidden') return []
     const who = proof.kind === 'zookeeper' ? 'ZooKeeper has' : 'the controllers have'
     return [
       `It could not be checked whether ${who} a quorum.${proof.flag === undefined || isManaged ? '' : ` Set ${proof.flag}.`}`,

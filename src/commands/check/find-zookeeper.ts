@@ -42,6 +42,6 @@ function isBrokerCutOff({ view, judgement }: State): boolean {
  */
 export function isMisleading({ view }: State): boolean {
   const ensemble = view.zookeeper?.value
-  const isSilent = [...(ensemble?.servers.values() ?? [])].every(({ failure }) => failure !== undefined)
-  return isSilent || view.znodes?.value.wrongChroot !== undefined || ensemble?.loadBalancedAddress !== undefined
+  const isUnresponsive = [...(ensemble?.servers.values() ?? [])].every(({ failure }) => failure !== undefined)
+  return isUnresponsive || view.znodes?.value.wrongChroot !== undefined || ensemble?.loadBalancedAddress !== undefined
 }

@@ -7,7 +7,7 @@ import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import {
   readinessConditions,
   settingsCondition,
-  type ConditionName,
+  type ReadinessConditionName,
   type ReadinessCondition,
 } from '../../engine/questions/migration/readiness.ts'
 import type { CheckedCondition, CheckResult } from './check-json.ts'
@@ -24,7 +24,7 @@ const needsConfigs = 'The broker configs cannot be read.'
 const needsDirs = 'The log directories cannot be read.'
 const needsZnodes = 'ZooKeeper cannot be read: set --zookeeper.server to zookeeper.connect, with its chroot.'
 
-const rows: Readonly<Record<ConditionName, Row>> = {
+const rows: Readonly<Record<ReadinessConditionName, Row>> = {
   brokers: {
     condition: 'every broker that has replicas is running',
     otherwise: (names) =>

@@ -41,7 +41,7 @@ const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
 const defaultTimeoutMs = 60_000
 /** The shortest wait for a server's first response. A longer one would delay the news of a hang by as much. */
-const minSilenceMs = 7_500
+const minFirstResponseWaitMs = 7_500
 /** One pause makes a broker look slow until its next three probes, so a check watches it for that long. */
 const confirmSlowMs = 4_000
 /** A check needs more round trips than this, so a link that takes a larger part of --timeout for one is of no use. */
@@ -62,7 +62,7 @@ export interface ObserveOptions {
   readonly warn: (text: string) => void
 }
 
-export interface Observation {
+export interface CheckObservation {
   readonly state: State
   /** The ZooKeeper servers that were asked, as configured or as the brokers list them. */
   readonly zookeeperServers: readonly string[]
@@ -85,11 +85,14 @@ export interface Observation {
 }
 
 /** Rejects after an internal error, because the state may then lack the fact that caused it. */
-export async function observe(given: Config, options: ObserveOptions): Promise<Observation> {
+export async function observe(given: Config, options: ObserveOptions): Promise<CheckObservation> {
   const { until = performance.now() + defaultTimeoutMs, assumesQuorum, warn, onWait } = options
   const timeoutMs = until - performance.now()
-  const silenceMs = Math.max(minSilenceMs, options.until === undefined ? 0 : timeoutMs / minRoundTrips)
-  const paces = await Paces.measure(given.kafka, silenceMs, timeoutMs)
+  const firstResponseWaitMs = Math.max(
+    minFirstResponseWaitMs,
+    options.until === undefined ? 0 : timeoutMs / minRoundTrips,
+  )
+  const paces = await Paces.measure(given.kafka, firstResponseWaitMs, timeoutMs)
   const initial: Config = { ...given, sources: { ...given.sources, ...unusedSources } }
   const store = new Store({
     clock,

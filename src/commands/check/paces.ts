@@ -7,28 +7,28 @@ import type { Config } from '../../config/config.ts'
 import { sources, type FactName, type Pace } from '../../model/sources.ts'
 import { kafkaAccess } from '../../server/create-sources.ts'
 import { waitShare } from '../../collect/sources/kraft.ts'
-import { measureLink, type Link } from '../../collect/sources/link.ts'
+import { measureLink, type NetworkLink } from '../../collect/sources/link.ts'
 
 /** The paces of one check. A fact stays valid while the check waits for other facts. */
 export class Paces {
   /** A poll may take half of this, so that a response that was too late for one poll is in time for a later one. */
   elapsedMs = 0
-  readonly link: Link
+  readonly link: NetworkLink
   readonly #timeoutMs: number
   /** The poll deadlines that let a probe wait for a slow server. */
   readonly #probeMs: Partial<Record<FactName, number>>
 
-  /** Waits at most `silenceMs` for a first response. `timeoutMs` is the time of the whole check. */
-  static async measure(kafka: Config['kafka'], silenceMs: number, timeoutMs: number): Promise<Paces> {
+  /** Waits at most `firstResponseWaitMs` for a first response. `timeoutMs` is the time of the whole check. */
+  static async measure(kafka: Config['kafka'], firstResponseWaitMs: number, timeoutMs: number): Promise<Paces> {
     // Without authentication, so that a wrong password is not tried once more.
     const access = kafkaAccess({ ...kafka, sasl: undefined })
-    const link = await measureLink(kafka.servers, access, Math.min(silenceMs, timeoutMs))
-    const quorum = kafka.controllers.length > 0 ? silenceMs / waitShare : 0
+    const link = await measureLink(kafka.servers, access, Math.min(firstResponseWaitMs, timeoutMs))
+    const quorum = kafka.controllers.length > 0 ? firstResponseWaitMs / waitShare : 0
     // A silent cluster has already had its time.
-    return new Paces(link, timeoutMs, link.isSilent ? {} : { liveness: silenceMs, quorum })
+    return new Paces(link, timeoutMs, link.isSilent ? {} : { liveness: firstResponseWaitMs, quorum })
   }
 
-  private constructor(link: Link, timeoutMs: number, probeMs: Partial<Record<FactName, number>>) {
+  private constructor(link: NetworkLink, timeoutMs: number, probeMs: Partial<Record<FactName, number>>) {
     this.link = link
     this.#timeoutMs = timeoutMs
     this.#probeMs = probeMs

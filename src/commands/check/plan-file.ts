@@ -3,7 +3,7 @@
  * plan is never deleted: Kafka's tool needs it to verify a reassignment and to remove its throttle.
  */
 import { lstat, open, rename, rm, writeFile } from 'node:fs/promises'
-import type { Reassignment } from '../../answers/risks/report.ts'
+import type { ReassignmentFix } from '../../answers/risks/report.ts'
 import type { PlanOutcome } from './check-json.ts'
 
 const startOfPlan = /^\s*\{\s*"(version|partitions)"\s*:\s*(1\s*,\s*"partitions"|\[)/
@@ -37,7 +37,7 @@ async function startOf(file: string): Promise<string> {
   }
 }
 
-export async function writePlan(file: string, reassignment: Reassignment): Promise<PlanOutcome> {
+export async function writePlan(file: string, reassignment: ReassignmentFix): Promise<PlanOutcome> {
   if (reassignment.kind !== 'plan')
     return { state: reassignment.kind, file, text: `${file} was not written. ${reassignment.text}` }
   const temporary = `${file}.${process.pid}.tmp`

@@ -3,13 +3,13 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, fullList, list, withoutControlCharacters } from '../../model/text/text.ts'
 import { codeBlock, markdownText } from '../../outputs/report/markdown-text.ts'
 import { serviceLines, verdictLine } from '../../answers/status/text.ts'
-import type { CheckResult, FleetCheckResult, Verdict } from './check-json.ts'
-import { allSections, briefSections, joined, type Section } from './sections.ts'
+import type { CheckResult, FleetCheckResult, CheckVerdict } from './check-json.ts'
+import { allSections, briefSections, joined, type CheckSection } from './sections.ts'
 import { splitCommands, wrapCommand, wrapText } from './wrap.ts'
 
-export type Printable = Verdict | CheckResult | FleetCheckResult
+export type Printable = CheckVerdict | CheckResult | FleetCheckResult
 
-export interface Layout {
+export interface TerminalLayout {
   readonly isVerbose?: boolean
   /** The terminal's width. Without one, the verdict and each command stay on one line, for Nagios and for scripts. */
   readonly columns?: number | undefined
@@ -18,16 +18,17 @@ export interface Layout {
 const pipeWidth = 120
 const maxBriefVerdicts = 8
 
-const markerOf = ({ isNumbered }: Section, index: number): string => (isNumbered === true ? `${index + 1}. ` : '- ')
+const markerOf = ({ isNumbered }: CheckSection, index: number): string =>
+  isNumbered === true ? `${index + 1}. ` : '- '
 
-export function checkText(result: Printable, layout: Layout = {}): string {
+export function checkText(result: Printable, layout: TerminalLayout = {}): string {
   return `${linesOf(result, layout).join('\n')}\n`
 }
 
-function linesOf(result: Printable, layout: Layout): readonly string[] {
+function linesOf(result: Printable, layout: TerminalLayout): readonly string[] {
   const { isVerbose = false, columns } = layout
   const verdict = columns === undefined ? [verdictLine(result)] : paragraph(verdictLine(result), '', columns)
-  const below = (sections: readonly Section[]) => sections.flatMap((section) => sectionLines(section, columns))
+  const below = (sections: readonly CheckSection[]) => sections.flatMap((section) => sectionLines(section, columns))
   const hint = (text: string) => ['', ...paragraph(text, '', columns)]
   if ('clusters' in result) {
     const inFull = (each: CheckResult) => ['', `== ${nameOf(each)} ==`, ...linesOf(each, layout)]
@@ -53,7 +54,7 @@ function linesOf(result: Printable, layout: Layout): readonly string[] {
 const nameOf = ({ cluster }: CheckResult): string => withoutControlCharacters(cluster.name ?? '')
 
 /** Clusters with the same verdict share a line. Every cluster with an outage is named, however many there are. */
-function fleetSection({ clusters }: FleetCheckResult): Section {
+function fleetSection({ clusters }: FleetCheckResult): CheckSection {
   const lines: string[] = []
   let omitted = 0
   for (const [verdict, group] of groupBy(clusters, ({ level, summary }) =>
@@ -67,7 +68,7 @@ function fleetSection({ clusters }: FleetCheckResult): Section {
   return { title: 'Clusters, the worst first', items: lines.map((text) => ({ text })) }
 }
 
-function sectionLines(section: Section, columns: number | undefined): readonly string[] {
+function sectionLines(section: CheckSection, columns: number | undefined): readonly string[] {
   const items = section.items.flatMap(({ text, details = [], commands = [], properties = [] }, i) => {
     const marker = `  ${markerOf(section, i)}`
     const indent = ' '.repeat(marker.length)
@@ -95,7 +96,7 @@ function commandLines(commands: readonly string[], marker: string, columns = Inf
 }
 
 /** A document has no screen to fit, so it is brief only in an outage. */
-export function checkMarkdown(result: Printable, { isVerbose = false }: Layout = {}): string {
+export function checkMarkdown(result: Printable, { isVerbose = false }: TerminalLayout = {}): string {
   const sectionsOf = (each: CheckResult) =>
     each.level === 'critical' && !isVerbose ? briefSections(each, Infinity) : allSections(each)
   const blocks = ['# Kafka check', markdownVerdict(result)]
@@ -113,7 +114,7 @@ function markdownVerdict(result: Printable): string {
   return [`**${level.toUpperCase()}:** ${markdownText(joined(summary, advice))}`, ...service].join('\n\n')
 }
 
-function markdownBlocks(sections: readonly Section[], heading: string): readonly string[] {
+function markdownBlocks(sections: readonly CheckSection[], heading: string): readonly string[] {
   return sections.flatMap((section) => [
     `${heading} ${section.title}`,
     section.items

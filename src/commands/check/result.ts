@@ -17,7 +17,7 @@ import { deniedFacts, unreadTopics } from '../../engine/questions/readiness.ts'
 import { riskSeverities } from '../../engine/subjects/risks/config-kinds.ts'
 import type { CheckedRisk, CheckResult, FleetCheckResult, PlanOutcome } from './check-json.ts'
 import { finalFindings, isIncomplete, limitsOf, missingFacts } from './doubts.ts'
-import type { Observation } from './observe.ts'
+import type { CheckObservation } from './observe.ts'
 
 /** The values of --fail-on. Each also fails on everything before it. */
 export const thresholds = ['never', 'critical', 'warning', ...riskSeverities] as const
@@ -32,12 +32,12 @@ export interface ResultOptions {
   readonly plan?: PlanOutcome | undefined
 }
 
-type Headline = Pick<Status, 'level' | 'summary' | 'advice'>
+type CheckHeadline = Pick<Status, 'level' | 'summary' | 'advice'>
 
 const reaches = (severity: Threshold, threshold: Threshold): boolean =>
   thresholds.indexOf(severity) <= thresholds.indexOf(threshold)
 
-export function resultOf(observation: Observation, review: RiskReport, options: ResultOptions): CheckResult {
+export function resultOf(observation: CheckObservation, review: RiskReport, options: ResultOptions): CheckResult {
   const { version, config, failOn, plan } = options
   const { state } = observation
   const name = config.labels['kafka_cluster'] ?? config.name
@@ -51,7 +51,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
   // An exporter that does not list ZooKeeper would not use the further words.
   const gap = config.zookeeper.servers.length > 0 ? whitelistGap(state) : undefined
   const headline =
-    doubtHeadline(observation, findings, failOn) ??
+    uncertainHeadline(observation, findings, failOn) ??
     findingHeadline(findings) ??
     riskHeadline(review, failOn) ??
     gapHeadline(state, failOn) ??
@@ -91,7 +91,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
 
 /** The status cannot say this, because a check that has found ZooKeeper by itself reads it as if it were listed. */
 function setupOf(
-  { state, isZookeeperMisleading }: Observation,
+  { state, isZookeeperMisleading }: CheckObservation,
   { name, zookeeper }: ResultOptions['config'],
 ): string | undefined {
   if (zookeeper.servers.length > 0 || !dependsOnOwnZookeeper(state)) return undefined
@@ -103,37 +103,37 @@ function setupOf(
  * If ACLs hide min ISR, the status only warns that writes may be rejected. A gate that tolerates warnings must not pass
  * on that, or on a warning while facts are late, because it could be an outage.
  */
-function doubtHeadline(
-  observation: Observation,
+function uncertainHeadline(
+  observation: CheckObservation,
   findings: readonly TypedFinding[],
   failOn: Threshold | undefined,
-): Headline | undefined {
+): CheckHeadline | undefined {
   if (failOn !== 'critical' || findings[0]?.severity !== 'warning') return undefined
   if (isIncomplete(observation)) return findingHeadline([missingFacts(observation)])
   // The list of findings is limited, so it may have lost this one.
-  const doubt = noticesOf(observation.state, ['min_isr_unread']).find(({ severity }) => severity === 'warning')
-  return doubt && { level: 'unknown', summary: doubt.text, advice: doubt.advice }
+  const uncertainty = noticesOf(observation.state, ['min_isr_unread']).find(({ severity }) => severity === 'warning')
+  return uncertainty && { level: 'unknown', summary: uncertainty.text, advice: uncertainty.advice }
 }
 
-function findingHeadline([worst]: readonly Finding[]): Headline | undefined {
+function findingHeadline([worst]: readonly Finding[]): CheckHeadline | undefined {
   if (worst === undefined || worst.severity === 'note') return undefined
   return { level: worst.severity, summary: worst.text, advice: worst.advice }
 }
 
 /** A high risk is always a warning. A lower one is a warning only if --fail-on asks for that. */
-function riskHeadline({ risks = [] }: RiskReport, failOn: Threshold = 'high'): Headline | undefined {
+function riskHeadline({ risks = [] }: RiskReport, failOn: Threshold = 'high'): CheckHeadline | undefined {
   const [worst] = risks
   if (worst === undefined || (worst.severity !== 'high' && !reaches(worst.severity, failOn))) return undefined
-  const loss = worst.oneFailureWould
+  const impact = worst.oneFailureWould
   const summary =
-    loss === undefined
+    impact === undefined
       ? `Serving, but with a ${worst.severity} risk: ${worst.title}.`
-      : `Serving, but one broker failure would ${loss}.`
+      : `Serving, but one broker failure would ${impact}.`
   return { level: 'warning', summary, advice: '' }
 }
 
 /** A gate on risks must not pass because the configs that would show them could not be read. */
-function gapHeadline(state: State, failOn: Threshold | undefined): Headline | undefined {
+function gapHeadline(state: State, failOn: Threshold | undefined): CheckHeadline | undefined {
   if (failOn === undefined || !reaches('high', failOn)) return undefined
   const { topicConfigs, brokerConfigs, hiddenTopics = 0 } = state.judgement.access
   const lacksTopics = topicConfigs !== 0 || hiddenTopics > 0 || unreadTopics(state) > 0

@@ -14,7 +14,7 @@ export interface Item {
   readonly properties?: readonly string[]
 }
 
-export interface Section {
+export interface CheckSection {
   readonly title: string
   readonly items: readonly Item[]
   readonly isNumbered?: boolean
@@ -24,10 +24,10 @@ export interface Section {
 const maxBriefItems = 4
 
 const plain = (text: string): Item => ({ text })
-const hasItems = ({ items }: Section): boolean => items.length > 0
+const hasItems = ({ items }: CheckSection): boolean => items.length > 0
 export const joined = (...sentences: readonly string[]): string => sentences.filter((text) => text !== '').join(' ')
 
-export function allSections(result: CheckResult): readonly Section[] {
+export function allSections(result: CheckResult): readonly CheckSection[] {
   const { findings, risks, steps, notKnown } = result
   const notes = findings.filter(({ severity }) => severity === 'note')
   const explained = (risk: CheckedRisk): Item => ({ text: riskLine(risk), details: [risk.effect, `Fix: ${risk.fix}`] })
@@ -51,7 +51,7 @@ export function allSections(result: CheckResult): readonly Section[] {
   ].filter(hasItems)
 }
 
-function migrationSections(result: CheckResult): readonly Section[] {
+function migrationSections(result: CheckResult): readonly CheckSection[] {
   const conditions = result.migrationConditions ?? []
   return [
     { title: 'Migration to KRaft', items: migrationSentences(result).map(plain) },
@@ -63,7 +63,7 @@ function migrationSections(result: CheckResult): readonly Section[] {
 }
 
 /** In an outage, says nothing about risks. `width` is the room for the line of a risk. */
-export function briefSections(result: CheckResult, width: number): readonly Section[] {
+export function briefSections(result: CheckResult, width: number): readonly CheckSection[] {
   return [
     ...adviceSections(result),
     ...migrationSections(result),
@@ -73,14 +73,17 @@ export function briefSections(result: CheckResult, width: number): readonly Sect
   ].filter(hasItems)
 }
 
-function adviceSections(result: CheckResult): readonly Section[] {
+function adviceSections(result: CheckResult): readonly CheckSection[] {
   return [
     { title: 'Next steps', items: stepTexts(result).map(plain), isNumbered: true },
     { title: 'Also', items: (result.brief?.also ?? []).map(({ text, advice }) => plain(joined(text, advice))) },
   ]
 }
 
-function briefReview({ risks = [], steps, late, denied, refused }: CheckResult, width: number): readonly Section[] {
+function briefReview(
+  { risks = [], steps, late, denied, refused }: CheckResult,
+  width: number,
+): readonly CheckSection[] {
   const last = steps.findIndex(({ repeatsCheck }) => repeatsCheck)
   const due = steps
     .slice(0, last < 0 ? undefined : last + 1)
@@ -102,7 +105,7 @@ function briefReview({ risks = [], steps, late, denied, refused }: CheckResult, 
   ]
 }
 
-function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxItems: number): readonly Section[] {
+function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxItems: number): readonly CheckSection[] {
   const limited = (lines: readonly string[], noun: string, omitted = 0): readonly Item[] => {
     const more = Math.max(0, lines.length - maxItems) + omitted
     return [...lines.slice(0, maxItems), ...(more === 0 ? [] : [`and ${count(more, `more ${noun}`)}`])].map(plain)
@@ -128,7 +131,7 @@ function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxI
   ]
 }
 
-function setupSection({ setup, whitelist }: CheckResult): Section {
+function setupSection({ setup, whitelist }: CheckResult): CheckSection {
   const parts = splitCommands(setup ?? '')
   const text = joined(...parts.map((part) => ('text' in part ? part.text : '')))
   const commands = parts.flatMap((part) => ('command' in part ? part.command : []))
@@ -136,7 +139,7 @@ function setupSection({ setup, whitelist }: CheckResult): Section {
   return { title: 'Set-up', items: whitelist === undefined ? listing : [...listing, plain(whitelist)] }
 }
 
-function planSection({ plan }: CheckResult): Section {
+function planSection({ plan }: CheckResult): CheckSection {
   const moved = plan?.previousFile === undefined ? '' : `The earlier plan is now ${plan.previousFile}.`
   return { title: 'Plan', items: plan === undefined ? [] : [plain(joined(plan.text, moved))] }
 }

@@ -1,8 +1,8 @@
 /** The `check` command: checks the configured clusters once, and prints the verdict and the review of risks. */
-import type { CheckResult, FleetCheckResult, PlanOutcome, Verdict } from '../check/check-json.ts'
+import type { CheckResult, FleetCheckResult, PlanOutcome, CheckVerdict } from '../check/check-json.ts'
 import { isIncomplete } from '../check/doubts.ts'
 import { factsText } from '../check/fact-text.ts'
-import { observe, type Observation } from '../check/observe.ts'
+import { observe, type CheckObservation } from '../check/observe.ts'
 import { holdsPlan, retirePlan, writePlan } from '../check/plan-file.ts'
 import { checkMarkdown, checkText } from '../check/render.ts'
 import { fleetResultOf, resultOf } from '../check/result.ts'
@@ -17,7 +17,7 @@ import { list, withoutControlCharacters } from '../../model/text/text.ts'
 import { deadline } from '../../collect/net/deadline.ts'
 import { exitCodes } from '../../answers/status/exit-codes.ts'
 import { noPlan } from '../../answers/risks/fix-steps.ts'
-import { riskReportOf, type Reassignment } from '../../answers/risks/report.ts'
+import { riskReportOf, type ReassignmentFix } from '../../answers/risks/report.ts'
 import { buildInfo } from './build-info.ts'
 import { checkHelp, flagsToRepeat, parseCheckOptions, type CheckOptions } from './check-options.ts'
 import { jsonText, print } from './output.ts'
@@ -132,7 +132,7 @@ function clusterNamed(name: string, clusters: ReadonlyMap<string, Config> | unde
 }
 
 async function reviewed(
-  observation: Observation,
+  observation: CheckObservation,
   config: Config,
   options: CheckOptions,
   hasPlan: boolean,
@@ -150,8 +150,8 @@ async function reviewed(
 /** Leaves the file alone if facts are missing, or if a running reassignment needs the earlier plan for --verify. */
 async function settlePlan(
   file: string,
-  reassignment: Reassignment,
-  observation: Observation,
+  reassignment: ReassignmentFix,
+  observation: CheckObservation,
   hasPlan: boolean,
 ): Promise<PlanOutcome> {
   const { hasMetadata, moves } = observation.state.judgement
@@ -168,7 +168,7 @@ async function settlePlan(
 }
 
 /** Fails even with --fail-on=never, because nothing was checked. */
-function failure(error: unknown): Verdict {
+function failure(error: unknown): CheckVerdict {
   return {
     level: 'unknown',
     summary: error instanceof Error ? error.message : String(error),

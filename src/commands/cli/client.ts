@@ -55,7 +55,7 @@ export function parseCommandFlags<Options extends NonNullable<ParseArgsConfig['o
   }
 }
 
-export interface Connection {
+export interface ClientOptions {
   /** The value of --cluster. */
   readonly cluster: string | undefined
   readonly timeoutMs: number
@@ -66,7 +66,7 @@ export interface Connection {
 type Flags = ReturnType<typeof parseCommandFlags<{ help: { type: 'boolean' } }>>['values']
 
 /** Throws an error that is fit to show to the user. */
-export function connectionOf(values: Flags, env: Readonly<Record<string, string | undefined>>): Connection {
+export function connectionOf(values: Flags, env: Readonly<Record<string, string | undefined>>): ClientOptions {
   const seconds = Number(values.timeout)
   if (!(seconds > 0 && seconds <= maxTimeoutSeconds))
     throw new Error(`--timeout=${values.timeout}: must be a number of seconds, at most ${maxTimeoutSeconds}`)
@@ -151,7 +151,7 @@ function isPermanent(error: unknown): boolean {
  */
 export async function requestExporter(
   url: URL,
-  { timeoutMs, headers, tls }: Connection,
+  { timeoutMs, headers, tls }: ClientOptions,
   method: 'GET' | 'POST' | 'DELETE' = 'GET',
   isAnswer: (status: number) => boolean = (status) => status === 200,
 ): Promise<string> {

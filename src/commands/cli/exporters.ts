@@ -3,7 +3,7 @@
  * exporter refuses, the turns already taken at the other exporters are released.
  */
 import { Forbidden, messageOf, PermanentFailure } from './client.ts'
-import type { Target } from './target.ts'
+import type { ExporterClient } from './target.ts'
 import type { ReleaseAnswer, TurnAnswer } from '../../answers/may-stop/turn-requests.ts'
 
 const page = '/api/v1/may-stop'
@@ -21,14 +21,14 @@ export interface ExportersAnswer extends TurnAnswer {
 }
 
 export class Exporters {
-  readonly #targets: readonly Target[]
+  readonly #targets: readonly ExporterClient[]
   readonly #query: URLSearchParams
   readonly #holder: string
   /** When an exporter last refused to grant the turn. */
   #refusedAt: number | undefined
 
   /** `holder` is the name under which the exporters record this caller's turn. */
-  constructor(targets: readonly Target[], query: URLSearchParams, holder: string) {
+  constructor(targets: readonly ExporterClient[], query: URLSearchParams, holder: string) {
     this.#targets = targets
     this.#query = query
     this.#holder = holder
@@ -49,7 +49,7 @@ export class Exporters {
       ({ answer, isProvisional }) => answer !== 'yes' && (isProvisional !== true || (answer === 'no' && isConfirmed)),
     )
     if (refusals.length > 0) return worstOf(refusals)
-    const taken: Target[] = []
+    const taken: ExporterClient[] = []
     const answers: TurnAnswer[] = []
     // Request the turn from one exporter after another, in a fixed order. With parallel requests, two callers could
     // each get the turn at a different exporter, and block each other.
@@ -81,7 +81,7 @@ export class Exporters {
   }
 
   /** `prepare` asks like `ask`, but for a client that is about to take the turn. */
-  async #request(target: Target, step: 'ask' | 'prepare' | 'take'): Promise<ExportersAnswer> {
+  async #request(target: ExporterClient, step: 'ask' | 'prepare' | 'take'): Promise<ExportersAnswer> {
     try {
       const reply = await target.request(step === 'take' ? 'POST' : 'GET', page, this.#query, [200, 400, 409, 503])
       const { forbidden } = reply
@@ -97,13 +97,13 @@ export class Exporters {
   }
 
   /** Rolls back a turn that this call took. A failure is tolerable, because the turn expires anyway. */
-  async #rollBack(target: Target): Promise<void> {
+  async #rollBack(target: ExporterClient): Promise<void> {
     const query = new URLSearchParams(this.#query)
     query.set('holder', this.#holder)
     await this.#release(target, query)
   }
 
-  async #release(target: Target, query: URLSearchParams): Promise<ReleaseAnswer> {
+  async #release(target: ExporterClient, query: URLSearchParams): Promise<ReleaseAnswer> {
     const notReleased = (reason: string): ReleaseAnswer => ({
       answer: 'unknown',
       text: `Not known: ${reason}`,

@@ -25,7 +25,7 @@ import {
   releaseCommand,
   type Timer,
 } from './may-stop.ts'
-import { Target } from './target.ts'
+import { ExporterClient } from './target.ts'
 import { startedAs } from '../../model/helpers/program.ts'
 
 const defaultFaultTimeout = '1m'
@@ -135,7 +135,7 @@ interface Plan {
   /** undefined: the user causes the fault by hand. */
   readonly command: readonly string[] | undefined
   /** All grant the turn, and the first measures. */
-  readonly targets: readonly [Target, ...Target[]]
+  readonly targets: readonly [ExporterClient, ...ExporterClient[]]
   readonly releaseCommand: string
   readonly holder: string
   /** The servers and options of the turn. */
@@ -164,7 +164,7 @@ function planOf(argv: readonly string[], command: readonly string[] | undefined,
   query.set('reason', values.reason ?? 'failover test')
   const connection = connectionOf(values, env)
   const targetAt = (address: string) =>
-    new Target(address, { ...connection, headers: { ...connection.headers, From: from } })
+    new ExporterClient(address, { ...connection, headers: { ...connection.headers, From: from } })
   const [first = defaultUrl, ...others] = values.url ?? []
   return {
     command,
@@ -189,7 +189,7 @@ class Run {
   readonly #plan: Plan
   readonly #io: Io
   readonly #timer: Timer
-  readonly #target: Target
+  readonly #target: ExporterClient
   #startedAt: number
   #printed = { line: '', at: -Infinity }
   #command: (() => CommandState) | undefined
@@ -333,7 +333,7 @@ class Run {
     return [...remarks, `The command ${state.kind === 'running' ? `is still running${pid}` : state.text}.`]
   }
 
-  #turnsAt(targets: readonly Target[]): Exporters {
+  #turnsAt(targets: readonly ExporterClient[]): Exporters {
     const { query, deadlineMs, holder } = this.#plan
     return new Exporters(targets, new URLSearchParams([...query, ['turn', `${deadlineMs}ms`]]), holder)
   }

@@ -5,7 +5,7 @@ import type { Status } from '../../answers/status/status-json.ts'
 import { reloadLines, verdictLine, verdictLines } from '../../answers/status/text.ts'
 import { buildInfo } from './build-info.ts'
 import { messageOf } from './client.ts'
-import { namesOf, OtherCluster, type Target } from './target.ts'
+import { namesOf, OtherCluster, type ExporterClient } from './target.ts'
 
 interface Row extends ClusterSummary, Pick<Status, 'reloadFailedAt'> {
   /** The URL of the exporter, if several were asked. `path` is relative to it. */
@@ -16,7 +16,7 @@ interface Listing extends FleetStatus {
   readonly clusters: readonly Row[]
 }
 
-type Answer = { readonly target: Target } & (
+type Answer = { readonly target: ExporterClient } & (
   { readonly status: Status | FleetStatus } | { readonly status?: undefined; readonly error: unknown }
 )
 
@@ -25,7 +25,7 @@ type Answer = { readonly target: Target } & (
  * that watch other clusters are left out, and a single remaining answer is returned in full. The summary counts
  * a cluster with several exporters once, at its worst level.
  */
-export async function combinedStatus(targets: readonly Target[]): Promise<Status | Listing> {
+export async function combinedStatus(targets: readonly ExporterClient[]): Promise<Status | Listing> {
   const all = await Promise.all(targets.map(ask))
   const answers = all.filter((answer) => !('error' in answer && answer.error instanceof OtherCluster))
   const [first, ...others] = answers
@@ -61,7 +61,7 @@ function isSameCluster(a: Report, b: Report): boolean {
   return known.length > 0 && known.every((key) => a[key] === b[key])
 }
 
-function ask(target: Target): Promise<Answer> {
+function ask(target: ExporterClient): Promise<Answer> {
   return target.status().then(
     (status) => ({ target, status }),
     (error: unknown) => ({ target, error }),

@@ -3,7 +3,7 @@ import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
 import { Exporters, type ExportersAnswer } from './exporters.ts'
-import { Target } from './target.ts'
+import { ExporterClient } from './target.ts'
 import type { RestartPlan, StopAnswer } from '../../answers/may-stop/answers.ts'
 import type { TurnAnswer } from '../../answers/may-stop/turn-requests.ts'
 import { parseDuration } from '../../model/time/instant.ts'
@@ -122,12 +122,12 @@ async function mayStop(argv: readonly string[], { write, warn = write, env, time
   const addresses = values.url ?? [defaultUrl]
   if (values.plan === true) {
     if (positionals.length > 0) note('may-stop: --plan covers all brokers, so the listed servers are ignored.')
-    return showPlan(new Target(addresses[0] ?? defaultUrl, connection), print)
+    return showPlan(new ExporterClient(addresses[0] ?? defaultUrl, connection), print)
   }
   const waitMs = durationOf('wait', values.wait) ?? 0
   const from = defaultHolder()
   const withCaller = { ...connection, headers: { ...connection.headers, From: from } }
-  const targets = addresses.map((address) => new Target(address, withCaller))
+  const targets = addresses.map((address) => new ExporterClient(address, withCaller))
   const holder = holderOf(values.holder, from)
   const exportersFor = (flags: Values): Exporters => new Exporters(targets, queryOf(positionals, flags), holder)
   if (values.release === true) {
@@ -314,7 +314,7 @@ export function releaseCommand(
   return `kafka-ha-exporter may-stop --release ${words.map(shellWord).join(' ')}`
 }
 
-async function showPlan(target: Target, print: (line: string) => void): Promise<number> {
+async function showPlan(target: ExporterClient, print: (line: string) => void): Promise<number> {
   const plan: RestartPlan = await target
     .request('GET', '/api/v1/restart-plan', new URLSearchParams(), [200, 400])
     .catch((error: unknown) => ({

@@ -6,7 +6,12 @@ import { parseDuration } from '../../model/time/instant.ts'
 import { fullList } from '../../model/text/text.ts'
 import { allAlerts } from '../../outputs/rules/groups.ts'
 import type { Resource } from '../../outputs/rules/rule-file.ts'
-import { defaultSettings, labelsUsedByAlerts, type Matcher, type Settings } from '../../outputs/rules/settings.ts'
+import {
+  defaultSettings,
+  labelsUsedByAlerts,
+  type LabelMatcher,
+  type RuleSettings,
+} from '../../outputs/rules/settings.ts'
 
 export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 
@@ -54,7 +59,7 @@ export interface RulesOptions {
   readonly isCanarySlo: boolean
   readonly isPlain: boolean
   readonly hasDeprecated: boolean
-  readonly settings: Settings
+  readonly settings: RuleSettings
   readonly resource: Resource
 }
 
@@ -67,10 +72,10 @@ export const knownSeverities = ['critical', 'warning', 'off']
 
 const labelName = /^(?!__)[a-zA-Z_]\w*$/
 
-class Problem extends Error {}
+class RulesUsageError extends Error {}
 
 function refuse(message: string): never {
-  throw new Problem(message)
+  throw new RulesUsageError(message)
 }
 
 export function parseRulesOptions(argv: readonly string[]): {
@@ -84,7 +89,7 @@ export function parseRulesOptions(argv: readonly string[]): {
     try {
       return text === undefined ? otherwise : parse(text)
     } catch (error) {
-      if (!(error instanceof Problem)) throw error
+      if (!(error instanceof RulesUsageError)) throw error
       problems.push(`--${flag}: ${error.message}`)
       return otherwise
     }
@@ -142,7 +147,7 @@ function urlOf(text: string): string {
   return text
 }
 
-function matchersOf(text: string): readonly Matcher[] {
+function matchersOf(text: string): readonly LabelMatcher[] {
   const pattern = /\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*"((?:[^"\\\n]|\\[\\"])*)"\s*(?:,|$)/gy
   const inner = text.trim().replace(/^\{(.*)\}$/s, '$1')
   const found = [...inner.matchAll(pattern)]
@@ -188,7 +193,7 @@ function pairsOf(text: string, example: string): readonly (readonly [string, str
   return repeated === undefined ? pairs : refuse(`${repeated[0]} is given more than once`)
 }
 
-function alertLabelsOf(text: string, clusterLabels: readonly string[]): Settings['labels'] {
+function alertLabelsOf(text: string, clusterLabels: readonly string[]): RuleSettings['labels'] {
   const pairs = pairsOf(text, 'team=streaming')
   for (const [name, value] of pairs) {
     if (clusterLabels.includes(checkLabel(name)))
@@ -198,7 +203,7 @@ function alertLabelsOf(text: string, clusterLabels: readonly string[]): Settings
   return Object.fromEntries(pairs)
 }
 
-function severitiesOf(text: string): Settings['severities'] {
+function severitiesOf(text: string): RuleSettings['severities'] {
   const names = allAlerts.map(({ alert }) => alert)
   const pairs = pairsOf(text, 'KafkaBrokerDown=critical')
   for (const [name, value] of pairs) {

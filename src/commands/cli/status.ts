@@ -6,7 +6,7 @@ import type { Writable } from 'node:stream'
 import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
 import { combinedStatus, fleetText } from './fleet-status.ts'
 import { jsonText, print } from './output.ts'
-import { Target } from './target.ts'
+import { ExporterClient } from './target.ts'
 import { exitCodes } from '../../answers/status/exit-codes.ts'
 import { statusText } from '../../answers/status/text.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
@@ -51,8 +51,8 @@ export async function runStatus(argv: readonly string[], { out, env }: Io): Prom
     } else {
       const connection = connectionOf(values, env)
       const status = await (others.length === 0
-        ? new Target(address, connection).status()
-        : combinedStatus([address, ...others].map((each) => new Target(each, connection))))
+        ? new ExporterClient(address, connection).status()
+        : combinedStatus([address, ...others].map((each) => new ExporterClient(each, connection))))
       if (isJson) text = jsonText(status)
       else text = 'clusters' in status ? fleetText(status) : statusText(status)
       code = exitCodes[status.level]

@@ -6,7 +6,7 @@
 import { clusterNamesText, clusterPath, isClusterName } from '../../model/settings/fleet.ts'
 import type { FleetStatus } from '../../answers/status/fleet.ts'
 import type { Status } from '../../answers/status/status-json.ts'
-import { pageUrl, parseJsonObject, PermanentFailure, requestExporter, type Connection } from './client.ts'
+import { pageUrl, parseJsonObject, PermanentFailure, requestExporter, type ClientOptions } from './client.ts'
 
 const statusPage = '/api/v1/status'
 
@@ -14,17 +14,17 @@ const statusPage = '/api/v1/status'
 export class OtherCluster extends PermanentFailure {}
 
 /** Methods reject with an error that is fit to show to the user. */
-export class Target {
+export class ExporterClient {
   readonly origin: string
   /** The exporter's URL, without a trailing slash. */
   readonly base: string
   readonly #address: string
-  readonly #connection: Connection
+  readonly #connection: ClientOptions
   /** The path of the cluster's routes below the address; undefined until the exporter has confirmed the name. */
   #prefix: string | undefined
 
   /** Throws if the address is invalid, so that this is noticed before another exporter has granted a turn. */
-  constructor(address: string, connection: Connection) {
+  constructor(address: string, connection: ClientOptions) {
     this.origin = pageUrl(address, '/').origin
     this.base = `${this.origin}${pageUrl(address, '/').pathname.slice(0, -1)}`
     this.#address = address

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { quotable, withEachText } from '../../collect/logs/parse/owned.ts'
 import { retained } from '../../collect/logs/parse/retained-events.ts'
-import { isError, mostTelling } from '../../model/facts/log-errors.ts'
+import { isError, mostSignificant } from '../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
 import type { Logs } from '../../model/facts/logs.ts'
 import { maxHoldMs, pageLimits, sidecarVersion, type SidecarPage } from '../../model/facts/sidecar-page.ts'
@@ -64,7 +64,7 @@ export class Feed {
     const { wall, mono } = this.#clock()
     if (this.#logs === undefined || mono - this.#readAt > sources.logs.pace.maxAgeMs) return undefined
     const { files, lines, events, newest, errors = [] } = this.#logs
-    const telling = mostTelling(errors, pageLimits.errors)
+    const telling = mostSignificant(errors, pageLimits.errors)
     const unsent = newest.filter((event) => run !== this.#run || (this.#cursors.get(event) ?? 0) > after)
     return {
       version: sidecarVersion,

@@ -4,7 +4,7 @@
  */
 import { decodeText } from '../../model/helpers/pem.ts'
 import { shellWord } from '../../model/text/shell.ts'
-import type { Findings } from '../input/layer.ts'
+import type { ConfigFindings } from '../input/layer.ts'
 import type { Property } from './java-properties.ts'
 import { librdkafkaKeys, type Key } from './keys.ts'
 
@@ -23,10 +23,10 @@ const runOn =
 
 export class ClientProperties {
   readonly path: string
-  readonly findings: Findings
+  readonly findings: ConfigFindings
   readonly all: readonly Property[]
 
-  constructor(path: string, all: readonly Property[], findings: Findings = { problems: [], warnings: [] }) {
+  constructor(path: string, all: readonly Property[], findings: ConfigFindings = { problems: [], warnings: [] }) {
     this.findings = findings
     this.path = path
     this.all = all

@@ -18,7 +18,7 @@ import type { KeyPair, PemFile } from '../config.ts'
 import { isInvalid, show, type Invalid } from '../values/invalid.ts'
 import { identityIn } from '../security/key-stores/identity.ts'
 import { openStore } from '../security/key-stores/open.ts'
-import type { Store, StoreFailure } from '../security/key-stores/store.ts'
+import type { KeyStore, StoreFailure } from '../security/key-stores/store.ts'
 import type { Files, StoredTls } from '../input/layer.ts'
 import { maxFileBytes, readBytes } from '../input/read-file.ts'
 import { Secret } from '../values/secret.ts'
@@ -139,7 +139,7 @@ class Stores {
     return undefined
   }
 
-  #open(file: StoreFile, name: StoreName): Store | undefined {
+  #open(file: StoreFile, name: StoreName): KeyStore | undefined {
     const properties = this.#properties
     const errorsBefore = properties.findings.problems.length
     const store = properties.secret(`ssl.${name}.password`)?.value

@@ -11,7 +11,7 @@ interface Parts {
   readonly life: Setting | undefined
 }
 
-const defaultLifeSeconds = 3_600
+const defaultLifetimeSeconds = 3_600
 
 /** undefined if the file asks for no such token. */
 export function unsecuredLogin(login: Login): TranslatedLogin | undefined {
@@ -21,7 +21,9 @@ export function unsecuredLogin(login: Login): TranslatedLogin | undefined {
   return {
     'sasl.oauthbearer-extensions':
       extensions.length > 0 ? { origin, value: Object.fromEntries(extensions) } : undefined,
-    oauth: { token: { header: { alg: 'none' }, claims, lifeSeconds: secondsIn(login, life) ?? defaultLifeSeconds } },
+    oauth: {
+      token: { header: { alg: 'none' }, claims, lifeSeconds: secondsIn(login, life) ?? defaultLifetimeSeconds },
+    },
   }
 }
 

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { Config } from '../config.ts'
 import { show } from '../values/invalid.ts'
-import type { Findings } from '../input/layer.ts'
+import type { ConfigFindings } from '../input/layer.ts'
 
 interface Unshared {
   readonly kind: 'problems' | 'warnings'
@@ -48,7 +48,7 @@ function addressKey(address: Address): string {
   return addressText(address).toLowerCase()
 }
 
-export function checkBetweenClusters(clusters: ReadonlyMap<string, Config>, findings: Findings): void {
+export function checkBetweenClusters(clusters: ReadonlyMap<string, Config>, findings: ConfigFindings): void {
   for (const { kind, valuesOf, text } of unshared) {
     const owners = new Map<string, string>()
     for (const [name, config] of clusters) {

@@ -13,7 +13,7 @@ import {
   replacedBy,
   secretOptions,
   type Files,
-  type Findings,
+  type ConfigFindings,
   type Layer,
 } from '../input/layer.ts'
 import { OPTION_NAMES, optionsWithPrefix, type OptionName } from '../options.ts'
@@ -59,7 +59,7 @@ export function assembleFleet(
   entries: ReadonlyMap<string, Layer>,
   env: NodeJS.ProcessEnv,
   files: Files,
-  findings: Findings,
+  findings: ConfigFindings,
 ): { readonly config: Config; readonly clusters: ReadonlyMap<string, Config> } {
   checkDefaults(top, createValidator(top, files, findings))
   const ofProcess = only(top, (name) => whyOfProcess(name) !== undefined || name === 'kafka.labels')
@@ -73,10 +73,10 @@ export function assembleFleet(
   }
   const defaults = only(top, (name) => !identifyingOptions.includes(name))
   const clusters = new Map<string, Config>()
-  const found = new Map<string, Findings>()
+  const found = new Map<string, ConfigFindings>()
   const checkInheritedSecrets = inheritedSecretsCheck(defaults)
   for (const [name, entry] of entries) {
-    const own: Findings = { problems: [], warnings: [], aboutUnused: new Set() }
+    const own: ConfigFindings = { problems: [], warnings: [], aboutUnused: new Set() }
     const validator = createValidator(inherit(name, entry, defaults), files, own)
     checkEntry(name, entry, validator, own)
     checkAwsIdentity(entry, validator)
@@ -168,7 +168,12 @@ function checkDefaults({ given, settings }: Layer, { problem }: Validator): void
   }
 }
 
-function checkEntry(cluster: string, entry: Layer, { settings, problem }: Validator, { problems }: Findings): void {
+function checkEntry(
+  cluster: string,
+  entry: Layer,
+  { settings, problem }: Validator,
+  { problems }: ConfigFindings,
+): void {
   if (!entry.given.has('kafka.server') && !entry.bad.has('command-config'))
     problems.push(`clusters.${cluster}: has no bootstrap server: write kafka: {server: HOST:PORT}`)
   for (const name of entry.given.keys()) {
@@ -203,7 +208,7 @@ function checkAwsIdentity(entry: Layer, { settings, problem }: Validator): void 
  * Makes each message name its cluster. A message that every cluster has is about a default, and is listed once. A
  * default that has no effect on only some clusters is intended.
  */
-function attributed(found: ReadonlyMap<string, Findings>, kind: 'problems' | 'warnings'): readonly string[] {
+function attributed(found: ReadonlyMap<string, ConfigFindings>, kind: 'problems' | 'warnings'): readonly string[] {
   const all = [...found.values()]
   const isCommon = (message: string): boolean => all.length > 1 && all.every((other) => other[kind].includes(message))
   const messages = [...found].flatMap(([cluster, findings]) =>

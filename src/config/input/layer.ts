@@ -46,7 +46,7 @@ export interface Files {
   readonly once: Once
 }
 
-export interface Findings {
+export interface ConfigFindings {
   readonly problems: string[]
   readonly warnings: string[]
   /** If present, a validator adds those of its warnings that are about an option without effect. */
@@ -55,7 +55,7 @@ export interface Findings {
 
 export interface Context {
   readonly files: Files
-  readonly findings: Findings
+  readonly findings: ConfigFindings
   /** Origins whose value is followed by ` #word`. YAML drops that as a comment, but it may be part of a password. */
   readonly cutOrigins: readonly string[]
 }

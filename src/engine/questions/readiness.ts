@@ -5,7 +5,7 @@
 import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
-import { downReasonOf, unseenFailureOf } from '../subjects/brokers/brokers.ts'
+import { downReasonOf, probeFailureIfRunning } from '../subjects/brokers/brokers.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
@@ -26,7 +26,7 @@ const failuresToGiveUp = 2
 /** The state at the moment from which the sources knew all brokers. Earlier polls may have covered only some. */
 export type Baseline = Pick<Watched, 'at' | 'sources'>
 
-export interface Progress {
+export interface ReadinessProgress {
   readonly baseline: Baseline | undefined
   readonly mayReadTopicConfigs: boolean
   /** The level of the status. */
@@ -37,7 +37,9 @@ export interface Progress {
 export function areBrokersProbed({ view, judgement }: Watched): boolean {
   if (judgement.reachable !== true) return false
   if (view.topology === undefined) return false
-  const unprobed = [...judgement.brokers.values()].some((broker) => broker.state === 'unknown' && !broker.unseen)
+  const unprobed = [...judgement.brokers.values()].some(
+    (broker) => broker.state === 'unknown' && !broker.runningUnreachable,
+  )
   return !unprobed || judgement.addresses.length > 0
 }
 
@@ -63,7 +65,7 @@ export function unreadTopics({ view, sources }: Watched): number {
  * The sources that still owe a fact which could change the verdict. A fact that the cluster denies or does not offer is
  * not late, and neither is one that only a server which is down could give.
  */
-export function lateFacts(state: Watched, progress: Omit<Progress, 'level'>): readonly FactName[] {
+export function lateFacts(state: Watched, progress: Omit<ReadinessProgress, 'level'>): readonly FactName[] {
   const { baseline, mayReadTopicConfigs } = progress
   const { view, history, sources, bootstrapServers } = state
   if (!isClusterSeen(state))
@@ -118,7 +120,7 @@ function isLateFromBrokers(
 function areOffsetsLate(state: Watched, { errors }: SourceStatus): boolean {
   const { view, judgement } = state
   if (isRefusalOpen(state) && (judgement.leaderless ?? 0) === 0) return true
-  if (judgement.stalls !== undefined || areOnlyUnseenUnread(state)) return false
+  if (judgement.stalls !== undefined || areOnlyUnreachableUnread(state)) return false
   const hasAskedLeader = view.offsets !== undefined || errors.length > 0
   return hasAskedLeader && !areLogEndsWithheld(state)
 }
@@ -151,7 +153,7 @@ export function areAllTopicsHidden({ view }: Watched): boolean {
   return topology?.partitions.leader.length === 0 && topology.deniedTopics.length > 0
 }
 
-export function hasAllFacts(state: Watched, progress: Progress): boolean {
+export function hasAllFacts(state: Watched, progress: ReadinessProgress): boolean {
   if (lateFacts(state, progress).length > 0 || isAddressOpen(state)) return false
   if (state.judgement.reachable === false) return isAccessFailureFinal(state)
   if (progress.baseline === undefined || isQuorumOpen(state) || isAnyBrokerOpen(state, progress.baseline)) return false
@@ -164,7 +166,7 @@ export function hasAllFacts(state: Watched, progress: Progress): boolean {
 /** Whether more time could change the verdict on a broker that does not respond, or show that writes wait for it. */
 function isAnyBrokerOpen(state: Watched, baseline: Baseline): boolean {
   if (mayTurnOutAlive(state) || mayBeBootstrapServer(state, baseline)) return true
-  return [...state.judgement.brokers.values()].some(unseenFailureOf) && isStallSuspected(state)
+  return [...state.judgement.brokers.values()].some(probeFailureIfRunning) && isStallSuspected(state)
 }
 
 /** Some problems of an address are reported only once they have lasted for a few seconds. */
@@ -213,8 +215,8 @@ function areControllersUnprobed(state: Watched): boolean {
 function isKraftLeaderBehind({ view, judgement }: Watched): boolean {
   const { available, servingVoters, configuredVoters, majority = 0 } = judgement.quorums.get('kraft') ?? {}
   if (available === false || servingVoters === undefined || configuredVoters === undefined) return false
-  const silent = [...(view.quorum?.value.controllers.values() ?? [])].filter(({ kind }) => kind === 'silent')
-  return servingVoters < majority || servingVoters + silent.length > configuredVoters
+  const unresponsive = [...(view.quorum?.value.controllers.values() ?? [])].filter(({ kind }) => kind === 'silent')
+  return servingVoters < majority || servingVoters + unresponsive.length > configuredVoters
 }
 
 /** Servers that respond without a leader are electing one or have lost the quorum. Only time distinguishes the two. */
@@ -242,7 +244,7 @@ function isStallSuspected({ history }: Watched): boolean {
 export function mayTurnOutAlive(state: Watched): boolean {
   const { view, history, judgement } = state
   if ([...judgement.brokers.keys()].some((id) => isSessionOpen(state, id))) return true
-  return [...history.unseen.silences].some(([id, { isProvenAlive, isPortClosed }]) => {
+  return [...history.runningUnreachable.silences].some(([id, { isProvenAlive, isPortClosed }]) => {
     if (isProvenAlive) return false
     // Within seconds, a KRaft broker either fetches the metadata log again or counts as stopped.
     if (history.coordinator === 'kraft') return metadataFetchOf(view, id) === 'fetching'
@@ -289,6 +291,9 @@ function mayBeBootstrapServer(
   )
 }
 
-function areOnlyUnseenUnread({ history: { stalls }, judgement }: Watched): boolean {
-  return stalls.unread.length > 0 && stalls.unread.every(({ leader }) => unseenFailureOf(judgement.brokers.get(leader)))
+function areOnlyUnreachableUnread({ history: { stalls }, judgement }: Watched): boolean {
+  return (
+    stalls.unread.length > 0 &&
+    stalls.unread.every(({ leader }) => probeFailureIfRunning(judgement.brokers.get(leader)))
+  )
 }

@@ -6,8 +6,8 @@ import type { FailureReason } from '../../model/helpers/result.ts'
 import type { Server } from '../subjects/quorum/metadata-mode.ts'
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
 
-export const lossCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
-export type LossCause = (typeof lossCauses)[number]
+export const serverFailureCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
+export type ServerFailureCause = (typeof serverFailureCauses)[number]
 
 /** Whether a loss was real, or a fault in the exporter's own connection. See tracking/failovers/confirmation.ts. */
 export const confirmations = ['confirmed', 'refuted', 'probable', 'improbable', 'unwitnessed', 'one_sided'] as const
@@ -19,12 +19,12 @@ export type MemberKind = Server['kind']
  * A server that was lost, and its progress since. Times are Unix ms, and absent if the event has not happened or was
  * not observed. The field names are keys of the state file.
  */
-export interface LostMember {
+export interface FailedServer {
   readonly kind: MemberKind
   /** A broker's id, or `host:port` for other servers. */
   readonly id: string
   readonly host: string
-  readonly cause: LossCause
+  readonly cause: ServerFailureCause
   /** Why the process exited or cannot start, if its disks or its log show that. */
   readonly reason?: ExitCause | undefined
   /** Identifies the last start that failed. It may be a time of the log's clock. */
@@ -38,7 +38,7 @@ export interface LostMember {
   /** The process that was lost had only registered, or only responded. */
   readonly hasNeverServed?: boolean | undefined
   /** The distinct causes of the server's earlier losses in this failover. */
-  readonly earlierCauses?: readonly LossCause[] | undefined
+  readonly earlierCauses?: readonly ServerFailureCause[] | undefined
   /** How many times the server went down in this failover. The times below refer to the last time. */
   readonly losses: number
   /** The server was already down when the exporter started or resumed, so the real time of the failure is unknown. */
@@ -85,7 +85,7 @@ export interface LostMember {
 export interface Failover {
   readonly from: number
   readonly until?: number | undefined
-  readonly members: readonly LostMember[]
+  readonly members: readonly FailedServer[]
   /** When the ZooKeeper ensemble or the KRaft quorum elected a new leader, if it did. */
   readonly quorumElectedAt?: number | undefined
   /** When another broker became the controller (ZooKeeper mode). */
@@ -102,21 +102,21 @@ export interface Failover {
   /** A loss in this failover was confirmed. The members keep only their last loss. */
   readonly isConfirmed?: boolean | undefined
   /** The last time during the failover in which no server at all responded. */
-  readonly totalSilence?: TotalSilence | undefined
+  readonly totalSilence?: AllUnresponsivePeriod | undefined
   /** Absent if no data loss was detected. */
   readonly dataLoss?: FailoverDataLoss | undefined
 }
 
-export const silenceOutcomes = ['new_epoch', 'same_epoch', 'unknown'] as const
+export const allUnresponsiveOutcomes = ['new_epoch', 'same_epoch', 'unknown'] as const
 
 /** A time in which no server at all responded. See tracking/failovers/total-silence.ts. */
-export interface TotalSilence {
+export interface AllUnresponsivePeriod {
   /** The quorum's last epoch before the silence. */
   readonly epoch?: number | undefined
   /** When no server was last seen to respond, in Unix ms. */
   readonly until: number
   /** What the quorum reported afterwards. Absent while its response is awaited. */
-  readonly outcome?: (typeof silenceOutcomes)[number] | undefined
+  readonly outcome?: (typeof allUnresponsiveOutcomes)[number] | undefined
 }
 
 /** Committed records that were found to be gone during a failover, or right after it. */
@@ -124,7 +124,7 @@ export interface FailoverDataLoss {
   /** When the data loss was first detected. */
   readonly at: number
   readonly records: number
-  /** The affected topics, at most `maxLossTopics`. */
+  /** The affected topics, at most `maxDataLossTopics`. */
   readonly topics: readonly { readonly topic: string; readonly records: number }[]
 }
 

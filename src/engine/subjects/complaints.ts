@@ -7,24 +7,24 @@ import type { LogEvent } from '../../model/facts/log-event.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { quoteOf } from './brokers/exit-quotes.ts'
 
-export interface Line extends LoggedError {
+export interface ErrorCandidate extends LoggedError {
   /** A rule knows it as a warning about the server's own disk or JVM, so neither a peer nor a client has caused it. */
   readonly isAboutHost?: boolean
 }
 
 /** What the exporter keeps of a faulty server. The times are `mono` ms. */
-export interface Complaint {
+export interface RepeatedError {
   /** The earliest time at which the fault can have begun. */
   readonly since: number
   readonly lastFaultyAt: number
-  readonly line: Line | undefined
+  readonly line: ErrorCandidate | undefined
   /** Set if `line` is from the log of this broker, from which the faulty one fails to replicate. */
   readonly leader?: number | undefined
   /** The kind of the last `line`. It outlasts the fault, because a mistake in a setting may be made again. */
   readonly quotedKind: string | undefined
 }
 
-export interface FaultPeriod {
+export interface ServerFaultPeriod {
   /** Unix ms. */
   readonly from: number
   readonly until: number
@@ -40,7 +40,7 @@ export interface FaultPeriod {
 const minCount = 3
 const minSpanMs = 5_000
 /** Longer than Kafka's request timeout, after which a server tries again. */
-export const maxSilenceMs = 60_000
+export const maxRepeatGapMs = 60_000
 /** A disk or a JVM slows down for a while before anything fails. */
 const hostLeadMs = 300_000
 /** Covers a daily job. */
@@ -48,11 +48,14 @@ export const habitMs = 25 * 3_600_000
 /** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
 export const isrDetectionMs = 45_000
 
-export const isRepeated = ({ count, firstAt, lastAt }: Line, until = Infinity): boolean =>
+export const isRepeated = ({ count, firstAt, lastAt }: ErrorCandidate, until = Infinity): boolean =>
   count >= minCount && Math.min(lastAt, until) - firstAt >= minSpanMs
 
 /** `lines` are those of one server. Among equals the earliest wins, because later ones are often its consequences. */
-export function complaintIn(lines: readonly Line[], period: FaultPeriod): Line | undefined {
+export function repeatedErrorIn(
+  lines: readonly ErrorCandidate[],
+  period: ServerFaultPeriod,
+): ErrorCandidate | undefined {
   const { from, until, downPeers, quotedKind, isOnceEnough = false } = period
   const fitting = lines.filter(mayExplainFault).filter((line) => {
     const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
@@ -65,14 +68,14 @@ export function complaintIn(lines: readonly Line[], period: FaultPeriod): Line |
   return fitting.sort((a, b) => rankOf(a) - rankOf(b) || a.firstAt - b.firstAt || a.line - b.line)[0]
 }
 
-function rankOf({ isAboutHost, isRoutine, level }: Line): number {
+function rankOf({ isAboutHost, isRoutine, level }: ErrorCandidate): number {
   if (isAboutHost === true) return 0
   if (isRoutine) return 3
   return level === 'error' ? 1 : 2
 }
 
 /** A fatal line is an exit cause. A routine one only restates a failover, unless it says what fails with a peer. */
-export function mayExplainFault(line: Line): boolean {
+export function mayExplainFault(line: ErrorCandidate): boolean {
   if (line.level === 'fatal') return false
   const thrown = line.rootCause ?? line.exception
   return !line.isRoutine || (thrown !== undefined && !isLostConnection(thrown) && peersIn(line).length > 0)
@@ -82,11 +85,11 @@ export function mayExplainFault(line: Line): boolean {
 const serverId =
   /\b(?:node|broker|voter|(?:leader|source|destination|s)?id|(?:channel|connection) to)[ =:]{1,2}(\d+)\b(?!\.\d)/gi
 
-function peersIn(line: Line): readonly number[] {
+function peersIn(line: ErrorCandidate): readonly number[] {
   return [...quoteText(line).matchAll(serverId)].map(([, id]) => Number(id)).filter((id) => id !== line.self)
 }
 
-function isAbout(line: Line, peer: number | string): boolean {
+function isAbout(line: ErrorCandidate, peer: number | string): boolean {
   if (typeof peer === 'number') return peersIn(line).includes(peer)
   const words = quoteText(line).split(/[^\w.:-]+/)
   // A log may have the qualified name of a host.
@@ -99,7 +102,7 @@ function isHostWarning({ level, class: kind, fields }: LogEvent): boolean {
 }
 
 /** These warnings have no exception, so they arrive only as events, which a sidecar of any release serves. */
-export function hostWarningsIn(events: readonly LogEvent[]): readonly Line[] {
+export function hostWarningsIn(events: readonly LogEvent[]): readonly ErrorCandidate[] {
   const kinds = groupBy(events.filter(isHostWarning), ({ file, fields, event }) => `${file} ${fields.self} ${event}`)
   return [...kinds.values()].flatMap((all) => {
     // A single slow sync of yesterday must not make today's look old.
@@ -118,7 +121,7 @@ export function hostWarningsIn(events: readonly LogEvent[]): readonly Line[] {
 const maxQuoteLength = 170
 
 /** Without a prefix such as `[ReplicaFetcher replicaId=3, leaderId=1, fetcherId=0]`, which would take a third of it. */
-export function complaintQuote({ message, exception, rootCause }: Line): string {
+export function repeatedErrorQuote({ message, exception, rootCause }: ErrorCandidate): string {
   const chain = [message.replace(/^\[[^\]]*\]:? (?=\S)/, ''), rootCause ?? exception ?? []].flat()
   return `"${quoteOf(chain, maxQuoteLength)}"`
 }

@@ -5,19 +5,19 @@ import { linesOf, logWritersOf, processOf, type LogWriter } from '../questions/s
 import { absentVotersOf, votersOf } from '../questions/servers/complaints.ts'
 import type { Watched } from '../situation.ts'
 import {
-  complaintIn,
+  repeatedErrorIn,
   habitMs,
   isrDetectionMs,
-  maxSilenceMs,
+  maxRepeatGapMs,
   mayExplainFault,
-  type Complaint,
-  type Line,
+  type RepeatedError,
+  type ErrorCandidate,
 } from '../subjects/complaints.ts'
-import { lifeKey, type Life } from '../subjects/lives/life.ts'
+import { lifecycleKey, type ServerLifecycle } from '../subjects/lives/life.ts'
 import { faultsOf, shownFaults, type Fault } from './faults/faults.ts'
 import type { FaultKind } from './faults/kinds.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
-import { lifeOf } from '../questions/servers/exits.ts'
+import { lifecycleOf } from '../questions/servers/exits.ts'
 import { isNamedBy } from '../questions/servers/processes.ts'
 
 /** How long a fault may have lasted when the exporter finds it. */
@@ -25,47 +25,48 @@ const detectionMs = 20_000
 /** The same for a fault that is a series of failures, or that began before the exporter started. */
 const longDetectionMs = 300_000
 
-/** By `lifeKey`. `state` has the complaints of the last judgement. */
-export function nextComplaints(state: Watched): ReadonlyMap<string, Complaint> | undefined {
-  const { at, history, complaints } = state
+/** By `lifecycleKey`. `state` has the complaints of the last judgement. */
+export function nextRepeatedErrors(state: Watched): ReadonlyMap<string, RepeatedError> | undefined {
+  const { at, history, repeatedErrors } = state
   if (history.logs === undefined) return undefined
-  const isCandidate = (line: Line): boolean =>
-    at.wall - line.lastAt <= (line.level === 'error' && !line.isRoutine ? longDetectionMs : maxSilenceMs) &&
+  const isCandidate = (line: ErrorCandidate): boolean =>
+    at.wall - line.lastAt <= (line.level === 'error' && !line.isRoutine ? longDetectionMs : maxRepeatGapMs) &&
     mayExplainFault(line)
   // This runs for every fact, and most logs have nothing to quote.
-  const isOpen = ({ line, lastFaultyAt }: Complaint): boolean => line !== undefined || !isOver(lastFaultyAt, state)
-  if (![...(complaints?.values() ?? [])].some(isOpen) && !linesOf(history.logs).some(isCandidate)) return complaints
+  const isOpen = ({ line, lastFaultyAt }: RepeatedError): boolean => line !== undefined || !isOver(lastFaultyAt, state)
+  if (![...(repeatedErrors?.values() ?? [])].some(isOpen) && !linesOf(history.logs).some(isCandidate))
+    return repeatedErrors
   const starts = faultStarts(state)
-  const next = withoutPastQuotes(state)
+  const next = withoutOldQuotes(state)
   const writers = starts.size === 0 ? [] : logWritersOf(history.logs)
   const byServer = groupBy(writers, (writer) => serverKeyOf(state, writer))
   const stuck = stuckFollowers(state)
-  for (const [life, start] of starts) {
-    const key = lifeKey(life)
+  for (const [lifecycle, start] of starts) {
+    const key = lifecycleKey(lifecycle)
     const { line: quoted, quotedKind, ...before } = next.get(key) ?? { since: start, lastFaultyAt: at.mono }
     const since = isOver(before.lastFaultyAt, state) ? start : before.since
     // A server that has given up its start logs no more.
-    const lastRunAt = life.outage?.cause?.at ?? at.wall
+    const lastRunAt = lifecycle.outage?.cause?.at ?? at.wall
     // The error of an earlier process may have been fixed.
-    const processSince = life.state === 'starting' ? life.outage?.attempt?.since : life.returnedAt
-    const currentFrom = Math.max(lastRunAt - maxSilenceMs, wallOf(processSince ?? -Infinity, at))
-    const lineOf = (writer: string, from: number, isOnceEnough = false): Line | undefined => {
+    const processSince = lifecycle.state === 'starting' ? lifecycle.outage?.attempt?.since : lifecycle.returnedAt
+    const currentFrom = Math.max(lastRunAt - maxRepeatGapMs, wallOf(processSince ?? -Infinity, at))
+    const lineOf = (writer: string, from: number, isOnceEnough = false): ErrorCandidate | undefined => {
       const lines = (byServer.get(writer) ?? [])
         .flatMap(({ errors }) => errors)
         .filter(({ lastAt, level }) => lastAt >= from && (writer === key || level === 'error'))
         .map((line) => withSteadyWords(line, quoted))
-      const downPeers = lines.length === 0 ? [] : downPeersOf(state, life, lastRunAt - maxSilenceMs)
-      return complaintIn(lines, { from: wallOf(since, at), until: at.wall, downPeers, quotedKind, isOnceEnough })
+      const downPeers = lines.length === 0 ? [] : downPeersOf(state, lifecycle, lastRunAt - maxRepeatGapMs)
+      return repeatedErrorIn(lines, { from: wallOf(since, at), until: at.wall, downPeers, quotedKind, isOnceEnough })
     }
     const sinceStart = (leader?: number) => {
-      const writer = leader === undefined ? key : lifeKey({ kind: 'broker', id: String(leader) })
+      const writer = leader === undefined ? key : lifecycleKey({ kind: 'broker', id: String(leader) })
       // A broker loads its logs before its first response.
-      return { line: lineOf(writer, wallOf((life.returnedAt ?? -Infinity) - detectionMs, at), true), leader }
+      return { line: lineOf(writer, wallOf((lifecycle.returnedAt ?? -Infinity) - detectionMs, at), true), leader }
     }
-    const isStuck = life.kind === 'broker' && life.state === 'running' && stuck.has(Number(life.id))
+    const isStuck = lifecycle.kind === 'broker' && lifecycle.state === 'running' && stuck.has(Number(lifecycle.id))
     const found = [
       { line: lineOf(key, currentFrom), leader: undefined },
-      ...(isStuck ? [sinceStart(), ...leadersOf(state, Number(life.id)).map(sinceStart)] : []),
+      ...(isStuck ? [sinceStart(), ...leadersOf(state, Number(lifecycle.id)).map(sinceStart)] : []),
     ].find(({ line }) => line !== undefined)
     next.set(key, {
       since,
@@ -96,24 +97,24 @@ const leadersOf = ({ judgement }: Watched, id: number): readonly number[] => [
 /** One fault often leads to the next, as when a broker starts and then does not catch up. */
 const isOver = (lastFaultyAt: number, { at }: Watched): boolean => at.mono - lastFaultyAt > detectionMs
 
-function withoutPastQuotes(state: Watched): Map<string, Complaint> {
-  const next = new Map<string, Complaint>()
-  for (const [key, complaint] of state.complaints ?? []) {
-    const { lastFaultyAt, quotedKind } = complaint
-    if (!isOver(lastFaultyAt, state)) next.set(key, complaint)
+function withoutOldQuotes(state: Watched): Map<string, RepeatedError> {
+  const next = new Map<string, RepeatedError>()
+  for (const [key, repeatedError] of state.repeatedErrors ?? []) {
+    const { lastFaultyAt, quotedKind } = repeatedError
+    if (!isOver(lastFaultyAt, state)) next.set(key, repeatedError)
     else if (quotedKind !== undefined && state.at.mono - lastFaultyAt < habitMs)
-      next.set(key, { ...complaint, line: undefined })
+      next.set(key, { ...repeatedError, line: undefined })
   }
   return next
 }
 
 /** The lines of a series differ in their numbers, and each new text of an alert is a new series in Prometheus. */
-function withSteadyWords(line: Line, quoted: Line | undefined): Line {
+function withSteadyWords(line: ErrorCandidate, quoted: ErrorCandidate | undefined): ErrorCandidate {
   const isSameSeries = line.kind === quoted?.kind && line.file === quoted.file
   return isSameSeries && thrownWords(line) === thrownWords(quoted) ? quoted : line
 }
 
-const thrownWords = ({ exception = '', rootCause = exception }: Line): string =>
+const thrownWords = ({ exception = '', rootCause = exception }: ErrorCandidate): string =>
   rootCause
     .split(' ')
     .filter((word) => !/\d/.test(word))
@@ -124,48 +125,54 @@ function serverKeyOf(state: Watched, writer: LogWriter): string | undefined {
   const log = { ...writer, host: writer.errors[0]?.host }
   const { own, peers } = processOf(state, writer)
   const onlyUnnamed = peers.length === 1 && peers[0]?.nodeId === undefined ? peers[0] : undefined
-  const server = own ?? [...state.history.lives.values()].find((life) => isNamedBy(log, life, state)) ?? onlyUnnamed
-  return server && lifeKey(server)
+  const server =
+    own ?? [...state.history.lives.values()].find((lifecycle) => isNamedBy(log, lifecycle, state)) ?? onlyUnnamed
+  return server && lifecycleKey(server)
 }
 
 /** The faulty servers, and from when (`mono` ms) each may have been so. The best dated fault comes last, and wins. */
-function faultStarts(state: Watched): ReadonlyMap<Life, number> {
-  const starts = new Map<Life, number>()
+function faultStarts(state: Watched): ReadonlyMap<ServerLifecycle, number> {
+  const starts = new Map<ServerLifecycle, number>()
   const holding = (...kinds: readonly FaultKind[]) => faultsOf(state, kinds).filter(({ holds }) => holds === true)
   const add = (leadMs: number, faults: readonly Fault[]): void => {
     for (const fault of faults)
-      for (const life of serversOf(state, fault)) starts.set(life, (fault.since ?? state.at.mono) - leadMs)
+      for (const lifecycle of serversOf(state, fault)) starts.set(lifecycle, (fault.since ?? state.at.mono) - leadMs)
   }
   add(longDetectionMs, holding('quorum_unstable', 'broker_crash_loop'))
   add(isrDetectionMs, holding('under_replicated', 'link_broken', 'replicas_stuck', 'isr_not_expanding'))
   add(detectionMs, holding('broker_degraded', 'broker_unregistered', 'no_new_connections', 'request_unanswered'))
   add(detectionMs, shownFaults(state, ['writes_stalled', 'canary_failing', 'unreachable_leader']))
   add(detectionMs, holding('quorum_lost', 'voters_missing'))
-  for (const life of state.history.lives.values())
-    if (life.outage !== undefined) starts.set(life, life.outage.since - (life.outage.isDated ? 0 : longDetectionMs))
+  for (const lifecycle of state.history.lives.values())
+    if (lifecycle.outage !== undefined)
+      starts.set(lifecycle, lifecycle.outage.since - (lifecycle.outage.isDated ? 0 : longDetectionMs))
   return starts
 }
 
-function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Fault): readonly Life[] {
+function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Fault): readonly ServerLifecycle[] {
   // The fault lists the followers, but it is their leader that fails.
   const ids =
     kind === 'isr_not_expanding'
       ? (state.judgement.degradation?.notAdmitted ?? []).map(({ leader }) => leader)
       : brokers
   const quorum = subject['kind'] ?? detail
-  if (quorum !== 'kraft' && quorum !== 'zookeeper') return ids.flatMap((id) => lifeOf(state, 'broker', id) ?? [])
+  if (quorum !== 'kraft' && quorum !== 'zookeeper') return ids.flatMap((id) => lifecycleOf(state, 'broker', id) ?? [])
   return kind === 'voters_missing' ? absentVotersOf(state, quorum) : votersOf(state, quorum)
 }
 
 /** Includes those that have returned after `from` (Unix ms), because a line from their outage is still recent. */
-function downPeersOf({ at, history, judgement }: Watched, server: Life, from: number): readonly (number | string)[] {
+function downPeersOf(
+  { at, history, judgement }: Watched,
+  server: ServerLifecycle,
+  from: number,
+): readonly (number | string)[] {
   const all = [...history.lives.values()]
-  const hostOf = ({ kind, id }: Life) =>
+  const hostOf = ({ kind, id }: ServerLifecycle) =>
     (kind === 'broker' ? judgement.brokers.get(Number(id))?.address : parseAddressText(id))?.host
-  const wasDown = ({ outage, silentUntil = -Infinity }: Life): boolean =>
-    outage !== undefined || wallOf(silentUntil, at) >= from
-  const down = all.filter((life) => life !== server && wasDown(life))
-  const liveHosts = new Set(all.filter((life) => !down.includes(life)).map(hostOf))
+  const wasDown = ({ outage, unresponsiveUntil = -Infinity }: ServerLifecycle): boolean =>
+    outage !== undefined || wallOf(unresponsiveUntil, at) >= from
+  const down = all.filter((lifecycle) => lifecycle !== server && wasDown(lifecycle))
+  const liveHosts = new Set(all.filter((lifecycle) => !down.includes(lifecycle)).map(hostOf))
   // The ids of Kafka and of ZooKeeper are unrelated.
   const ids = down
     .filter(({ kind }) => (kind === 'zookeeper') === (server.kind === 'zookeeper'))

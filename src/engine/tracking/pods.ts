@@ -1,7 +1,7 @@
 /** Finds the Kubernetes pod of each server, by name or by address. */
 import { parseAddressText, type Address } from '../../model/helpers/address.ts'
 import { podsAt, podsNamed } from '../../model/facts/pod-hosts.ts'
-import type { Placement, PodIndex } from '../../model/facts/pods.ts'
+import type { PodPlacement, PodIndex } from '../../model/facts/pods.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../situation.ts'
 import { isDown } from './turn-phases.ts'
@@ -13,7 +13,7 @@ import { quorumServers } from '../questions/servers/quorum-servers.ts'
 export const forcedDeletionMs = 15_000
 
 /** The placements that follow from `situation.pods` and the current pods. Omits servers without a known address. */
-export function placeServers(situation: Situation, index: PodIndex): readonly Placement[] {
+export function placeServers(situation: Situation, index: PodIndex): readonly PodPlacement[] {
   const earlier = new Map(situation.pods?.placements.map((placement) => [serverText(placement.server), placement]))
   return listenersOf(situation).map(({ server, addresses }) => {
     const before = earlier.get(serverText(server))
@@ -29,7 +29,7 @@ export function placeServers(situation: Situation, index: PodIndex): readonly Pl
   })
 }
 
-function deletedPod({ pods, deleted }: Placement, index: PodIndex, now: number): Placement['deleted'] {
+function deletedPod({ pods, deleted }: PodPlacement, index: PodIndex, now: number): PodPlacement['deleted'] {
   const pod = pods.find((known) => index.get(known)?.uid !== known.uid)
   if (pod !== undefined) return { pod, at: now }
   return deleted !== undefined && now - deleted.at < forcedDeletionMs ? deleted : undefined

@@ -15,8 +15,8 @@ import {
   type QuorumServer,
 } from '../questions/servers/quorum-servers.ts'
 import { isContradicted } from '../questions/servers/silence.ts'
-import { lifeOf } from '../questions/servers/exits.ts'
-import type { Life } from '../subjects/lives/life.ts'
+import { lifecycleOf } from '../questions/servers/exits.ts'
+import type { ServerLifecycle } from '../subjects/lives/life.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 
@@ -52,7 +52,7 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
   if (broker === undefined || broker.state === 'unknown') return unknown
   const isPlanned = serversInMaintenance(situation).brokers.has(id)
   if (broker.state === 'down')
-    return isPlanned ? maintenance : silentCondition(broker, lifeOf(situation, 'broker', id)?.state)
+    return isPlanned ? maintenance : unresponsiveCondition(broker, lifecycleOf(situation, 'broker', id)?.state)
   if (broker.degraded) return { kind: 'degraded', level: isImpaired(broker.degraded) ? 'critical' : 'warning' }
   if (judgement.registrations.lost.includes(id)) return { kind: 'not_registered', level: 'critical' }
   if (broker.newConnectionFailure !== undefined) return { kind: 'no_new_connections', level: 'warning' }
@@ -69,7 +69,7 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
 }
 
 /** "Down" needs Kafka's agreement, because a load balancer in front of a live broker can refuse connections too. */
-function silentCondition({ presence }: Broker, state: Life['state'] | undefined): BrokerCondition {
+function unresponsiveCondition({ presence }: Broker, state: ServerLifecycle['state'] | undefined): BrokerCondition {
   if (state === 'starting') return { kind: 'starting', level: 'warning' }
   return { kind: presence === 'down' || state === 'cannot_start' ? 'down' : 'no_answer', level: 'critical' }
 }
@@ -128,7 +128,8 @@ function probedCondition(situation: Situation, server: QuorumServer, id: string)
   if (server.state === 'unknown' && !isOutsideQuorum(server)) return unknown
   if (serversInMaintenance(situation)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
   if (server.state === 'unknown') return { kind: 'not_serving', level: 'warning' }
-  if (lifeOf(situation, server.kind, server.id)?.state === 'starting') return { kind: 'starting', level: 'warning' }
+  if (lifecycleOf(situation, server.kind, server.id)?.state === 'starting')
+    return { kind: 'starting', level: 'warning' }
   if (isContradicted(situation, server)) return { kind: 'no_answer', level: 'unknown' }
   return { kind: server.reason === 'refused' ? 'down' : 'no_answer', level: 'critical' }
 }

@@ -70,7 +70,7 @@ export function enterTurn(name: ServerName, turns: readonly Turn[], moment: Mome
   const earlier = turns.flatMap((turn) => (turn.isForced ? [] : turn.servers))
   const stopped = earlier.findLast((server) => isSameServer(server, name) && server.phase === 'down')
   if (stopped !== undefined && !isReturningVoter(stopped, earlier)) {
-    if (isRenewal || !isRelisted(name, moment)) return stopped
+    if (isRenewal || !isReregistered(name, moment)) return stopped
     return { ...stopped, seen: { ...stopped.seen, wasInSync: false, hasLeft: false, wasListed: true } }
   }
   const since = moment.at.mono
@@ -224,8 +224,8 @@ function observeBroker({ id: name, since, seen = {} }: TurnServer, moment: Momen
   }
 }
 
-function isRelisted({ kind, id }: ServerName, moment: Moment): boolean {
-  return kind === 'broker' && moment.history.departures.relistedAt.get(Number(id)) !== undefined
+function isReregistered({ kind, id }: ServerName, moment: Moment): boolean {
+  return kind === 'broker' && moment.history.deregistrations.relistedAt.get(Number(id)) !== undefined
 }
 
 function isListedAfter(since: number, id: number, moment: Moment): boolean {

@@ -23,7 +23,7 @@ import { beginUpdate } from './begin.ts'
 import {
   updateBrokers,
   updateQuorums,
-  updateDepartures,
+  updateDeregistrations,
   updateSlowPeriods,
   updateWrites,
   updatePartitions,
@@ -88,18 +88,18 @@ function applyOnce(
   // The servers come first, because every other verdict depends on which of them respond.
   const brokerUpdate = updateBrokers(update, settings.brokerRetentionMs)
   const quorumUpdate = updateQuorums(update, brokerUpdate)
-  const departures = updateDepartures(update, brokerUpdate)
+  const deregistrations = updateDeregistrations(update, brokerUpdate)
 
   // The partitions, and what their changes have cost.
   const writeUpdate = updateWrites(update, brokerUpdate)
-  const partitions = updatePartitions(update, brokerUpdate, departures, writeUpdate)
+  const partitions = updatePartitions(update, brokerUpdate, deregistrations, writeUpdate)
   const { movements, uncleanRows } = updateMovements(update, brokerUpdate)
   const { epochHistory, dataLoss } = updateDataLoss(update, brokerUpdate, uncleanRows)
 
   // What follows from the servers and the partitions together.
   const { disagreements, znodeDisagreements } = updateDisagreements(update, brokerUpdate, quorumUpdate, partitions)
   const degradation = updateDegradation(update, brokerUpdate, quorumUpdate, writeUpdate, partitions)
-  const { groups, groupUses, stalledGroups } = updateGroups(update, brokerUpdate, partitions)
+  const { groups, groupUsages, stalledGroups } = updateGroups(update, brokerUpdate, partitions)
   const { heldOffsets, heldGroups } = updateHeldValues(update)
 
   // The remaining subjects are updated where the history is built, because no step reads their results.
@@ -118,8 +118,8 @@ function applyOnce(
       topologyAt: update.topologyAt,
       brokers,
       brokerStates: brokerUpdate.brokerStates,
-      unseen: brokerUpdate.unseen,
-      unsettled: brokerUpdate.unsettled,
+      runningUnreachable: brokerUpdate.runningUnreachable,
+      undecidedBrokers: brokerUpdate.undecidedBrokers,
       slowPeriods: updateSlowPeriods(update, brokerUpdate, partitions),
       addresses: brokerUpdate.addresses,
       racks: brokerUpdate.racks,
@@ -130,7 +130,7 @@ function applyOnce(
       quorumLostAt: quorumUpdate.quorumLostAt,
       controllerChanges: nextControllerChanges(before.controllerChanges, controller, update.isOtherCluster, now.mono),
       elections: quorumUpdate.elections,
-      departures,
+      deregistrations,
       handovers: nextHandovers(before.handovers, topology?.partitions, now.mono),
       partitions,
       leaderEnds: nextLeaderEnds(
@@ -154,7 +154,7 @@ function applyOnce(
       lags: nextLags(before.lags, view, arrived),
       degradation,
       stalls: writeUpdate.stalls,
-      silentFollowers: writeUpdate.silentFollowers,
+      unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
       canary: writeUpdate.canary,
       logs,
       serverLogs:
@@ -163,7 +163,7 @@ function applyOnce(
           : nextServerLogs(before.serverLogs, logs?.newest ?? [], now, before.startedAt),
       lives: before.lives,
       groups: groups?.value ?? before.groups,
-      groupUses,
+      groupUsages,
       stalledGroups,
       heldOffsets,
       heldGroups,

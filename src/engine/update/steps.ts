@@ -17,12 +17,12 @@ import {
   withFailed,
   judgeBrokers,
   statesChanged,
-  runsUnseen,
+  isRunningUnreachable,
   livenessChanged,
   knownBrokersChanged,
 } from '../subjects/brokers/brokers.ts'
-import { judgeUnseen, provenAlive } from '../subjects/brokers/unseen.ts'
-import { nextUnsettled } from '../subjects/brokers/unsettled.ts'
+import { judgeRunningUnreachable, provenAlive } from '../subjects/brokers/unseen.ts'
+import { nextUndecidedBrokers } from '../subjects/brokers/unsettled.ts'
 import { nextSlowPeriods, type SlowPeriods } from '../subjects/brokers/slowness.ts'
 import { nextRacks } from '../subjects/brokers/racks.ts'
 import { nextAddressProblems, settledMisrouted } from '../subjects/brokers/addresses.ts'
@@ -40,9 +40,14 @@ import {
 } from '../subjects/quorum/metadata-mode.ts'
 import { nextOverdueElections } from '../subjects/quorum/overdue-elections.ts'
 import { judgeController, controllerOf } from '../subjects/quorum/controller.ts'
-import { nextDepartures, eligibleReplicas, noneEligible, type Departures } from '../subjects/partitions/elr.ts'
+import {
+  nextDeregistrations,
+  eligibleReplicas,
+  noneEligible,
+  type Deregistrations,
+} from '../subjects/partitions/elr.ts'
 import { nextStallHistory } from '../subjects/partitions/stalls.ts'
-import { nextSilentFollowers, fetchingFollowers } from '../subjects/partitions/silent-followers.ts'
+import { nextUnresponsiveFollowers, fetchingFollowers } from '../subjects/partitions/silent-followers.ts'
 import type { WriteEvidence, PartitionHealth } from '../subjects/partitions/health.ts'
 import { nextPartitionVerdicts, type PartitionVerdicts } from '../subjects/partitions/partitions.ts'
 import { countMovements, type Movements } from '../subjects/partitions/leader-changes.ts'
@@ -52,7 +57,7 @@ import { withUncleanElections } from '../subjects/data-loss/data-loss.ts'
 import { nextEpochHistory } from '../subjects/data-loss/epoch-history.ts'
 import { countDisagreements, nextDisagreements, nextZnodeDisagreements } from '../subjects/disagreements.ts'
 import { derive } from '../subjects/memo.ts'
-import { nextGroupUses, corrected } from '../subjects/groups/history.ts'
+import { nextGroupUsages, corrected } from '../subjects/groups/history.ts'
 import { judgeCoordinators, type CoordinatorFacts } from '../subjects/groups/coordinators.ts'
 import { judgeStalledGroups, type StalledGroup } from '../subjects/groups/stalled-groups.ts'
 import { nextHeldGroups } from '../subjects/held/groups.ts'
@@ -60,7 +65,7 @@ import { nextHeldOffsets } from '../subjects/held/offsets.ts'
 
 interface BrokerUpdate extends Pick<
   History,
-  'liveness' | 'brokers' | 'brokerStates' | 'unseen' | 'unsettled' | 'racks' | 'addresses'
+  'liveness' | 'brokers' | 'brokerStates' | 'runningUnreachable' | 'undecidedBrokers' | 'racks' | 'addresses'
 > {
   readonly knownBrokersBefore: KnownBrokers
   readonly knownBrokers: KnownBrokers
@@ -79,7 +84,7 @@ export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate
   else if (compared && view.service.replication === 'shared')
     knownBrokers = withFailed(knownBrokers, knownBrokersBefore, before, now.mono)
   const probed = judgeBrokers(knownBrokers, liveness, before.brokers, now.mono)
-  const { brokers, unseen } = judgeUnseen({ view, knownBrokers, liveness, probed, before, now })
+  const { brokers, runningUnreachable } = judgeRunningUnreachable({ view, knownBrokers, liveness, probed, before, now })
   const haveStatesChanged = statesChanged(before.brokers, brokers)
   const affectsAddresses = arrived === 'liveness' || arrived === 'topology'
   return {
@@ -87,14 +92,14 @@ export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate
     knownBrokersBefore,
     knownBrokers,
     brokers,
-    unseen,
-    unsettled: nextUnsettled(
-      before.unsettled,
+    runningUnreachable,
+    undecidedBrokers: nextUndecidedBrokers(
+      before.undecidedBrokers,
       // A topology from the state file does not show what has just changed.
       {
         brokers: before.brokers,
         partitions: before.topologyAt && before.topology?.partitions,
-        fetching: [...fetchingFollowers(before.silentFollowers)],
+        fetching: [...fetchingFollowers(before.unresponsiveFollowers)],
       },
       { brokers, partitions: topology?.partitions, slow: slowBrokerTimes(view) },
       topologyRequestedAt(update),
@@ -150,9 +155,12 @@ export function updateQuorums(
   return { coordination, quorums, quorumLostAt, elections, controller, failsOver: controller?.up ?? !isStuck }
 }
 
-export function updateDepartures({ arrived, before, view }: Update, { brokerStates }: BrokerUpdate): Departures {
+export function updateDeregistrations(
+  { arrived, before, view }: Update,
+  { brokerStates }: BrokerUpdate,
+): Deregistrations {
   const observed = arrived === 'topology' ? view.topology : undefined
-  return nextDepartures(before.departures, {
+  return nextDeregistrations(before.deregistrations, {
     listed: observed && { ids: observed.value.brokers.map(({ id }) => id), at: observed.at.mono },
     brokers: brokerStates,
     responseTimes: before.sessions.responseTimes,
@@ -161,7 +169,7 @@ export function updateDepartures({ arrived, before, view }: Update, { brokerStat
   })
 }
 
-interface WriteUpdate extends Pick<History, 'stalls' | 'silentFollowers' | 'canary'> {
+interface WriteUpdate extends Pick<History, 'stalls' | 'unresponsiveFollowers' | 'canary'> {
   readonly canaryVerdict: CanaryVerdict | undefined
 }
 
@@ -180,7 +188,7 @@ export function updateWrites(
   const inputs = { view, arrived, now, partitions, isrBefore, minIsr, rowsBefore, brokers, haveStatesChanged }
   const stalls = nextStallHistory(before.stalls, inputs)
   const canary = nextCanaryHistory(before.canary, { view, arrived, now, cluster: before })
-  const silentFollowers = nextSilentFollowers(before.silentFollowers, {
+  const unresponsiveFollowers = nextUnresponsiveFollowers(before.unresponsiveFollowers, {
     last: { topology: before.topology, stalls: before.stalls.stalls },
     current: { topology, stalls: stalls.stalls },
     rowsBefore,
@@ -189,22 +197,22 @@ export function updateWrites(
     failsOver: before.failsOver,
     now: now.mono,
   })
-  return { stalls, silentFollowers, canary, canaryVerdict: judgeCanary(canary, view, before, now) }
+  return { stalls, unresponsiveFollowers, canary, canaryVerdict: judgeCanary(canary, view, before, now) }
 }
 
 function writeEvidenceOf(
   { view, now }: Update,
-  { brokers, unseen, unsettled, knownBrokers, liveness, addresses }: BrokerUpdate,
-  { stalls, silentFollowers, canaryVerdict }: WriteUpdate,
+  { brokers, runningUnreachable, undecidedBrokers, knownBrokers, liveness, addresses }: BrokerUpdate,
+  { stalls, unresponsiveFollowers, canaryVerdict }: WriteUpdate,
 ): Omit<WriteEvidence, 'raisedTopics'> {
-  const aliveButDown = provenAlive(unseen).filter((id) => brokers.get(id)?.state === 'down')
+  const aliveButDown = provenAlive(runningUnreachable).filter((id) => brokers.get(id)?.state === 'down')
   return {
     stalls: stalls.stalls,
     refused: stalls.refused,
     notWriting: leadersNotWriting(canaryVerdict, view),
-    unseen: new Set([...brokers.keys()].filter((id) => runsUnseen(brokers.get(id)))),
-    unsettled: new Set(unsettled.keys()),
-    fetching: new Set([...fetchingFollowers(silentFollowers), ...aliveButDown]),
+    runningUnreachable: new Set([...brokers.keys()].filter((id) => isRunningUnreachable(brokers.get(id)))),
+    undecidedBrokers: new Set(undecidedBrokers.keys()),
+    fetching: new Set([...fetchingFollowers(unresponsiveFollowers), ...aliveButDown]),
     misrouted: settledMisrouted(misroutedBrokers(knownBrokers, liveness, view.service), addresses, now.mono),
   }
 }
@@ -212,7 +220,7 @@ function writeEvidenceOf(
 export function updatePartitions(
   update: Update,
   brokerUpdate: BrokerUpdate,
-  departures: Departures,
+  deregistrations: Deregistrations,
   writeUpdate: WriteUpdate,
 ): PartitionVerdicts | undefined {
   const { now, before, view, topology, rowsBefore } = update
@@ -224,7 +232,7 @@ export function updatePartitions(
     brokers: brokerUpdate.brokerStates,
     configs: view.configs,
     reassignments: view.reassignments,
-    elr: departures.returning.value,
+    elr: deregistrations.returning.value,
     service: view.service,
     canary: exemptCanary(topology, view.canaryTopic),
     writeEvidence: writeEvidenceOf(update, brokerUpdate, writeUpdate),
@@ -325,7 +333,7 @@ export function updateDegradation(
   })
 }
 
-interface GroupUpdate extends Pick<History, 'groupUses' | 'stalledGroups'> {
+interface GroupUpdate extends Pick<History, 'groupUsages' | 'stalledGroups'> {
   /** The current fact, corrected by what is remembered of each group. */
   readonly groups: View['groups']
 }
@@ -344,9 +352,9 @@ export function updateGroups(
     loads: view.coordinators?.value,
     brokers: brokerStates,
   })
-  const groupUses = nextGroupUses(before.groupUses, view, arrived === 'groups', stalledGroups.value)
-  const groups = arrived === 'groups' ? corrected(view.groups, groupUses) : view.groups
-  return { stalledGroups, groupUses, groups }
+  const groupUsages = nextGroupUsages(before.groupUsages, view, arrived === 'groups', stalledGroups.value)
+  const groups = arrived === 'groups' ? corrected(view.groups, groupUsages) : view.groups
+  return { stalledGroups, groupUsages, groups }
 }
 
 interface GroupInputs extends CoordinatorFacts {

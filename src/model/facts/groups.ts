@@ -74,7 +74,8 @@ const rebalanceStates = new Set(['PreparingRebalance', 'CompletingRebalance', 'A
 export const isRebalancing = ({ state = '' }: Pick<Group, 'state'>): boolean => rebalanceStates.has(state)
 
 /** A streams group is NotReady while a topic of its topology is missing, and then assigns no tasks. */
-export const isUnsettled = (group: Pick<Group, 'state'>): boolean => isRebalancing(group) || group.state === 'NotReady'
+export const isRebalancingOrNotReady = (group: Pick<Group, 'state'>): boolean =>
+  isRebalancing(group) || group.state === 'NotReady'
 
 /** Kafka Connect and Schema Registry use classic groups only to coordinate their own processes. */
 export function readsTopics({ type, protocolType = '' }: Group): boolean {

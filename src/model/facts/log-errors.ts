@@ -1,5 +1,5 @@
 /** The errors that a server logged, whether or not a rule of logs/rules/ knows them. */
-import { logLevels, type LogComponent, type Severity } from './log-event.ts'
+import { logLevels, type LogComponent, type LogSeverity } from './log-event.ts'
 
 /** The words of an error. Each part is one short line, without control characters or credentials. */
 export interface ErrorQuote {
@@ -33,7 +33,7 @@ export interface LoggedError extends ErrorQuote {
    */
   readonly level: 'warn' | 'error' | 'fatal'
   /** The event of the rule that knows the line or its exception, with that rule's severity and description. */
-  readonly rule?: { readonly event: string; readonly severity: Severity; readonly meaning: string } | undefined
+  readonly rule?: { readonly event: string; readonly severity: LogSeverity; readonly meaning: string } | undefined
   /** Servers log this error also during an ordinary restart or leader change. */
   readonly isRoutine: boolean
   /** It was logged more often, and for longer, than a restart explains. */
@@ -80,7 +80,7 @@ export function isIgnored(error: ErrorQuote & Pick<LoggedError, 'level'>, ignore
 }
 
 /** The highest levels, and of these the newest, in their original order. */
-export function mostTelling(errors: readonly LoggedError[], limit: number): readonly LoggedError[] {
+export function mostSignificant(errors: readonly LoggedError[], limit: number): readonly LoggedError[] {
   const rankOf = ({ level }: LoggedError): number => logLevels.indexOf(level)
   const kept = new Set(errors.toSorted((a, b) => rankOf(b) - rankOf(a) || b.lastAt - a.lastAt).slice(0, limit))
   return errors.filter((error) => kept.has(error))

@@ -27,7 +27,7 @@ export type EventClass = (typeof eventClasses)[number]
 export const exitClasses: ReadonlySet<EventClass> = new Set(['lifecycle', 'disk', 'fatal'])
 
 /** `noise` is a line that looks like a problem but is harmless. Noise is not counted. */
-export type Severity = 'critical' | 'major' | 'minor' | 'info' | 'noise'
+export type LogSeverity = 'critical' | 'major' | 'minor' | 'info' | 'noise'
 
 /** The values extracted from a line. Session ids are `0x...` in lower case, and durations are in milliseconds. */
 export interface EventFields {
@@ -68,7 +68,7 @@ export interface LogEvent {
   /** The event's name as listed in docs/reference/log-events.md, such as `zk_session_expired`. */
   readonly event: string
   readonly class: EventClass
-  readonly severity: Severity
+  readonly severity: LogSeverity
   readonly fields: EventFields
   /** The `Caused by` lines of the exception in `fields.reason`, redacted. Only for the classes `fatal` and `disk`. */
   readonly causes?: readonly string[] | undefined

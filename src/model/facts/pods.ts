@@ -55,7 +55,7 @@ export interface PodReader extends PodIndex {
 }
 
 /** Where one server runs. */
-export interface Placement {
+export interface PodPlacement {
   readonly server: ServerName
   /** Several if the server's address is ambiguous. */
   readonly pods: readonly Pod[]
@@ -77,7 +77,7 @@ export interface PodRestart {
 }
 
 export interface ServerPods {
-  readonly placements: readonly Placement[]
+  readonly placements: readonly PodPlacement[]
   /** False while the watch fails, so that the placements may be outdated. */
   readonly isWatched: boolean
   /** When the last successful direct read of these pods began, in `mono` ms. */

@@ -178,7 +178,7 @@ export interface Offsets {
    */
   readonly leaderEpoch?: Int32Array
   /** Absent for a service that does not report log end offsets: Redpanda, or one that refuses the request. */
-  readonly commits?: Commits | undefined
+  readonly commits?: CommitChecks | undefined
   /**
    * Row -> since when (`mono` ms) each broker that was asked has failed to serve the partition. Only for a service whose
    * metadata does not show who serves a partition.
@@ -187,7 +187,7 @@ export interface Offsets {
 }
 
 /** Whether each leader committed the records that it had when the poll began. Nothing is kept from earlier polls. */
-export interface Commits {
+export interface CommitChecks {
   /** The leader's log end offset, read before the high watermark. NaN unless the leader reported both. */
   readonly logEnd: Float64Array
   /**
@@ -205,7 +205,7 @@ export interface Commits {
 export const pendingHighWatermark = -1
 
 /** Whether records that the leader had at the start of the poll were still uncommitted at the last look. */
-export function isBehind({ logEnd, highWatermark }: Commits, row: number): boolean {
+export function isBehind({ logEnd, highWatermark }: CommitChecks, row: number): boolean {
   return (highWatermark[row] ?? Number.NaN) < (logEnd[row] ?? Number.NaN)
 }
 

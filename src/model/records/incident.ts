@@ -10,7 +10,7 @@ export interface Span {
 }
 
 /** A log line that proves a statement. */
-export interface Evidence {
+export interface CitedLine {
   readonly file: string
   readonly line: number
   readonly text: string
@@ -20,7 +20,7 @@ export interface Evidence {
 export interface Event {
   readonly at: number
   readonly text: string
-  readonly evidence?: readonly Evidence[] | undefined
+  readonly evidence?: readonly CitedLine[] | undefined
   /** Advice or a symptom of a few seconds. A report folds it away. */
   readonly isBrief?: boolean | undefined
 }
@@ -121,7 +121,7 @@ export interface Incident extends Span, Story {
   readonly gaps: readonly Span[]
   /** Part of the incident was not observed, so durations and counts are "at least". */
   readonly isLowerBound: boolean
-  readonly lanes: readonly Lane[]
+  readonly lanes: readonly TimelineRow[]
   /** What is not known, and why. */
   readonly notes: readonly string[]
 }
@@ -137,7 +137,7 @@ export interface TopicImpact {
   readonly unreadableMs: number
   /** The peak number of affected partitions. */
   readonly partitions: number
-  readonly evidence?: readonly Evidence[] | undefined
+  readonly evidence?: readonly CitedLine[] | undefined
 }
 
 export interface GroupImpact {
@@ -165,7 +165,7 @@ export interface ServerEpisode extends Span {
   /** An enumerated value for the JSON, such as `crash`, `clean_stop` or `not_writing`. */
   readonly cause: string
   readonly causeText: string
-  readonly evidence?: readonly Evidence[] | undefined
+  readonly evidence?: readonly CitedLine[] | undefined
   readonly phases: readonly Event[]
   /** A symptom of a few seconds that caused nothing. A report folds it away, with its phases. */
   readonly isBrief?: boolean | undefined
@@ -196,7 +196,7 @@ export interface AlertEvent {
 }
 
 /** One row of a timeline. */
-export interface Lane {
+export interface TimelineRow {
   readonly kind: 'server' | 'quorum' | 'writes' | 'groups'
   readonly name: string
   /** Ascending, and without overlap. Time that no segment covers is unknown. */

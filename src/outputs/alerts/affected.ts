@@ -14,15 +14,15 @@ const notKnown = 'not known whether all clients are served'
 const withoutReads: readonly FaultKind[] = ['leaderless', 'unreachable_leader']
 const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr', 'writes_stalled']
 /** Warnings beside which some writes may fail. */
-const doubts: readonly TypedFinding['kind'][] = ['min_isr_unread', 'internal_topic_unusable']
+const writeWarnings: readonly TypedFinding['kind'][] = ['min_isr_unread', 'internal_topic_unusable']
 
 /**
  * What follows "Affected:". Empty if no client is, or if only a finding's own text can say who is. It is never good
  * news: Alertmanager prints it beside the texts of other alerts, which can be minutes younger or older.
  */
 export function affectedText(state: State, findings: readonly TypedFinding[]): string {
-  const harm = [...lostText(state), unavailableText(state, findings) ?? ''].filter((text) => text !== '')
-  if (harm.length > 0) return `${harm.join('; ')}.`
+  const impact = [...lostText(state), unavailableText(state, findings) ?? ''].filter((text) => text !== '')
+  if (impact.length > 0) return `${impact.join('; ')}.`
   const hasNoMargin = faultsOf(state, ['no_broker_margin']).some(({ holds }) => holds === true)
   return hasNoMargin && isUnaffected(state, findings) ? `redundancy.${marginSuffix(state)}` : ''
 }
@@ -33,11 +33,11 @@ export function unaffectedText(state: State, findings: readonly TypedFinding[]):
 }
 
 function isUnaffected(state: State, findings: readonly TypedFinding[]): boolean {
-  const isInDoubt = findings.some(({ kind, severity }) => severity === 'critical' || doubts.includes(kind))
+  const isUncertain = findings.some(({ kind, severity }) => severity === 'critical' || writeWarnings.includes(kind))
   // A group's diagnosis rests on these counts, whether or not the status has a finding for them.
   const { waiting = 0, leaderless = 0, unreachableLeader = 0 } = state.judgement.health ?? {}
   if (waiting + leaderless + unreachableLeader > 0) return false
-  return !isInDoubt && lostText(state).length === 0 && unavailableText(state, findings) === undefined
+  return !isUncertain && lostText(state).length === 0 && unavailableText(state, findings) === undefined
 }
 
 function lostText(state: State): readonly string[] {

@@ -154,8 +154,8 @@ function wordsOf(alert: Alert, state: State): AlertText {
     const [unstable] = name === 'KafkaQuorumLost' ? findingsOfAlert(state, 'KafkaControllerUnstable', {}) : []
     if (unstable !== undefined) return { text: unstable.text, advice: unstable.advice }
     // No all-clear: if the fault returns while its alert still fires, Alertmanager sends nothing.
-    const outlook = alert.endsAt === undefined ? ' The alert resolves soon, unless the fault returns.' : ''
-    return { text: `No longer seen: ${titleOf(alert)}.${outlook}`, advice: '' }
+    const resolutionNote = alert.endsAt === undefined ? ' The alert resolves soon, unless the fault returns.' : ''
+    return { text: `No longer seen: ${titleOf(alert)}.${resolutionNote}`, advice: '' }
   }
   if (holds === undefined) return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, advice: '' }
   const ofGroup = groupTextOf(alert, state)

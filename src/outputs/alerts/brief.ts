@@ -20,7 +20,7 @@ import { withExtent } from './extent-text.ts'
 import { stepQuotesOf, withoutRepeatedQuotes } from './repeated-quotes.ts'
 
 /** By annotation. An empty one is absent. */
-export interface Brief {
+export interface AlertBrief {
   /** The whole text, without the cluster's name and the time. The others are its parts, for users' own templates. */
   readonly description: string
   /** The alert's own sentences, with the advice that applies only to it. */
@@ -83,7 +83,7 @@ function areClientsNamed({ name }: Alert, { judgement }: State): boolean {
   return name === 'KafkaConsumerGroupsStalled' || (mayFollowQuorum && judgement.lostQuorums.size > 0)
 }
 
-export function briefOf(alert: Alert, { text, advice }: AlertText, state: State): Brief {
+export function briefOf(alert: Alert, { text, advice }: AlertText, state: State): AlertBrief {
   const { name, holds } = alert
   const isOfCluster = holds === true && isFixedByNextSteps(name)
   const steps = isOfCluster ? firstStepsOf(state) : ''

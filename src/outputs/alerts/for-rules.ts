@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
-import { deferralsOf, type Deferral } from '../../engine/tracking/alert-lifecycle/deferrals.ts'
+import { deferralsOf, type AlertDeferral } from '../../engine/tracking/alert-lifecycle/deferrals.ts'
 import {
   alertKeyOf,
   withInherited,
@@ -17,7 +17,7 @@ import type { State } from '../../engine/store.ts'
 import { alertRules, isAboutGroup, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { areProbesCurrent } from '../../engine/situation.ts'
 import { alertTextOf, isFixedByNextSteps } from './alert-text.ts'
-import { affectedOf, briefOf, type Brief } from './brief.ts'
+import { affectedOf, briefOf, type AlertBrief } from './brief.ts'
 import { chatSafe } from './chat-safe.ts'
 import { groupUrlOf, type RuleLinks } from './links.ts'
 import type { Parts } from './outgoing-alerts.ts'
@@ -28,7 +28,7 @@ export interface RuleText extends AlertSubject, Parts {
    * must not become part of the next text.
    */
   readonly id: number
-  readonly brief: Brief
+  readonly brief: AlertBrief
   readonly incidentUrl: string
   /** The page of the consumer group, or the one with the current steps. */
   readonly pageUrl: string
@@ -102,7 +102,7 @@ export class AlertsForRules {
   readonly #waits: () => ReadonlyMap<string, number>
   #decisions = noDecisions
   #decided: State | undefined
-  #deferrals: readonly Deferral[] | undefined
+  #deferrals: readonly AlertDeferral[] | undefined
   #texts: ReadonlyMap<string, Worded> = new Map()
   /** The texts of the alerts on which the decision is `firing`. The plain rules also hold others. */
   #firingTexts: readonly RuleText[] = []
@@ -149,7 +149,7 @@ export class AlertsForRules {
     return this.#decisions
   }
 
-  deferrals(state: State): readonly Deferral[] {
+  deferrals(state: State): readonly AlertDeferral[] {
     const decisions = this.decisions(state)
     const decided = this.#decided ?? state
     return (this.#deferrals ??= areProbesCurrent(decided) ? deferralsOf(decided, decisions, this.#waits()) : [])

@@ -16,7 +16,7 @@ import { findingsOf, headlineOf } from '../../answers/status/findings.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { affectedText, unaffectedText } from './affected.ts'
 import { alertTextOf, isFixedByNextSteps, savesLostRecords, titleOf } from './alert-text.ts'
-import { briefOf, type Brief } from './brief.ts'
+import { briefOf, type AlertBrief } from './brief.ts'
 import { chatSafe } from './chat-safe.ts'
 import { groupUrlOf } from './links.ts'
 import { stepQuotesOf, type StepQuote } from './repeated-quotes.ts'
@@ -24,7 +24,7 @@ import { nextActionOf } from './step-changes.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 
 export interface AlertTexts {
-  readonly annotations: Partial<Brief> & {
+  readonly annotations: Partial<AlertBrief> & {
     readonly summary: string
     readonly description: string
     readonly affected?: string

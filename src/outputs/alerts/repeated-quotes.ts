@@ -1,11 +1,11 @@
 /** An alert's problem and the cluster's steps are each complete on their own, so both may quote the same logged error. */
 import { loggedErrorText } from '../../answers/advice/exit-text.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
-import type { Reason } from '../../answers/advice/recovery.ts'
+import type { StepReason } from '../../answers/advice/recovery.ts'
 import type { State } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { chatSafe } from './chat-safe.ts'
-import { complaintOfStep } from '../../answers/advice/complaint-text.ts'
+import { repeatedErrorOfStep } from '../../answers/advice/complaint-text.ts'
 
 export interface StepQuote {
   /** The sentence of the step. */
@@ -15,13 +15,13 @@ export interface StepQuote {
 }
 
 /** The `detail` of these is the short form of the error. That of the others is a path or a port. */
-const quotedInDetail: readonly Reason[] = ['start_failed', 'fatal_error', 'wrong_setting', 'quorum_timeout']
+const quotedInDetail: readonly StepReason[] = ['start_failed', 'fatal_error', 'wrong_setting', 'quorum_timeout']
 
 export const stepQuotesOf = memoize((state: State): readonly StepQuote[] =>
   nextSteps(state).flatMap((step) => {
-    const complaint = complaintOfStep(step, state)
-    const sentence = complaint?.sentence ?? loggedErrorText(step)
-    const words = complaint?.quote ?? (quotedInDetail.includes(step.reason) ? step.detail : step.error)
+    const repeatedError = repeatedErrorOfStep(step, state)
+    const sentence = repeatedError?.sentence ?? loggedErrorText(step)
+    const words = repeatedError?.quote ?? (quotedInDetail.includes(step.reason) ? step.detail : step.error)
     if (sentence === undefined || words === undefined) return []
     return { sentence: chatSafe(sentence), words: chatSafe(words).replace(/\.$/, '') }
   }),

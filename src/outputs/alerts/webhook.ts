@@ -43,7 +43,7 @@ export function webhookNotifier(
 }
 
 /** The alerts of one evaluation, by what the webhook knows of them. */
-interface Standing {
+interface AlertsByState {
   readonly firing: readonly OutgoingAlert[]
   /** Announced, and not known to be over. */
   readonly ongoing: readonly OutgoingAlert[]
@@ -100,8 +100,8 @@ class WebhookNotifier implements Notifier {
 
   next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary): Message | undefined {
     this.#takeOverRestored(alerts, now)
-    const standing = this.#standingOf(alerts)
-    const { firing, ongoing, unannounced, open, resolved } = standing
+    const byState = this.#groupByState(alerts)
+    const { firing, ongoing, unannounced, open, resolved } = byState
     if (awaitsFirstPolls(firing, unannounced, now)) return undefined
 
     const sinceLastMs = now.mono - this.#sent.lastAt
@@ -112,7 +112,7 @@ class WebhookNotifier implements Notifier {
       isNews: unannounced.some((alert) => worsensIncident(alert, ongoing) || sinceLastMs >= minGapMs),
       isRelapse: relapsed.length > 0,
       isReminder: ongoing.some(isCritical) && sinceLastMs >= criticalRepeatMs,
-      isResolution: isResolutionDue(standing, now, page),
+      isResolution: isResolutionDue(byState, now, page),
       isNewStep: ongoing.length > 0 && this.#steps.isDue(now) && !alerts.some((alert) => isAboutToFire(alert, now)),
     }
     if (!hasAny(due)) return undefined
@@ -129,11 +129,11 @@ class WebhookNotifier implements Notifier {
     const reasons = { ...due, isNewStep: due.isNewStep && after?.steps !== '' && after?.steps !== this.#known?.steps }
     if (!hasAny(reasons)) return undefined
 
-    const text = messageText({ ...present, news: newsOf(standing, relapsed, reasons) }, (part) => this.#encode(part))
+    const text = messageText({ ...present, news: newsOf(byState, relapsed, reasons) }, (part) => this.#encode(part))
     const known = this.#knownFrom(text, present, after)
     const linked = present.open.map(({ incident }) => incident?.())
     return {
-      body: this.#bodyOf(text, standing),
+      body: this.#bodyOf(text, byState),
       alerts: [...open, ...resolved],
       delivered: () => {
         this.#known = known
@@ -156,7 +156,7 @@ class WebhookNotifier implements Notifier {
     this.#restored = undefined
   }
 
-  #standingOf(alerts: readonly OutgoingAlert[]): Standing {
+  #groupByState(alerts: readonly OutgoingAlert[]): AlertsByState {
     const sent = this.#sent
     sent.update(alerts)
     const firing = alerts.filter(({ status }) => status === 'firing')
@@ -182,7 +182,7 @@ class WebhookNotifier implements Notifier {
     return isSlack(this.#url) ? slackText(text, this.#url) : text
   }
 
-  #bodyOf(text: string, { firing, resolved }: Standing): Message['body'] {
+  #bodyOf(text: string, { firing, resolved }: AlertsByState): Message['body'] {
     if (isSlack(this.#url)) return slackMessage(text)
     // An alert that ended before it was announced would arrive as new, and would never be resolved.
     const listed = firing.filter(
@@ -194,7 +194,7 @@ class WebhookNotifier implements Notifier {
 
 /** A resolution waits while a new alert has yet to be announced, or another alert is about to resolve. */
 function isResolutionDue(
-  { firing, unannounced, open, resolved }: Standing,
+  { firing, unannounced, open, resolved }: AlertsByState,
   now: Instant,
   page: () => StatusSummary,
 ): boolean {
@@ -204,7 +204,7 @@ function isResolutionDue(
 
 /** Of several changes, the one that gets the first line. */
 function newsOf(
-  { unannounced, ongoing }: Standing,
+  { unannounced, ongoing }: AlertsByState,
   relapsed: readonly OutgoingAlert[],
   { isNewStep, isResolution }: Reasons,
 ): News {

@@ -2,7 +2,7 @@
 import { templateSafe } from '../alerts/chat-safe.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
-import { alertStates, noDecisions, type Decision } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import { alertStates, noDecisions, type AlertDecision } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 import type { State } from '../../engine/store.ts'
@@ -30,7 +30,7 @@ function groupLabelsOf({ name, labels }: AlertSubject): Readonly<Record<string, 
   return { alertname: name, consumergroup, topic, routing_id: routingIdOf(routingIn(labels)) }
 }
 
-const decisionSeries = (decision: Decision, value: number): Row =>
+const decisionSeries = (decision: AlertDecision, value: number): Row =>
   series({ ...labelsOf(decision), agreement: decision.agreement }, value)
 
 export function alertFamilies(exporterState: () => ExporterState = () => ({})): readonly Family[] {

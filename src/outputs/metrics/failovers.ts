@@ -3,11 +3,11 @@ import type { State } from '../../engine/store.ts'
 import { phasesOf } from '../../engine/tracking/failovers/failovers.ts'
 import { aggregation, counter, gauge, histogram, labelText, series, type Family, type Row } from './family.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
-import type { LostMember, Failover } from '../../engine/records/failovers.ts'
+import type { FailedServer, Failover } from '../../engine/records/failovers.ts'
 
 const labels = ['kind', 'member', 'cause']
 
-const rowOf = ({ kind, id: member, cause }: LostMember, value: number): Row => series({ kind, member, cause }, value)
+const rowOf = ({ kind, id: member, cause }: FailedServer, value: number): Row => series({ kind, member, cause }, value)
 
 const newest = ({ failovers }: State): Failover['members'] => failovers.records.at(-1)?.members ?? []
 

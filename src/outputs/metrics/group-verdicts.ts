@@ -57,7 +57,7 @@ export const groupVerdictFamilies: readonly Family[] = [
     'kafka_ha_consumergroup_last_progress_timestamp_seconds',
     `When the exporter last saw a committed offset of the group advance. Absent if it never has. A group with nothing to read makes no progress. ${aggregation.max}`,
     ['consumergroup'],
-    valueOfGroup(({ use: { advancedAt = Number.NaN } }, { at }) => unixSecondsOf(advancedAt, at)),
+    valueOfGroup(({ usage: { advancedAt = Number.NaN } }, { at }) => unixSecondsOf(advancedAt, at)),
   ),
   gauge(
     'kafka_ha_consumergroup_lag_limit_seconds',
@@ -77,7 +77,7 @@ export const groupVerdictFamilies: readonly Family[] = [
     'kafka_ha_consumergroup_skipped_records_total',
     `Records that the group skipped because Kafka had already deleted them, or had expired its offsets. An estimate for running consumers. ${aggregation.max}`,
     ['consumergroup'],
-    valueOfGroup(({ use }) => use.skippedTotal),
+    valueOfGroup(({ usage }) => usage.skippedTotal),
   ),
   gauge(
     'kafka_ha_consumergroup_label',

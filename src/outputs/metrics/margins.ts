@@ -1,11 +1,11 @@
 /** Families for margins: how many more brokers may fail, and the impact of losing each broker. */
 import type { State } from '../../engine/store.ts'
-import type { Loss } from '../../engine/subjects/redundancy/margins.ts'
+import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import { stoppableBrokers } from '../../answers/may-stop/may-stop.ts'
 import { aggregation, gauge, perKey, type Family, type Row } from './family.ts'
 
 const scopes = ['all', 'redundant'] as const
-const nothingLost: Loss = { leaderless: 0, unwritable: 0 }
+const noImpact: FailureImpact = { leaderless: 0, unwritable: 0 }
 
 export const marginFamilies: readonly Family[] = [
   gauge(
@@ -22,12 +22,12 @@ export const marginFamilies: readonly Family[] = [
       }
     },
   ),
-  loss(
+  impactGauge(
     'kafka_ha_broker_loss_leaderless_partitions',
     'Additional partitions that would go offline if this broker failed now.',
     ({ leaderless }) => leaderless,
   ),
-  loss(
+  impactGauge(
     'kafka_ha_broker_loss_unwritable_partitions',
     'Additional partitions that would reject acks=all writes if this broker failed now.',
     ({ unwritable }) => unwritable,
@@ -47,10 +47,10 @@ export const marginFamilies: readonly Family[] = [
   ),
 ]
 
-function loss(name: string, help: string, pick: (loss: Loss) => number | undefined): Family {
+function impactGauge(name: string, help: string, pick: (impactGauge: FailureImpact) => number | undefined): Family {
   return gauge(name, `${help} ${aggregation.min}`, ['broker'], ({ judgement: { margins, brokers } }: State) => {
     if (margins === undefined) return []
-    const none = margins.complete ? nothingLost : { ...nothingLost, unwritable: undefined }
+    const none = margins.complete ? noImpact : { ...noImpact, unwritable: undefined }
     return perKey('broker', brokers, (_, id) => pick(margins.losses.get(id) ?? none))
   })
 }

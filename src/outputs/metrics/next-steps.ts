@@ -4,7 +4,7 @@ import { templateSafe } from '../alerts/chat-safe.ts'
 import { cautionsBeside, steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { sessionWaitBefore } from '../../answers/advice/recovery.ts'
-import type { Scope } from '../../answers/advice/sentences.ts'
+import type { CautionScope } from '../../answers/advice/sentences.ts'
 import type { State } from '../../engine/store.ts'
 
 export const nextStepFamily = gauge(
@@ -21,7 +21,11 @@ export const nextStepFamily = gauge(
 )
 
 /** The cautions that forbid the restart of any running broker. */
-const againstRestarts = new Set<Scope | undefined>(['all_servers', 'brokers_without_metadata', 'running_brokers'])
+const againstRestarts = new Set<CautionScope | undefined>([
+  'all_servers',
+  'brokers_without_metadata',
+  'running_brokers',
+])
 
 export const restartCautionFamily = scalarGauge(
   'kafka_ha_restart_caution',

@@ -1,6 +1,6 @@
 /** Lays out one incident as an HTML fragment, for the exporter's page and for `analyze`. Needs the CSS of style.ts. */
 import { joinHtml, markup, type Html, type HtmlValue } from '../../model/text/html.ts'
-import type { Evidence, Incident } from '../../model/records/incident.ts'
+import type { CitedLine, Incident } from '../../model/records/incident.ts'
 import { capitalize, count } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { withPlannedPauses } from './planned-lanes.ts'
@@ -142,7 +142,7 @@ export function reportFoldOut(id: string | undefined, summary: string, content: 
 }
 
 /** Log lines in a fold-out. */
-export function evidenceOf(evidence: readonly Evidence[] = []): Part {
+export function evidenceOf(evidence: readonly CitedLine[] = []): Part {
   const lines = evidence.map(({ file, line, text }) => markup`<b>${file}:${line}</b> ${text}`)
   return (
     lines.length > 0 &&

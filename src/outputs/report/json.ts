@@ -7,7 +7,7 @@ import type {
   Category,
   Ending,
   Event,
-  Evidence,
+  CitedLine,
   Incident,
   Span,
   UndeliveredReason,
@@ -213,6 +213,6 @@ const eventJson = ({ at, text, evidence, isBrief }: Event): EventJson => ({
   ...(isBrief === true && { isBrief }),
 })
 
-function evidenceJson(evidence: readonly Evidence[] = []): WithEvidence {
+function evidenceJson(evidence: readonly CitedLine[] = []): WithEvidence {
   return evidence.length === 0 ? {} : { evidence: evidence.map(({ file, line, text }) => ({ file, line, text })) }
 }

@@ -1,5 +1,5 @@
 /** Lays out one incident as Markdown, with all the facts that a postmortem needs. */
-import type { Evidence, Incident } from '../../model/records/incident.ts'
+import type { CitedLine, Incident } from '../../model/records/incident.ts'
 import { capitalize } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { codeBlock, markdownTable, markdownText } from './markdown-text.ts'
@@ -102,8 +102,8 @@ function amountsOf({ header, rows, notes }: AmountTable): string[] {
 
 /** What the chart shows besides servers: when writes, groups and the quorum were affected, and how badly. */
 function periodsOf(incident: Incident, now: number, zone: TimeZone): string[] {
-  const lanes = isOngoing(incident) ? openAt(incident.lanes, now) : incident.lanes
-  const rows = lanes
+  const timelineRows = isOngoing(incident) ? openAt(incident.lanes, now) : incident.lanes
+  const rows = timelineRows
     .filter(({ kind }) => kind !== 'server')
     .flatMap(({ name, segments }) => segments.map((segment) => ({ name, ...segment })))
     .filter(({ state }) => state === 'critical' || state === 'warning')
@@ -132,7 +132,7 @@ function chronologyTable(entries: readonly Entry[]): string[] {
 
 /** A table cell cannot hold a code block, so the log lines follow at the end, under the statement that they prove. */
 function evidenceOf({ servers, topics }: Incident, entries: readonly Entry[]): string[] {
-  const proof = (statement: string, evidence: readonly Evidence[] = []): string[] =>
+  const proof = (statement: string, evidence: readonly CitedLine[] = []): string[] =>
     evidence.length === 0
       ? []
       : [markdownText(statement), codeBlock(evidence.map(({ file, line, text }) => `${file}:${line} ${text}`))]

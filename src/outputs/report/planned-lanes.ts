@@ -1,11 +1,11 @@
 /** Gives the colour of maintenance to the pauses of maintenance and of failover tests, and to nothing in an outage. */
-import type { Incident, Lane, Segment, Span } from '../../model/records/incident.ts'
+import type { Incident, TimelineRow, Segment, Span } from '../../model/records/incident.ts'
 
 /** Lanes are recorded before the kind of their incident is known. Maintenance that does harm has another kind. */
 export function withPlannedPauses(
-  lanes: readonly Lane[],
+  rows: readonly TimelineRow[],
   incidents: readonly Pick<Incident, 'kind' | 'from' | 'until'>[],
-): readonly Lane[] {
+): readonly TimelineRow[] {
   const planned = incidents.filter(({ kind }) => kind === 'maintenance')
   const outages = incidents.filter(({ kind }) => kind === 'outage')
   const shown = (segment: Segment): Segment => {
@@ -15,7 +15,7 @@ export function withPlannedPauses(
     if (segment.state === 'maintenance' && isDuring(segment, outages)) return { ...segment, state: 'warning' }
     return segment
   }
-  return lanes.map((lane) => ({ ...lane, segments: lane.segments.map(shown) }))
+  return rows.map((row) => ({ ...row, segments: row.segments.map(shown) }))
 }
 
 function isDuring(segment: Segment, spans: readonly Span[]): boolean {

@@ -8,7 +8,7 @@ import {
   type AlertEvent,
   type Category,
   type Event,
-  type Evidence,
+  type CitedLine,
   type Incident,
   type Segment,
   type ServerEpisode,
@@ -249,7 +249,7 @@ export interface Figure {
 
 export function figuresOf(incident: Incident): Figure[] {
   const { topics, moreTopics, groups, moreGroups, dataLoss } = incident
-  const harm = (name: string, amount: number | undefined, format: (amount: number) => string): Figure => {
+  const impact = (name: string, amount: number | undefined, format: (amount: number) => string): Figure => {
     if (amount === undefined) return { name, value: 'not known', tone: 'unknown' }
     if (amount === 0) return { name, value: 'none seen', tone: undefined }
     return { name, value: format(amount), tone: categories[incident.category].tone }
@@ -262,12 +262,12 @@ export function figuresOf(incident: Incident): Figure[] {
   const byTopic = (amount: number): number | undefined => (areTopicsKnown ? amount : undefined)
   const lost = { none_seen: 0, unknown: undefined, lost: dataLoss.records ?? Infinity }[dataLoss.state]
   const impactMs = isImpactUnknown(incident) ? undefined : incident.impactMs
-  const duration = harm(`clients affected${isGrowing ? ' so far' : ''}`, impactMs, elapsedText)
+  const duration = impact(`clients affected${isGrowing ? ' so far' : ''}`, impactMs, elapsedText)
   return [
     incident.isLowerBound && (impactMs ?? 0) > 0 ? { ...duration, prefix: 'at least ' } : duration,
-    harm(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
-    harm(groups?.length === 1 ? 'group blocked' : 'groups blocked', groups && groups.length + moreGroups, number),
-    harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))),
+    impact(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
+    impact(groups?.length === 1 ? 'group blocked' : 'groups blocked', groups && groups.length + moreGroups, number),
+    impact('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))),
   ]
 }
 
@@ -281,7 +281,7 @@ export interface Entry {
   readonly source: string
   readonly text: string
   readonly tone: Tone | undefined
-  readonly evidence: readonly Evidence[]
+  readonly evidence: readonly CitedLine[]
   /** Advice or a symptom of a few seconds. */
   readonly isBrief: boolean
 }

@@ -1,5 +1,5 @@
 /** The tables of amounts in an incident's report. The HTML and the Markdown only lay them out, so they always agree. */
-import type { Evidence, Incident } from '../../model/records/incident.ts'
+import type { CitedLine, Incident } from '../../model/records/incident.ts'
 import { capitalize, count, records, truncate, thousands } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { measured } from './summary.ts'
@@ -10,7 +10,7 @@ export interface AmountRow {
   /** A word that qualifies the name, such as `internal`. */
   readonly tag?: string | undefined
   readonly amounts: readonly string[]
-  readonly evidence?: readonly Evidence[] | undefined
+  readonly evidence?: readonly CitedLine[] | undefined
 }
 
 export interface AmountTable {

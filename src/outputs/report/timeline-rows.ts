@@ -3,9 +3,9 @@
  * The size of the result does not depend on the number of servers or segments.
  */
 import { groupBy } from '../../model/helpers/group-by.ts'
-import type { Lane, Segment } from '../../model/records/incident.ts'
+import type { TimelineRow, Segment } from '../../model/records/incident.ts'
 
-export type LaneState = Segment['state']
+export type SegmentState = Segment['state']
 
 export interface TimeWindow {
   readonly from: number
@@ -15,12 +15,12 @@ export interface TimeWindow {
 /** A segment that is not `ok`, with its full extent, which may reach beyond the window. */
 export interface Period extends TimeWindow {
   readonly lane: string
-  readonly state: LaneState
+  readonly state: SegmentState
   readonly label: string
   readonly isOpen: boolean
 }
 
-export interface Row {
+export interface ChartRow {
   readonly name: string
   /** For each column of the chart, an index into `statesByRank`. */
   readonly columns: Uint8Array
@@ -40,25 +40,25 @@ const maxServerRows = 10
 const maxNamedServers = 4
 
 /** Where two states share a column, the later one in this list is drawn. */
-export const statesByRank: readonly LaneState[] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
-const rankOf = (state: LaneState): number => statesByRank.indexOf(state)
-const isFault = (state: LaneState): boolean => state !== 'ok' && state !== 'unknown'
+export const statesByRank: readonly SegmentState[] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
+const rankOf = (state: SegmentState): number => statesByRank.indexOf(state)
+const isFault = (state: SegmentState): boolean => state !== 'ok' && state !== 'unknown'
 
 /** The exporter extends its lanes about once a second. A lane that ends longer ago than this has a real gap. */
 const maxSampleAgeMs = 2_000
 
 /** Removes the end of each segment that reaches the newest sample, because its state still lasts. */
-export function openAt(lanes: readonly Lane[], now: number): Lane[] {
-  return lanes.map((lane) => {
-    const last = lane.segments.at(-1)
-    if (last?.until === undefined || Math.abs(now - last.until) > maxSampleAgeMs) return lane
-    return { ...lane, segments: lane.segments.with(-1, { ...last, until: undefined }) }
+export function openAt(rows: readonly TimelineRow[], now: number): TimelineRow[] {
+  return rows.map((row) => {
+    const last = row.segments.at(-1)
+    if (last?.until === undefined || Math.abs(now - last.until) > maxSampleAgeMs) return row
+    return { ...row, segments: row.segments.with(-1, { ...last, until: undefined }) }
   })
 }
 
-export function rowsOf(lanes: readonly Lane[], window: TimeWindow): Row[] {
-  const servers = lanes.filter(({ kind }) => kind === 'server').map((lane) => rowOf(lane, window))
-  const others = lanes.filter(({ kind }) => kind !== 'server').map((lane) => rowOf(lane, window))
+export function rowsOf(rows: readonly TimelineRow[], window: TimeWindow): ChartRow[] {
+  const servers = rows.filter(({ kind }) => kind === 'server').map((row) => rowOf(row, window))
+  const others = rows.filter(({ kind }) => kind !== 'server').map((row) => rowOf(row, window))
   const affected = servers.filter((row) => row.isAffected)
   const unaffected = servers.filter((row) => !row.isAffected)
   const alike = groupBy(unaffected, (row) => `${roleOf(row.name)} ${Buffer.from(row.columns).toString('latin1')}`)
@@ -76,7 +76,7 @@ export function columnsOf(period: TimeWindow & Pick<Period, 'state'>, window: Ti
   return [first, Math.max(columnAt(period.until), first + minColumns)]
 }
 
-function rowOf({ name, segments }: Lane, window: TimeWindow): Row {
+function rowOf({ name, segments }: TimelineRow, window: TimeWindow): ChartRow {
   const columns = new Uint8Array(columnCount).fill(rankOf('unknown'))
   const periods: Period[] = []
   for (const { from, until, state, label } of segments) {
@@ -93,7 +93,7 @@ function rowOf({ name, segments }: Lane, window: TimeWindow): Row {
 }
 
 /** Makes one row of each group. If there are too many, the groups in the best state share the last row. */
-function limited(groups: readonly (readonly Row[])[]): Row[] {
+function limited(groups: readonly (readonly ChartRow[])[]): ChartRow[] {
   const rows = groups.map((group) => ({ group, row: merged(group, nameOf(group)) }))
   if (rows.length <= maxServerRows) return rows.map(({ row }) => row)
   const worstFirst = rows
@@ -107,14 +107,14 @@ function limited(groups: readonly (readonly Row[])[]): Row[] {
 }
 
 /** Orders rows by their state at the end of the window, then by their worst state, then by how long that lasted. */
-function weightOf({ columns }: Row): number {
+function weightOf({ columns }: ChartRow): number {
   const worst = statesByRank.findLastIndex((_, rank) => columns.includes(rank))
   let length = 0
   for (let i = 0; i < columnCount; i++) if (columns[i] === worst) length++
   return ((columns.at(-1) ?? 0) * statesByRank.length + worst) * (columnCount + 1) + length
 }
 
-function merged(rows: readonly Row[], name: string): Row {
+function merged(rows: readonly ChartRow[], name: string): ChartRow {
   const [first] = rows
   if (first !== undefined && rows.length === 1) return first
   const columns = new Uint8Array(columnCount)
@@ -133,7 +133,7 @@ function merged(rows: readonly Row[], name: string): Row {
 const roleOf = (name: string): string => name.slice(0, Math.max(0, name.lastIndexOf(' ')))
 
 /** `brokers 1, 3, 4`, or `97 brokers`. All rows have the same role. */
-function nameOf(rows: readonly Row[]): string {
+function nameOf(rows: readonly ChartRow[]): string {
   const role = roleOf(rows[0]?.name ?? '')
   const plural = /^(|ZooKeeper)$/.test(role) ? `${role} servers`.trim() : `${role}s`
   const ids = rows.map(({ name }) => name.slice(role.length).trim())

@@ -4,7 +4,7 @@
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
 import { joinHtml, markup, type Html } from '../../model/text/html.ts'
-import type { Lane } from '../../model/records/incident.ts'
+import type { TimelineRow } from '../../model/records/incident.ts'
 import { count, truncate } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { sentence } from './sentence.ts'
@@ -12,7 +12,7 @@ import { trackWidths } from './style.ts'
 import { atLeast } from './summary.ts'
 import { clockText, dateText, dayMs, momentText, timeSince, utc, zoneText } from './time.ts'
 import { columnCount, columnsOf, openAt, rowsOf, statesByRank } from './timeline-rows.ts'
-import type { LaneState, Period, Row, TimeWindow } from './timeline-rows.ts'
+import type { SegmentState, Period, ChartRow, TimeWindow } from './timeline-rows.ts'
 
 export interface TimelineOptions {
   /** The default is UTC. */
@@ -25,7 +25,7 @@ export interface TimelineOptions {
   readonly isPast?: boolean | undefined
 }
 
-export const stateNames: Readonly<Record<LaneState, string>> = {
+export const stateNames: Readonly<Record<SegmentState, string>> = {
   ok: 'healthy',
   unknown: 'not known',
   maintenance: 'maintenance',
@@ -44,10 +44,14 @@ const labelPaddingPx = 5
 /** The axis needs two ticks of whole seconds. */
 const minWindowMs = 2_000
 
-export function timelineSvg(lanes: readonly Lane[], span: TimeWindow, options: TimelineOptions = {}): Html {
+export function timelineSvg(
+  timelineRows: readonly TimelineRow[],
+  span: TimeWindow,
+  options: TimelineOptions = {},
+): Html {
   const { zone = utc, id, isPast = false, datedText } = options
   const window = { from: Math.min(span.from, span.until - minWindowMs), until: span.until }
-  const rows = rowsOf(isPast ? lanes : openAt(lanes, window.until), window)
+  const rows = rowsOf(isPast ? timelineRows : openAt(timelineRows, window.until), window)
   const ticks = ticksOf(window, zone, datedText)
   const grid = ticks.map(({ share }) => `M${Math.round(share * columnCount)} 0v20`).join('')
   const timeText = datedText ?? ((at: number): string => timeSince(window.from, at, zone))
@@ -61,7 +65,7 @@ ${joinHtml(drawn, '\n')}
 </figure>`
 }
 
-function rowHtml(row: Row, window: TimeWindow, grid: string, describe: (period: Period) => string): Html {
+function rowHtml(row: ChartRow, window: TimeWindow, grid: string, describe: (period: Period) => string): Html {
   const states = statesIn([row])
   const bars = states.map((state) => barHtml(state, (y) => pathOf(row.columns, state, y)))
   const periods = longest(row.periods, maxLabelsPerRow)
@@ -83,14 +87,14 @@ export function stripSvg(columns: Uint8Array, text: string): Html {
 }
 
 /** A warning has a dashed lower edge and maintenance a solid one, so that neither depends on its colour. */
-function barHtml(state: LaneState, pathAt: (y: number) => string, middle = 10): Html {
+function barHtml(state: SegmentState, pathAt: (y: number) => string, middle = 10): Html {
   const hasEdge = state === 'warning' || state === 'maintenance'
   const edge = hasEdge && markup`<path class="tl-${state}-edge" d="${pathAt(2 * middle - 1)}"/>`
   return markup`<path class="tl-${state}" d="${pathAt(middle)}"/>${edge}`
 }
 
 /** One horizontal line for each run of columns in this state. */
-function pathOf(columns: Uint8Array, state: LaneState, y: number): string {
+function pathOf(columns: Uint8Array, state: SegmentState, y: number): string {
   const rank = statesByRank.indexOf(state)
   let path = ''
   for (let first = columns.indexOf(rank); first !== -1;) {
@@ -123,7 +127,7 @@ function fitsFrom(text: string, columns: number): number | undefined {
 
 const percent = (columns: number): string => `${Number(((100 * columns) / columnCount).toFixed(2))}%`
 
-const statesIn = (rows: readonly Pick<Row, 'columns'>[]): LaneState[] =>
+const statesIn = (rows: readonly Pick<ChartRow, 'columns'>[]): SegmentState[] =>
   statesByRank.filter((_, rank) => rows.some(({ columns }) => columns.includes(rank)))
 
 /** Keeps the order of `periods`. */
@@ -133,7 +137,7 @@ function longest(periods: readonly Period[], limit: number): readonly Period[] {
   return periods.filter((period) => kept.has(period))
 }
 
-export function legendOf(states: readonly LaneState[]): Html[] {
+export function legendOf(states: readonly SegmentState[]): Html[] {
   return states.map((state) => {
     const sample = barHtml(state, (y) => `M0 ${y}h20`, 7)
     return markup`<span class="tl-key"><svg aria-hidden="true">${sample}</svg>${stateNames[state]}</span>`
@@ -141,7 +145,11 @@ export function legendOf(states: readonly LaneState[]): Html[] {
 }
 
 /** A phone and a keyboard cannot show tooltips. */
-function periodList(rows: readonly Row[], describe: (period: Period) => string, id: string | undefined): Html | false {
+function periodList(
+  rows: readonly ChartRow[],
+  describe: (period: Period) => string,
+  id: string | undefined,
+): Html | false {
   const all = rows.flatMap((row) => row.periods).sort((a, b) => a.from - b.from)
   const listed = longest(all, maxListedPeriods)
   const items = listed.map((period) => markup`<li>${sentence(describe(period))}</li>`)

@@ -1,7 +1,7 @@
 /** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
 import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
 import { namingLabels, singleBraces } from './placeholders.ts'
-import type { Settings } from './settings.ts'
+import type { RuleSettings } from './settings.ts'
 
 const named = (names: readonly string[]): string => `alertname=~"${names.join('|')}"`
 
@@ -21,7 +21,7 @@ const firstAlert = '(index (or .Alerts.Firing .Alerts) 0)'
 const outlastingResends = (evaluationSeconds: number, marginSeconds: number): string =>
   `${(Math.floor(60 / evaluationSeconds) + 1) * evaluationSeconds + marginSeconds}s`
 
-export function alertmanagerFileOf(settings: Settings, header: string): string {
+export function alertmanagerFileOf(settings: RuleSettings, header: string): string {
   const labels = settings.clusterLabels.join(', ')
   const evaluationSeconds = Number.parseInt(settings.interval)
   const names = namingLabels(settings).map((label) => `.CommonLabels.${label}`)

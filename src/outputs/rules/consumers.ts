@@ -1,11 +1,11 @@
 /** Times the alerts about consumer groups that the exporter defers to Prometheus. */
 import { cluster } from './placeholders.ts'
-import type { Rule } from './rule.ts'
+import type { PrometheusRule } from './rule.ts'
 
 /** Identifies the decision on an alert about a group. */
 export const ofGroup = `${cluster}, alertname, consumergroup, topic, routing_id, agreement`
 
-export const deferralRules: readonly Rule[] = [
+export const deferralRules: readonly PrometheusRule[] = [
   {
     record: 'kafka_ha:consumergroup_in_use:timestamp_seconds',
     comment: `

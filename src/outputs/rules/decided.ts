@@ -14,7 +14,7 @@ import { ofGroup } from './consumers.ts'
 import { descriptionOf, lookups } from './lookups.ts'
 import { cluster, group, logDir } from './placeholders.ts'
 import { alertLabelsRule, firingWithLabels } from './routing.ts'
-import type { Alerting, Rule } from './rule.ts'
+import type { Alerting, PrometheusRule } from './rule.ts'
 import { whenFired } from './waits.ts'
 
 /** Their rules look further back than the exporter can, so they are written in PromQL. */
@@ -44,7 +44,7 @@ const slowWithVeto = alertingKinds
   .map(({ name }) => name)
 const slowStates = `last_over_time(kafka_ha_alert_state{alertname=~"${slowWithVeto.join('|')}"}[2m])`
 
-export const sharedRules: readonly Rule[] = [
+export const sharedRules: readonly PrometheusRule[] = [
   {
     record: 'kafka_ha:alert:state',
     comment: `
@@ -121,8 +121,8 @@ const freeTexts: Readonly<Record<string, string>> = { consumergroup: group, log_
 export function fixedDescriptionOf(name: AlertName): string {
   const { by = [], summary } = alertRules[name]
   const subject = by.map((label) => freeTexts[label] ?? `${label}={{ $labels.${label} }}`).join(', ')
-  const doubt = eventTimes[name] === undefined && 'This may be out of date: no exporter has details now.'
-  return [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name), fixedCautionOf(name)]
+  const caveat = eventTimes[name] === undefined && 'This may be out of date: no exporter has details now.'
+  return [summary, subject && `(${subject})`, caveat, adviceWithoutSteps(name), fixedCautionOf(name)]
     .filter(Boolean)
     .join(' ')
 }
@@ -162,6 +162,6 @@ function sectionOf(name: AlertName): Section {
   return isAboutGroup(name) ? 'consumers' : alertRules[name].severity
 }
 
-export function decidedRules(section: Section): readonly Rule[] {
+export function decidedRules(section: Section): readonly PrometheusRule[] {
   return decided.filter((name) => sectionOf(name) === section).map(ruleOf)
 }

@@ -1,10 +1,10 @@
 /** The series that earlier rules recorded. No alert reads them, but users' own rules and dashboards may. */
 import { cluster, replica, runbookUrl } from './placeholders.ts'
-import type { Rule } from './rule.ts'
+import type { PrometheusRule } from './rule.ts'
 
 const ofTopic = `${cluster}, consumergroup, topic`
 
-export const deprecatedRules: readonly Rule[] = [
+export const deprecatedRules: readonly PrometheusRule[] = [
   {
     record: 'kafka_ha:runbooks:info',
     expr: 'vector(1)',

@@ -1,8 +1,8 @@
 /** The alerts about one exporter process. */
 import { cluster, defineAt, exporter, target, singleBraces } from './placeholders.ts'
-import type { Rule } from './rule.ts'
+import type { PrometheusRule } from './rule.ts'
 
-export const exporterRules: readonly Rule[] = [
+export const exporterRules: readonly PrometheusRule[] = [
   {
     alert: 'KafkaHaSourceStale',
     comment: `

@@ -5,15 +5,15 @@ import { deprecatedRules } from './deprecated.ts'
 import { exporterRules } from './exporter.ts'
 import { outageWorsened, stepsChanged } from './follow-ups.ts'
 import { interval } from './placeholders.ts'
-import type { Alerting, Group, Rule } from './rule.ts'
+import type { Alerting, RuleGroup, PrometheusRule } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
 import { canarySloRules, diskRules } from './trends.ts'
 
 /** Kafka still serves during these alerts, so they can wait for another group's evaluation. */
-const isOfMigration = (rule: Rule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
-const isOfLogs = (rule: Rule): boolean => 'alert' in rule && rule.alert === 'KafkaHaRemoteLogsNotRead'
+const isOfMigration = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
+const isOfLogs = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert === 'KafkaHaRemoteLogsNotRead'
 
-export const mainGroups: readonly Group[] = [
+export const mainGroups: readonly RuleGroup[] = [
   {
     name: 'kafka-ha-outage',
     comment: `
@@ -76,7 +76,7 @@ export const mainGroups: readonly Group[] = [
 
 export const groupsWithoutDeprecated = mainGroups.filter(({ rules }) => rules !== deprecatedRules)
 
-export const canarySloGroups: readonly Group[] = [
+export const canarySloGroups: readonly RuleGroup[] = [
   {
     name: 'kafka-ha-canary-slo',
     comment: `

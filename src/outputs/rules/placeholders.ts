@@ -3,7 +3,7 @@
  * templates/_rules.tpl. A test compares the two.
  */
 import { replicaLabels } from '../../model/settings/alerts.ts'
-import type { Settings } from './settings.ts'
+import type { RuleSettings } from './settings.ts'
 
 /** The labels that identify a cluster. */
 export const cluster = '@cluster@'
@@ -54,24 +54,24 @@ export function withSelectors(expr: string): string {
   return expr.replaceAll(ofTarget, marking('selector')).replaceAll(ofCluster, marking('clusterSelector'))
 }
 
-export function filled(text: string, settings: Settings): string {
+export function filled(text: string, settings: RuleSettings): string {
   const values = valuesOf(settings)
   return text.replaceAll(/@[\w{},]+@/g, (placeholder) => values.get(placeholder) ?? placeholder)
 }
 
-const ownLabels = ({ clusterLabels }: Settings): readonly string[] =>
+const ownLabels = ({ clusterLabels }: RuleSettings): readonly string[] =>
   clusterLabels.filter((label) => !['job', 'namespace', 'cluster', 'kafka_cluster'].includes(label))
 
 /** The first of these labels that has a value is the cluster's name. */
-export function namingLabels(settings: Settings): readonly string[] {
+export function namingLabels(settings: RuleSettings): readonly string[] {
   return ['kafka_cluster', 'cluster', ...ownLabels(settings), 'job'].filter((label) =>
     settings.clusterLabels.includes(label),
   )
 }
 
-function valuesOf(settings: Settings): ReadonlyMap<string, string> {
+function valuesOf(settings: RuleSettings): ReadonlyMap<string, string> {
   const { clusterLabels: labels, selector } = settings
-  const selecting = (name: string, matchers: Settings['selector']): readonly (readonly [string, string])[] => {
+  const selecting = (name: string, matchers: RuleSettings['selector']): readonly (readonly [string, string])[] => {
     const text = matchers.map((matcher) => matcher.text).join(',')
     return [
       [`@{${name}}@`, text && `{${text}}`],

@@ -9,7 +9,7 @@ import { allAlerts } from './groups.ts'
 import { descriptionOf, lookups, watchedClusters } from './lookups.ts'
 import { cluster, clusterName, exporter, interval, replica, target, withDefaultLabels } from './placeholders.ts'
 import { withEntryLabels } from './routing.ts'
-import type { Alerting, Group } from './rule.ts'
+import type { Alerting, RuleGroup } from './rule.ts'
 import { unindented } from './rule-file.ts'
 import { whenFired } from './waits.ts'
 
@@ -125,7 +125,7 @@ const exporterRules = allAlerts.flatMap(({ alert, severity, component, summary, 
 const aboutKafka = (severity: Alerting['severity']): readonly Alerting[] =>
   alertNames.filter((name) => !isAboutGroup(name) && alertRules[name].severity === severity).map(decidedRule)
 
-export const plainGroups: readonly Group[] = [
+export const plainGroups: readonly RuleGroup[] = [
   { name: 'kafka-ha-outage', interval, rules: aboutKafka('critical') },
   { name: 'kafka-ha-kafka', interval, rules: aboutKafka('warning') },
   { name: 'kafka-ha-consumers', interval, rules: alertNames.filter(isAboutGroup).map(decidedRule) },

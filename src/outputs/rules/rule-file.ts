@@ -2,8 +2,8 @@
 import { Document, isScalar, Scalar, visit, type Node, type YAMLMap } from 'yaml'
 import { extraAnnotations } from './lookups.ts'
 import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
-import type { Group, Rule } from './rule.ts'
-import { defaultSettings, type Settings } from './settings.ts'
+import type { RuleGroup, PrometheusRule } from './rule.ts'
+import { defaultSettings, type RuleSettings } from './settings.ts'
 
 /** A rule as Prometheus reads it. */
 interface Entry {
@@ -30,7 +30,7 @@ export function unindented(text: string): string {
   return indent === undefined ? text : text.replaceAll(`\n${indent}`, '\n').slice(1)
 }
 
-function entryOf(rule: Rule, hasRunbook: boolean): Entry {
+function entryOf(rule: PrometheusRule, hasRunbook: boolean): Entry {
   const expr = rule.ignoresSelector ? unindented(rule.expr) : withSelectors(unindented(rule.expr))
   if ('record' in rule) return { record: rule.record, expr, ...(rule.labels && { labels: rule.labels }) }
   const { alert, severity, component, summary, description, moreAnnotations, defaultRunbookUrl } = rule
@@ -52,8 +52,8 @@ function entryOf(rule: Rule, hasRunbook: boolean): Entry {
 }
 
 /** The groups with their placeholders, for the Helm chart. */
-export function templateOf(groups: readonly Group[]): readonly object[] {
-  const withDefault = (rule: Rule): object => ({
+export function templateOf(groups: readonly RuleGroup[]): readonly object[] {
+  const withDefault = (rule: PrometheusRule): object => ({
     ...entryOf(rule, true),
     ...('alert' in rule && rule.defaultRunbookUrl !== undefined && { defaultRunbookUrl: rule.defaultRunbookUrl }),
   })
@@ -70,8 +70,8 @@ interface Layout {
 }
 
 export function ruleFileOf(
-  groups: readonly Group[],
-  settings: Settings,
+  groups: readonly RuleGroup[],
+  settings: RuleSettings,
   { header, resource, isCompact }: Layout,
 ): string {
   const document = new Document()
@@ -100,7 +100,7 @@ export function ruleFileOf(
     const anchor = 'group_url' in annotations ? 'texts-of-group' : 'texts'
     return { ...Object.fromEntries(own), '<<': sharedNode(Object.fromEntries(shared), anchor, false) }
   }
-  const ruleNode = (rule: Rule, i: number): Node => {
+  const ruleNode = (rule: PrometheusRule, i: number): Node => {
     const entry = withSettings(entryOf(rule, settings.runbookUrl !== defaultSettings.runbookUrl), settings)
     const labels = entry.labels && labelsNode(entry.labels)
     const annotations = entry.annotations && isCompact && annotationsNode(entry.annotations)
@@ -132,12 +132,13 @@ function anchorOf({ severity = '', component }: Texts): string {
 
 export const commentOf = (text: string): string => unindented(text).replaceAll(/^(?=.)/gm, ' ')
 
-const isOff = (rule: Rule, { severities }: Settings): boolean => 'alert' in rule && severities.get(rule.alert) === 'off'
+const isOff = (rule: PrometheusRule, { severities }: RuleSettings): boolean =>
+  'alert' in rule && severities.get(rule.alert) === 'off'
 
 const withoutExtras = (annotations: Texts): Texts =>
   Object.fromEntries(Object.entries(annotations).filter(([name]) => !extraAnnotations.includes(name)))
 
-function withSettings(entry: Entry, settings: Settings): Entry {
+function withSettings(entry: Entry, settings: RuleSettings): Entry {
   const fill = (texts: Texts): Texts =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, filled(text, settings)]))
   const { alert, expr, labels, annotations } = entry

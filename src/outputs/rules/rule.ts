@@ -27,12 +27,12 @@ export interface Alerting extends Common {
   readonly defaultRunbookUrl?: string
 }
 
-export type Rule = Recording | Alerting
+export type PrometheusRule = Recording | Alerting
 
-export interface Group {
+export interface RuleGroup {
   readonly name: string
   readonly comment?: string
   /** By default, the ruler's own interval applies. */
   readonly interval?: string
-  readonly rules: readonly Rule[]
+  readonly rules: readonly PrometheusRule[]
 }

@@ -1,15 +1,15 @@
 /** What a user can set in the generated rules. */
 import { clusterLabels } from '../../model/settings/alerts.ts'
 
-export interface Matcher {
+export interface LabelMatcher {
   readonly label: string
   /** Such as `env="prod"`. */
   readonly text: string
 }
 
-export interface Settings {
+export interface RuleSettings {
   readonly runbookUrl: string
-  readonly selector: readonly Matcher[]
+  readonly selector: readonly LabelMatcher[]
   readonly clusterLabels: readonly string[]
   /** Added to every alert. */
   readonly labels: Readonly<Record<string, string>>
@@ -20,7 +20,7 @@ export interface Settings {
   readonly hasExtraAnnotations: boolean
 }
 
-export const defaultSettings: Settings = {
+export const defaultSettings: RuleSettings = {
   runbookUrl: 'https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md',
   selector: [],
   clusterLabels,

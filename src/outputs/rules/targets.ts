@@ -1,9 +1,9 @@
 /** What only Prometheus knows: which exporters it scrapes, and which clusters none of them watches. */
 import { watchedClusters } from './lookups.ts'
 import { cluster, clusterName, defineAt, exporter, target } from './placeholders.ts'
-import type { Rule } from './rule.ts'
+import type { PrometheusRule } from './rule.ts'
 
-export const targetRules: readonly Rule[] = [
+export const targetRules: readonly PrometheusRule[] = [
   {
     record: 'kafka_ha:fleet:down',
     comment: `The targets of fleet processes that Prometheus cannot scrape.`,
@@ -144,7 +144,7 @@ export const targetRules: readonly Rule[] = [
   },
 ]
 
-export const coverageRules: readonly Rule[] = [
+export const coverageRules: readonly PrometheusRule[] = [
   {
     alert: 'KafkaHaNoExporter',
     comment: `

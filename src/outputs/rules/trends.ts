@@ -1,8 +1,8 @@
 /** The alerts on trends, which need hours or days of Prometheus' history. */
 import { canaryObjective, cluster, clusterName, logDir } from './placeholders.ts'
-import type { Rule } from './rule.ts'
+import type { PrometheusRule } from './rule.ts'
 
-export const diskRules: readonly Rule[] = [
+export const diskRules: readonly PrometheusRule[] = [
   {
     alert: 'KafkaDiskFullSoon',
     comment: `
@@ -54,7 +54,7 @@ export const diskRules: readonly Rule[] = [
   },
 ]
 
-export const canarySloRules: readonly Rule[] = [
+export const canarySloRules: readonly PrometheusRule[] = [
   {
     record: 'kafka_ha:canary_objective:ratio',
     comment: 'For your own rules and dashboards.',

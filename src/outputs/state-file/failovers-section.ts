@@ -7,12 +7,12 @@ import type { Section } from './file.ts'
 import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
 import {
-  silenceOutcomes,
+  allUnresponsiveOutcomes,
   type Failover,
   type FailoverCost,
   type FailoverDataLoss,
   type FailureRun,
-  type TotalSilence,
+  type AllUnresponsivePeriod,
 } from '../../engine/records/failovers.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { savedMember } from './lost-server.ts'
@@ -35,10 +35,10 @@ const record = objectOf<Failover>({
   earlierImpactMs: amount.optional(),
   hasGap: z.boolean().optional(),
   isConfirmed: z.boolean().optional(),
-  totalSilence: objectOf<TotalSilence>({
+  totalSilence: objectOf<AllUnresponsivePeriod>({
     epoch: z.number().optional(),
     until: time,
-    outcome: z.enum(silenceOutcomes).optional().catch('unknown'),
+    outcome: z.enum(allUnresponsiveOutcomes).optional().catch('unknown'),
   }).optional(),
   dataLoss: objectOf<FailoverDataLoss>({
     at: time,

@@ -8,11 +8,16 @@ import type { Clock } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { noTopicTotals } from '../../engine/subjects/groups/lag-totals.ts'
 import type { LagMark } from '../../engine/subjects/groups/lag-trend.ts'
-import { cellsPerRow, noPasts, pastsFor, type PastRows } from '../../engine/subjects/groups/pasts.ts'
+import {
+  cellsPerRow,
+  noCommitHistories,
+  commitHistoriesFor,
+  type CommitHistoryRows,
+} from '../../engine/subjects/groups/pasts.ts'
 import { stemOf } from '../../engine/subjects/groups/succession.ts'
 import { pausedMs } from '../../engine/subjects/groups/times.ts'
-import { maxUncommitted, type TopicUse } from '../../engine/subjects/groups/topic-use.ts'
-import type { GroupUse, GroupUses } from '../../engine/subjects/groups/use.ts'
+import { maxUncommitted, type TopicUsage } from '../../engine/subjects/groups/topic-use.ts'
+import type { GroupUsage, GroupUsages } from '../../engine/subjects/groups/use.ts'
 import type { Section } from './file.ts'
 import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'
@@ -24,12 +29,12 @@ const maxSavedUnused = 1_000
 
 export function groupSection(store: Store, clock: Clock): Section {
   return {
-    write: () => ({ parts: { groups: rowsOf(store.state) }, changes: [gistOf(store.state.history.groupUses)] }),
+    write: () => ({ parts: { groups: rowsOf(store.state) }, changes: [gistOf(store.state.history.groupUsages)] }),
     read({ groups }, writtenAt) {
       const now = clock()
       const savedAt = now.mono - Math.max(0, now.wall - writtenAt)
       const schema = rowSchema((unix) => savedAt - Math.max(0, writtenAt - unix), savedAt, now.mono)
-      const byId = new Map<string, GroupUse>()
+      const byId = new Map<string, GroupUsage>()
       for (const row of Array.isArray(groups) ? (groups as unknown[]) : []) {
         const saved = schema.safeParse(row).data
         if (saved === undefined) continue
@@ -37,13 +42,13 @@ export function groupSection(store: Store, clock: Clock): Section {
         const gap = gapSince === undefined ? undefined : { since: gapSince, lastAt: Infinity }
         byId.set(id, { ...saved, observedSince, gap, stem: stemOf(id) })
       }
-      store.restoreHistory({ groupUses: { byId, hasListed: false } })
+      store.restoreHistory({ groupUsages: { byId, hasListed: false } })
     },
   }
 }
 
 /** Changes with what a crash must not lose. The times alone can wait for the next regular write. */
-const gistOf = memoize(({ byId }: GroupUses): string => {
+const gistOf = memoize(({ byId }: GroupUsages): string => {
   const counts = { used: 0, idle: 0, replaced: 0, skipped: 0, reset: 0, losing: 0, dropped: 0, expired: 0, over: 0 }
   for (const { usedAt, isIdle, hadMembers, successor, skippedTotal, resets, lost, topics } of byId.values()) {
     counts.used += Number(usedAt !== undefined)
@@ -67,15 +72,15 @@ function* rowsOf({ at, history }: State): Generator<object> {
   const unix: ToUnix = (mono) => (mono === undefined ? undefined : Math.round(at.wall - at.mono + mono))
   let [partitions, unused] = [0, 0]
   for (const urgency of urgencies) {
-    for (const [id, use] of history.groupUses.byId) {
-      if (urgencyOf(use) !== urgency || (urgency === 'unused' && ++unused > maxSavedUnused)) continue
-      const topics = use.topics.map((topic) => {
+    for (const [id, usage] of history.groupUsages.byId) {
+      if (urgencyOf(usage) !== urgency || (urgency === 'unused' && ++unused > maxSavedUnused)) continue
+      const topics = usage.topics.map((topic) => {
         const count = topic.endRow - topic.firstRow
         const fits = partitions + count <= maxSavedPartitions
         if (fits) partitions += count
         return topicRow(topic, fits, unix)
       })
-      yield groupRow(id, use, topics, unix)
+      yield groupRow(id, usage, topics, unix)
     }
   }
 }
@@ -83,7 +88,14 @@ function* rowsOf({ at, history }: State): Generator<object> {
 /** The order in which groups get room for their partitions. */
 const urgencies = ['behind', 'periodic', 'current', 'unused'] as const
 
-function urgencyOf({ usedAt, successor, seenAt, lost, intervalMs = 0, topics }: GroupUse): (typeof urgencies)[number] {
+function urgencyOf({
+  usedAt,
+  successor,
+  seenAt,
+  lost,
+  intervalMs = 0,
+  topics,
+}: GroupUsage): (typeof urgencies)[number] {
   if (usedAt === undefined) return 'unused'
   const isBehind =
     lost > 0 || topics.some(({ oldestAt = seenAt, isDropped }) => !isDropped && seenAt - oldestAt >= pausedMs)
@@ -91,31 +103,31 @@ function urgencyOf({ usedAt, successor, seenAt, lost, intervalMs = 0, topics }: 
   return intervalMs >= pausedMs ? 'periodic' : 'current'
 }
 
-function groupRow(id: string, use: GroupUse, topics: readonly object[], unix: ToUnix): object {
-  const { rebalances, marks, intervalMs } = use
+function groupRow(id: string, usage: GroupUsage, topics: readonly object[], unix: ToUnix): object {
+  const { rebalances, marks, intervalMs } = usage
   const mark = ({ at, lag, committed, partitions }: LagMark) => [unix(at), lag, committed, partitions]
   return {
     id,
-    type: use.type,
-    coordinator: use.coordinator,
-    observedSince: unix(use.observedSince),
-    seenAt: unix(use.seenAt),
-    gapSince: unix(use.gap?.since),
-    createdAt: unix(use.createdAt),
-    usedAt: unix(use.usedAt),
-    advancedAt: unix(use.advancedAt),
+    type: usage.type,
+    coordinator: usage.coordinator,
+    observedSince: unix(usage.observedSince),
+    seenAt: unix(usage.seenAt),
+    gapSince: unix(usage.gap?.since),
+    createdAt: unix(usage.createdAt),
+    usedAt: unix(usage.usedAt),
+    advancedAt: unix(usage.advancedAt),
     intervalMs: intervalMs && Math.round(intervalMs),
-    hadMembers: use.hadMembers,
-    isIdle: use.isIdle,
-    resumedAt: unix(use.resumedAt),
-    lastIdleMs: Math.round(use.lastIdleMs),
+    hadMembers: usage.hadMembers,
+    isIdle: usage.isIdle,
+    resumedAt: unix(usage.resumedAt),
+    lastIdleMs: Math.round(usage.lastIdleMs),
     rebalances: rebalances && { ...rebalances, since: unix(rebalances.since), lastAt: unix(rebalances.lastAt) },
-    successor: use.successor,
-    lost: use.lost,
-    lostAt: unix(use.lostAt),
-    skipped: use.skipped.map((run) => ({ ...run, at: unix(run.at) })),
-    skippedTotal: use.skippedTotal,
-    resets: use.resets.length === 0 ? undefined : use.resets.map((reset) => ({ ...reset, at: unix(reset.at) })),
+    successor: usage.successor,
+    lost: usage.lost,
+    lostAt: unix(usage.lostAt),
+    skipped: usage.skipped.map((run) => ({ ...run, at: unix(run.at) })),
+    skippedTotal: usage.skippedTotal,
+    resets: usage.resets.length === 0 ? undefined : usage.resets.map((reset) => ({ ...reset, at: unix(reset.at) })),
     marks: marks && {
       oldest: mark(marks.oldest),
       middle: mark(marks.middle),
@@ -130,39 +142,43 @@ function groupRow(id: string, use: GroupUse, topics: readonly object[], unix: To
   }
 }
 
-function topicRow(use: TopicUse, hasPasts: boolean, unix: ToUnix): object {
+function topicRow(usage: TopicUsage, hasCommitHistories: boolean, unix: ToUnix): object {
   return {
-    topic: use.topic,
-    topicId: encodeTopicId(use.topicId),
-    observedSince: unix(use.observedSince),
-    usedAt: unix(use.usedAt),
-    movedAfter: unix(use.movedAfter),
-    isDropped: use.isDropped,
-    wasAssigned: use.wasAssigned,
-    wasOverLimit: use.wasOverLimit,
-    wasComplete: use.wasComplete,
-    commitsExactly: use.commitsExactly,
-    uncommitted: longestWaiting(use).map((partition) => ({ ...partition, since: unix(partition.since) })),
-    committed: use.committed,
-    partitions: use.partitions,
-    records: use.records,
-    oldestAt: unix(use.oldestAt),
-    expiredAt: unix(use.expiredAt),
-    expired: use.expired,
-    missingAt: unix(use.missingAt),
-    jumps: use.jumps.length === 0 ? undefined : use.jumps.map((jump) => ({ ...jump, at: unix(jump.at) })),
-    pasts: hasPasts ? encodePasts(use) : undefined,
+    topic: usage.topic,
+    topicId: encodeTopicId(usage.topicId),
+    observedSince: unix(usage.observedSince),
+    usedAt: unix(usage.usedAt),
+    movedAfter: unix(usage.movedAfter),
+    isDropped: usage.isDropped,
+    wasAssigned: usage.wasAssigned,
+    wasOverLimit: usage.wasOverLimit,
+    wasComplete: usage.wasComplete,
+    commitsExactly: usage.commitsExactly,
+    uncommitted: longestWaiting(usage).map((partition) => ({ ...partition, since: unix(partition.since) })),
+    committed: usage.committed,
+    partitions: usage.partitions,
+    records: usage.records,
+    oldestAt: unix(usage.oldestAt),
+    expiredAt: unix(usage.expiredAt),
+    expired: usage.expired,
+    missingAt: unix(usage.missingAt),
+    jumps: usage.jumps.length === 0 ? undefined : usage.jumps.map((jump) => ({ ...jump, at: unix(jump.at) })),
+    pasts: hasCommitHistories ? encodeCommitHistories(usage) : undefined,
   }
 }
 
 /** Bounds the file. The longest wait decides the alert, and the other partitions are found again. */
-function longestWaiting({ uncommitted }: TopicUse): TopicUse['uncommitted'] {
+function longestWaiting({ uncommitted }: TopicUsage): TopicUsage['uncommitted'] {
   const byWait = uncommitted.toSorted((a, b) => (a.since ?? Number.MAX_VALUE) - (b.since ?? Number.MAX_VALUE))
   return byWait.slice(0, maxUncommitted).sort((a, b) => a.partition - b.partition)
 }
 
 /** For each partition its offset, followed by its cells. JSON has null for NaN. */
-function encodePasts({ pasts: { offsets, cells }, firstRow, endRow }: PastRows): readonly (readonly number[])[] {
+function encodeCommitHistories({
+  pasts: { offsets, cells },
+  firstRow,
+  endRow,
+}: CommitHistoryRows): readonly (readonly number[])[] {
   const shorten = (value: number): number => (Number.isInteger(value) ? value : Number(value.toPrecision(6)))
   return Array.from(offsets.subarray(firstRow, endRow), (offset, i) => {
     const at = (firstRow + i) * cellsPerRow
@@ -170,8 +186,11 @@ function encodePasts({ pasts: { offsets, cells }, firstRow, endRow }: PastRows):
   })
 }
 
-function decodePasts(rows: readonly (readonly (number | null)[])[]): PastRows {
-  const pasts = rows.length === 0 ? noPasts : pastsFor(Float64Array.from(rows, ([offset]) => offset ?? Number.NaN))
+function decodeCommitHistories(rows: readonly (readonly (number | null)[])[]): CommitHistoryRows {
+  const pasts =
+    rows.length === 0
+      ? noCommitHistories
+      : commitHistoriesFor(Float64Array.from(rows, ([offset]) => offset ?? Number.NaN))
   for (const [row, values] of rows.entries()) {
     for (let cell = 0; cell < cellsPerRow; cell++)
       pasts.cells[row * cellsPerRow + cell] = values[cell + 1] ?? Number.NaN
@@ -236,10 +255,10 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
       jumps: arrayOf(jump).default([]),
       pasts: arrayOf(arrayOf(z.number().nullable())).default([]),
     })
-    .transform((saved): TopicUse => {
+    .transform((saved): TopicUsage => {
       // Without the past of its partitions, a topic's ages rest on the producer's timestamps again.
       const observedSince = saved.pasts.length === 0 && saved.expiredAt === undefined ? nowMs : saved.observedSince
-      return { ...saved, ...decodePasts(saved.pasts), observedSince, totals: noTopicTotals }
+      return { ...saved, ...decodeCommitHistories(saved.pasts), observedSince, totals: noTopicTotals }
     })
   return z.object({
     id: z.string(),

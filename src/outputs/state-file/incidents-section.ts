@@ -10,7 +10,7 @@ import {
   type AlertEvent,
   type Event,
   type GroupImpact,
-  type Lane,
+  type TimelineRow,
   type TopicImpact,
 } from '../../model/records/incident.ts'
 import type { SavedDurations, SavedImpact, Total } from '../../answers/incidents/client-impact.ts'
@@ -19,7 +19,7 @@ import { degradedLabels } from '../../answers/incidents/loss-text.ts'
 import { completed } from '../../answers/incidents/older-records.ts'
 import { originKinds } from '../../answers/incidents/origins.ts'
 import {
-  lossCheckObstacles,
+  dataLossCheckObstacles,
   worstStates,
   type Advice,
   type DataLossRecord,
@@ -27,13 +27,13 @@ import {
   type FaultPeriod,
   type ImpactRecord,
   type IncidentRecord,
-  type Run,
+  type ImpactRun,
   type TestPeriod,
 } from '../../answers/incidents/record.ts'
 import { maxIncidentRecords, type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
-import type { StoredLane } from '../../answers/incidents/timeline.ts'
+import type { StoredRow } from '../../answers/incidents/timeline.ts'
 import type { Section } from './file.ts'
-import { savedLoss } from './lost-server.ts'
+import { savedFailure } from './lost-server.ts'
 import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -52,8 +52,8 @@ const id = z.string().regex(/^[\d-]{1,32}$/)
 const span = { from: time, until: time }
 const period = z.object(span)
 const event = objectOf<WithoutEvidence<Event>>({ at: time, text: z.string(), isBrief: z.boolean().optional() })
-const run = objectOf<Run>({ ...span, severity: z.enum(worstStates), min: amount, max: amount })
-const lossCheck = z.enum([...lossCheckObstacles, 'passed'])
+const run = objectOf<ImpactRun>({ ...span, severity: z.enum(worstStates), min: amount, max: amount })
+const dataLossCheck = z.enum([...dataLossCheckObstacles, 'passed'])
 
 const fault = objectOf<FaultPeriod>({
   kind: keyOf(originKinds),
@@ -87,17 +87,17 @@ const segment = period.extend({
   state: z.enum(['ok', 'maintenance', 'warning', 'critical', 'unknown']),
   label: z.string(),
 })
-const lane = { kind: z.enum(['server', 'quorum', 'writes', 'groups']), name: z.string() }
+const timelineRow = { kind: z.enum(['server', 'quorum', 'writes', 'groups']), name: z.string() }
 
 const common = {
   id,
   from: time,
-  losses: arrayOf(savedLoss),
+  losses: arrayOf(savedFailure),
   degraded: arrayOf(
     objectOf<DegradedPeriod>({ id: z.string(), reason: keyOf(degradedLabels), from: time, until: time.optional() }),
   ),
   dataLoss: objectOf<DataLossRecord>({
-    check: lossCheck,
+    check: dataLossCheck,
     records: amount,
     topics: arrayOf(z.object({ topic: z.string(), records: amount })),
     canaryRecords: amount,
@@ -148,7 +148,7 @@ const record = objectOf<IncidentRecord>({
     events: arrayOf(event),
   }),
   isDisruptive: z.boolean(),
-  lanes: arrayOf(objectOf<Lane>({ ...lane, segments: arrayOf(segment) })),
+  lanes: arrayOf(objectOf<TimelineRow>({ ...timelineRow, segments: arrayOf(segment) })),
 })
 
 const durations = objectOf<SavedDurations>({
@@ -183,7 +183,7 @@ const draft = objectOf<SavedDraft>({
   facts: objectOf<DraftFacts>({
     ...common,
     until: time.optional(),
-    lossCheck,
+    lossCheck: dataLossCheck,
     wasOverdue: z.boolean(),
     changedAt: time,
     crashLoopFrom: time.optional(),
@@ -205,14 +205,14 @@ const progress = objectOf<SavedProgress>({
   sampledAt: time,
   knownAt: time.optional(),
   draft: draft.optional(),
-  lanes: arrayOf(objectOf<StoredLane>({ ...lane, segments: arrayOf(segment.extend({ phase: z.string() })) })),
+  lanes: arrayOf(objectOf<StoredRow>({ ...timelineRow, segments: arrayOf(segment.extend({ phase: z.string() })) })),
 })
 
-const encodeLosses = (facts: Pick<IncidentRecord, 'losses'>): object => ({
+const encodeFailures = (facts: Pick<IncidentRecord, 'losses'>): object => ({
   ...facts,
   losses: facts.losses.map(encodeReason),
 })
-const encodeRecords = memoize((records: readonly IncidentRecord[]) => records.map(encodeLosses))
+const encodeRecords = memoize((records: readonly IncidentRecord[]) => records.map(encodeFailures))
 
 /** Must follow the section for failovers, whose records it takes over from a file without incidents. */
 export function incidentSection(recorder: IncidentRecorder, store: Store): Section {
@@ -220,7 +220,7 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
   function* savedProgress(): Generator<object> {
     const saved = recorder.save()
     if (saved === undefined) return
-    yield { ...saved, draft: saved.draft && { ...saved.draft, facts: encodeLosses(saved.draft.facts) } }
+    yield { ...saved, draft: saved.draft && { ...saved.draft, facts: encodeFailures(saved.draft.facts) } }
   }
   return {
     write() {

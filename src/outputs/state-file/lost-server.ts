@@ -2,25 +2,25 @@
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
-import { confirmations, lossCauses, type LostMember } from '../../engine/records/failovers.ts'
-import type { Loss } from '../../answers/incidents/record.ts'
+import { confirmations, serverFailureCauses, type FailedServer } from '../../engine/records/failovers.ts'
+import type { ServerFailure } from '../../answers/incidents/record.ts'
 import { amount, objectOf, savedExitCause, savedTime as time, type Shape } from './schemas.ts'
 import { decodeReason } from './start-reasons.ts'
 
 const flag = z.boolean().optional()
 
-const member: Shape<LostMember> = {
+const member: Shape<FailedServer> = {
   kind: z.enum(['broker', 'zookeeper', 'controller']),
   id: z.string(),
   host: z.string(),
-  cause: z.enum(lossCauses),
+  cause: z.enum(serverFailureCauses),
   reason: savedExitCause.optional(),
   failedStartAt: time.optional(),
   failedStartSeenAt: time.optional(),
   earlyStartAt: time.optional(),
   startError: z.string().optional(),
   hasNeverServed: flag,
-  earlierCauses: arrayOf(z.enum(lossCauses)).optional(),
+  earlierCauses: arrayOf(z.enum(serverFailureCauses)).optional(),
   losses: amount,
   isFoundLost: z.boolean(),
   lostAt: time,
@@ -50,11 +50,11 @@ const member: Shape<LostMember> = {
   inSyncBefore: amount.optional(),
 }
 
-export const savedMember = z.preprocess(decodeReason, objectOf<LostMember>(member))
+export const savedMember = z.preprocess(decodeReason, objectOf<FailedServer>(member))
 
-export const savedLoss = z.preprocess(
+export const savedFailure = z.preprocess(
   decodeReason,
-  objectOf<Loss>({
+  objectOf<ServerFailure>({
     ...member,
     isInTurn: flag,
     turnUntil: time.optional(),

@@ -52,13 +52,13 @@ const logDir = z
 const logPosition = z.object({ leaderEpoch: int, highWatermark: int })
 const lostLog = z.object({ committed: logPosition, lost: logPosition })
 
-const sign = z.boolean().optional()
+const evidenceFlag = z.boolean().optional()
 const service = z.object({
   product: z.enum(products).optional(),
-  hidesMode: sign,
-  lacksReassignments: sign,
-  listsNoReplicas: sign,
-  movesLeaders: sign,
+  hidesMode: evidenceFlag,
+  lacksReassignments: evidenceFlag,
+  listsNoReplicas: evidenceFlag,
+  movesLeaders: evidenceFlag,
   disklessTopics: texts,
 })
 
@@ -246,11 +246,11 @@ function withBrokers(history: History, brokers: readonly SavedBroker[], now: Ins
       ...history.sessions,
       responseTimes: byId(brokers, ({ answeredAt }) => {
         if (answeredAt === undefined) return undefined
-        return { answeredAt, answeredWall: now.wall - now.mono + answeredAt, silence: undefined }
+        return { answeredAt, answeredWall: now.wall - now.mono + answeredAt, lastUnresponsive: undefined }
       }),
     },
-    departures: {
-      ...history.departures,
+    deregistrations: {
+      ...history.deregistrations,
       unlistedAt: new Map(everListed.map(({ id, unlistedAt }) => [id, unlistedAt])),
     },
     exitCauses: byId(brokers, ({ ending }) => ending),

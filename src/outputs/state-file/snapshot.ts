@@ -77,7 +77,7 @@ function outageOf(state: State) {
         address: address && addressText(address),
         home: history.liveness?.lastAddresses?.get(id),
         isListed: history.topology?.brokers.some((broker) => broker.id === id) === true,
-        unlistedAt: unix(history.departures.unlistedAt.get(id)),
+        unlistedAt: unix(history.deregistrations.unlistedAt.get(id)),
         answeredAt: unix(history.sessions.responseTimes.get(id)?.answeredAt),
         isDown: verdict?.state === 'down',
         reason,

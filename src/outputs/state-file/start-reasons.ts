@@ -15,9 +15,9 @@ const startReasons = new Set<unknown>([
   ...podCauses,
 ] satisfies ExitCause[])
 
-export function encodeReason(loss: { readonly reason?: ExitCause | undefined }): object {
-  const { reason, ...others } = loss
-  return startReasons.has(reason) ? { ...others, startReason: reason } : loss
+export function encodeReason(failure: { readonly reason?: ExitCause | undefined }): object {
+  const { reason, ...others } = failure
+  return startReasons.has(reason) ? { ...others, startReason: reason } : failure
 }
 
 export function decodeReason(saved: unknown): unknown {

@@ -1,7 +1,7 @@
 /** The interface between the web server and the rest of the exporter. */
 import type { FailoverTestRequests } from '../../answers/failover-test/requests.ts'
 import type { Availability } from '../../model/records/availability.ts'
-import type { Incident, Lane } from '../../model/records/incident.ts'
+import type { Incident, TimelineRow } from '../../model/records/incident.ts'
 import type { State } from '../../engine/store.ts'
 import type { FailoverStatus } from '../../answers/status/failovers.ts'
 import type { LagSamples } from '../../answers/status/lag-history.ts'
@@ -10,7 +10,7 @@ import type { Status } from '../../answers/status/status-json.ts'
 import type { RestartPlan } from '../../answers/may-stop/answers.ts'
 import type { TurnRequests } from '../../answers/may-stop/turn-requests.ts'
 import type { Scraper } from '../../model/sources.ts'
-import type { Access } from './http/access.ts'
+import type { AccessPolicy } from './http/access.ts'
 
 /**
  * The exposition in pieces, each sent as soon as it is rendered. A chunk should render in well under a millisecond, yet
@@ -51,7 +51,7 @@ export interface WebDeps extends TurnRequests {
   /** Unix ms since which the list of incidents is complete. */
   recordedSince(): number
   /** The timeline of the last `windowMs`, which is at most 24 hours. */
-  lanes(windowMs: number): readonly Lane[]
+  lanes(windowMs: number): readonly TimelineRow[]
   /** Unix ms. */
   now(): number
   /** For the views that need more than `status()`. */
@@ -68,7 +68,7 @@ export interface WebDeps extends TurnRequests {
   /** undefined if basic authentication is disabled. */
   readonly auth?: Authenticate | undefined
   /** Which clients may make changes now. If undefined, all may. */
-  readonly access?: (() => Access) | undefined
+  readonly access?: (() => AccessPolicy) | undefined
   /** Logs an error that is reported nowhere else. `what` is the constant log message. */
   onError(what: string, error: unknown): void
   readonly limits?: Partial<WebLimits>

@@ -26,7 +26,7 @@ export type Valid = Extract<Loaded, { readonly ok: true }>
 /** By path, a file's bytes or why they could not be read. */
 export type Contents = ReadonlyMap<string, Uint8Array | Error>
 
-export interface Attempt {
+export interface LoadAttempt {
   readonly loaded: Loaded
   /** The files that the configuration refers to. */
   readonly contents: Contents
@@ -46,7 +46,7 @@ export class ConfigFiles {
   readonly #disk = new DiskSlots(diskSlots)
   /** A path is not read again while its last read hangs. */
   readonly #reading = new Set<string>()
-  #inUse: Attempt
+  #inUse: LoadAttempt
   #last: Promise<unknown> = Promise.resolve()
 
   /** `load` builds the configuration from the original flags and environment, reading files through `readFile`. */
@@ -65,12 +65,12 @@ export class ConfigFiles {
   }
 
   /** Validates the configuration with these contents, without using it. Other files are read from the disk. */
-  attempt(given: Contents): Attempt {
+  attempt(given: Contents): LoadAttempt {
     return this.#attempt(given, this.#inUse)
   }
 
   /** A path in use is not checked again. The check is synchronous, so one cluster's hung disk would stop all clusters. */
-  #attempt(given: Contents, before: Omit<Attempt, 'loaded'>): Attempt {
+  #attempt(given: Contents, before: Omit<LoadAttempt, 'loaded'>): LoadAttempt {
     const contents = new Map<string, Uint8Array | Error>()
     const checkedPaths = new Set<string>()
     const isDirectory: IsDirectory = (path) => {
@@ -88,7 +88,7 @@ export class ConfigFiles {
     return { loaded: this.#load(read, isDirectory), contents, checkedPaths }
   }
 
-  use(attempt: Attempt): void {
+  use(attempt: LoadAttempt): void {
     this.#inUse = attempt
   }
 

@@ -8,7 +8,7 @@ import type { ReloadResult } from '../../outputs/web/fleet-contract.ts'
 import {
   changedPaths,
   settingsPaths,
-  type Attempt,
+  type LoadAttempt,
   type ConfigFiles,
   type Contents,
   type Valid,
@@ -108,7 +108,7 @@ export class Reloader {
   }
 
   /** Why a configuration that has loaded cannot replace the one in use. */
-  #refusalOf({ contents }: Attempt, loaded: Valid): string | undefined {
+  #refusalOf({ contents }: LoadAttempt, loaded: Valid): string | undefined {
     const { loaded: inUse, contents: before } = this.#files
     const path = this.#path
     // The controllers' file may be empty: that means PLAINTEXT, and sends no credentials.
@@ -126,7 +126,7 @@ export class Reloader {
     return unknownAdminsProblem(loaded.config.web)
   }
 
-  async #use(trigger: Trigger, attempt: Attempt, loaded: Valid): Promise<ReloadResult> {
+  async #use(trigger: Trigger, attempt: LoadAttempt, loaded: Valid): Promise<ReloadResult> {
     const { logger, apply, warningsOf } = this.#deps
     const known = new Set(this.#files.loaded.ok ? warningsOf(this.#files.loaded) : [])
     const applied = await apply(loaded)

@@ -7,7 +7,7 @@ import { isSame, isSameExceptIdentity } from '../../config/comparison.ts'
 import type { Config, KeyPair, PemFile } from '../../config/config.ts'
 import { listenersOf } from '../../config/listeners.ts'
 import { unknownAdminsProblem } from '../../config/security/roles.ts'
-import { changedPaths, type Attempt, type ConfigFiles, type Contents, type Valid } from './config-files.ts'
+import { changedPaths, type LoadAttempt, type ConfigFiles, type Contents, type Valid } from './config-files.ts'
 
 interface RenewalOptions {
   /** Puts a renewed configuration to use. */
@@ -154,12 +154,12 @@ export class Renewal {
     for (const group of groups) if (group.what === otherGroup) await renewGroups([group])
   }
 
-  #attempt(groups: readonly FileGroup[], read: Contents): Attempt {
+  #attempt(groups: readonly FileGroup[], read: Contents): LoadAttempt {
     const renewed = new Set(groups.flatMap(({ paths }) => paths))
     return this.#files.attempt(new Map([...this.#files.contents, ...[...read].filter(([path]) => renewed.has(path))]))
   }
 
-  async #use(attempt: Attempt, loaded: Valid, groups: readonly FileGroup[], changed: ReadonlySet<string>) {
+  async #use(attempt: LoadAttempt, loaded: Valid, groups: readonly FileGroup[], changed: ReadonlySet<string>) {
     const before = this.#files.loaded
     this.#files.use(attempt)
     await this.#options.apply(loaded)

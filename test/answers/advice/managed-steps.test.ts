@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { forService, isForUser } from '../../../src/answers/advice/managed-steps.ts'
-import { brokerStep, type Action, type Reason } from '../../../src/answers/advice/recovery.ts'
+import { brokerStep, type Action, type StepReason } from '../../../src/answers/advice/recovery.ts'
 import { reasons } from '../../../src/answers/advice/reasons.ts'
 import { adviceOf, sentencesOf } from '../../../src/answers/advice/step-text.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
@@ -26,7 +26,7 @@ const forOperators =
 it('leaves no step for an operator, whatever its action and reason', () => {
   const state = onMsk(leaderless().state)
   const lists = (Object.keys(isForUser) as Action[]).flatMap((action) =>
-    (Object.keys(reasons) as Reason[]).map((reason) => forService(service, [brokerStep(action, [3], reason)])),
+    (Object.keys(reasons) as StepReason[]).map((reason) => forService(service, [brokerStep(action, [3], reason)])),
   )
   for (const steps of new Map(lists.map((each) => [JSON.stringify(each), each])).values()) {
     expect(steps).toHaveLength(1)

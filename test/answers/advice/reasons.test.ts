@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { justifiedBy, withinEvidence } from '../../../src/answers/advice/evidence.ts'
 import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { reasons, wordsOf } from '../../../src/answers/advice/reasons.ts'
-import { brokerStep, type Action, type Reason } from '../../../src/answers/advice/recovery.ts'
+import { brokerStep, type Action, type StepReason } from '../../../src/answers/advice/recovery.ts'
 import { textOf } from '../../../src/answers/advice/sentences.ts'
 import { runningText } from '../../../src/answers/advice/step-text.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
@@ -20,7 +20,7 @@ const unanswered = running([rf3(2)])
   .pass(1_000)
   .receives('liveness', liveness({ 1: up(), 2: down('hung'), 3: up() })).state
 
-describe.each(Object.keys(reasons) as Reason[])('%s', (reason) => {
+describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
   const variants = actions.map((action) => brokerStep(action, [2], reason))
 
   it('has each caution exactly once, wherever the step is and however short the text', () => {

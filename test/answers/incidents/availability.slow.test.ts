@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { AvailabilityRecorder } from '../../../src/answers/incidents/availability.ts'
-import type { Observed } from '../../../src/answers/incidents/sample.ts'
+import type { ObservedSituation } from '../../../src/answers/incidents/sample.ts'
 import { availabilityHtml, availabilityJson, percentText } from '../../../src/outputs/report/availability.ts'
 import { availabilitySection } from '../../../src/outputs/state-file/availability-section.ts'
 import { emptyLedger } from '../../../src/engine/tracking/ledger/ledger.ts'
@@ -46,7 +46,7 @@ class Watch {
     const topics = names.map((name, first) => ({ name, first, count: 1, internal: false }))
     const layout = { topics, topicOf: Int32Array.from(names.keys()) }
     const health = { layout, writes: new Uint8Array(names.length).fill(writes) } as unknown as PartitionHealth
-    this.#ledger = { ...this.#ledger, booked: { health, down: new Set() } }
+    this.#ledger = { ...this.#ledger, recorded: { health, down: new Set() } }
     return this.pass(0)
   }
 
@@ -55,7 +55,7 @@ class Watch {
     for (const name of unwritable) closedMs.set(name, (closedMs.get(name) ?? 0) + ms)
     this.#at = { mono: this.#at.mono + ms, wall: this.#at.wall + ms }
     this.#ledger = { ...this.#ledger, now: this.#ledger.now + ms, closedMs }
-    this.recorder.observe({ at: this.#at, ledger: this.#ledger, judgement: {} } as Observed, undefined)
+    this.recorder.observe({ at: this.#at, ledger: this.#ledger, judgement: {} } as ObservedSituation, undefined)
     return this
   }
 
@@ -76,7 +76,7 @@ class Watch {
   restart(awayMs: number, saved = this.saved): this {
     this.recorder = new AvailabilityRecorder()
     availabilitySection(this.recorder).read({ availability: JSON.parse(saved) as unknown }, 0)
-    this.#ledger = { ...emptyLedger, booked: this.#ledger.booked }
+    this.#ledger = { ...emptyLedger, recorded: this.#ledger.recorded }
     return this.setClock(awayMs).pass(0)
   }
 

@@ -1,25 +1,30 @@
 import { describe, expect, it } from 'vitest'
 import {
   bystanderRuleOf,
-  signRuleOf,
+  symptomRuleOf,
   type BystanderRule,
-  type SignRule,
+  type SymptomRule,
 } from '../../../src/answers/incidents/cause-rules.ts'
-import type { IncidentRecord, Loss } from '../../../src/answers/incidents/record.ts'
-import { suspectsOf } from '../../../src/answers/incidents/suspects.ts'
+import type { IncidentRecord, ServerFailure } from '../../../src/answers/incidents/record.ts'
+import { candidateCausesOf } from '../../../src/answers/incidents/suspects.ts'
 import { crash, fault, noWrites, notWriting, recordOf, span, stop, told } from './records.ts'
 
 type Facts = Partial<IncidentRecord>
 type Row = readonly [matches: Facts, butNot: string, differs: Facts]
 
-const silent: Partial<Loss> = { cause: 'unknown', hasEnded: false, givenUpAt: undefined, lastReason: 'timeout' }
+const silent: Partial<ServerFailure> = {
+  cause: 'unknown',
+  hasEnded: false,
+  givenUpAt: undefined,
+  lastReason: 'timeout',
+}
 const crashed = { losses: [crash(2, 0, 60)] }
 const zookeeper = crash(1, 0, 90, { kind: 'zookeeper', cause: 'unknown', givenUpAt: undefined })
 const noQuorum = fault('quorum_lost', [], 0, 60)
 const certificate = { ...fault('certificate_expired', [], 0, 90), subject: 'broker 2' }
 const hidden = { losses: [crash(2, 0, 60, silent)], unconfirmed: [span(0, 60)] }
 
-const signs: Readonly<Record<SignRule, Row>> = {
+const signs: Readonly<Record<SymptomRule, Row>> = {
   brief: [
     { ...crashed, degraded: [notWriting(1, 30, 35)] },
     'one that lasts',
@@ -72,9 +77,9 @@ const signs: Readonly<Record<SignRule, Row>> = {
   ],
 }
 
-function signRulesIn(facts: Facts): readonly SignRule[] {
-  const suspects = suspectsOf(recordOf([], facts))
-  return suspects.flatMap((suspect) => suspects.flatMap((other) => signRuleOf(suspect, other) ?? []))
+function signRulesIn(facts: Facts): readonly SymptomRule[] {
+  const suspects = candidateCausesOf(recordOf([], facts))
+  return suspects.flatMap((suspect) => suspects.flatMap((other) => symptomRuleOf(suspect, other) ?? []))
 }
 
 describe.each(Object.entries(signs))('the rule %s', (name, [matches, butNot, differs]) => {
@@ -111,7 +116,7 @@ const bystanders: Readonly<Record<BystanderRule, Row>> = {
 
 function bystanderRulesIn(facts: Facts): readonly BystanderRule[] {
   const record = recordOf([], facts)
-  const suspects = suspectsOf(record)
+  const suspects = candidateCausesOf(record)
   return suspects.flatMap((suspect) => bystanderRuleOf(suspect, suspects, record) ?? [])
 }
 

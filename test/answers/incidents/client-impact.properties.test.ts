@@ -1,7 +1,7 @@
 /** The arithmetic of an incident's impact, against sums that are taken sample by sample. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { ClientImpact, type Dating, type SavedImpact } from '../../../src/answers/incidents/client-impact.ts'
+import { ClientImpact, type ImpactTiming, type SavedImpact } from '../../../src/answers/incidents/client-impact.ts'
 import { nothingAffected, type AffectedByName } from '../../../src/engine/tracking/ledger/account.ts'
 import {
   keepEnds,
@@ -12,7 +12,7 @@ import {
   type IncidentRecord,
 } from '../../../src/answers/incidents/record.ts'
 import { joined } from '../../../src/answers/incidents/rolling-restart.ts'
-import type { Sample } from '../../../src/answers/incidents/sample.ts'
+import type { ImpactSample } from '../../../src/answers/incidents/sample.ts'
 import { shiftImpact } from '../../../src/answers/incidents/time-shift.ts'
 import { runs } from '../../support/property-runs.ts'
 
@@ -42,7 +42,7 @@ const phases = fc.array(phase, { minLength: 1, maxLength: 20, size: 'max' })
 const unreadableIn = ({ unwritable, unreadable }: Phase): readonly string[] => unwritable.slice(0, unreadable)
 const sumOf = (some: readonly Phase[]): number => some.reduce((sum, { ms }) => sum + ms, 0)
 
-function sampleOf(of: Phase, at: number): Sample {
+function sampleOf(of: Phase, at: number): ImpactSample {
   const { partitions } = of
   const affected = (names: readonly string[]): AffectedByName =>
     names.length === 0
@@ -63,10 +63,10 @@ function sampleOf(of: Phase, at: number): Sample {
     unreadable: affected(unreadableIn(of)),
     groups: affected(of.groups),
   }
-  return { at, isKnown: true, ...names, servers: [], quorums: [], counts, hasSign: true, isRecovered: false }
+  return { at, isKnown: true, ...names, servers: [], quorums: [], counts, hasSymptom: true, isRecovered: false }
 }
 
-const dating: Dating = {
+const dating: ImpactTiming = {
   from: start,
   lastGap: undefined,
   hasClusterChanged: false,

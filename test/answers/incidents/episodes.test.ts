@@ -1,12 +1,15 @@
 import { expect, it } from 'vitest'
-import { nextLosses } from '../../../src/answers/incidents/episodes.ts'
+import { nextServerFailures } from '../../../src/answers/incidents/episodes.ts'
 import { running, stopped } from '../../support/restarts.ts'
 
 it('a loss remembers the end of its turn after that has expired', () => {
   const cluster = running().turn([1], { durationMs: 60_000 })
   const turnUntil = cluster.now.wall + 60_000
-  const down = nextLosses([], cluster.poll(500, stopped).poll(6_000, stopped).state)
-  const outOfSync = nextLosses(down, cluster.poll(500, { outOfSync: [1] }).poll(90_000, { outOfSync: [1] }).state)
+  const down = nextServerFailures([], cluster.poll(500, stopped).poll(6_000, stopped).state)
+  const outOfSync = nextServerFailures(
+    down,
+    cluster.poll(500, { outOfSync: [1] }).poll(90_000, { outOfSync: [1] }).state,
+  )
   expect(cluster.maintenance).toEqual([])
   expect(outOfSync).toMatchObject([{ id: '1', turnUntil, overAt: undefined }])
 })

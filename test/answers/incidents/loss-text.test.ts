@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import type { Loss } from '../../../src/answers/incidents/record.ts'
+import type { ServerFailure } from '../../../src/answers/incidents/record.ts'
 import { failoversOf } from '../../../src/answers/status/failovers.ts'
 import { crash, stop, told } from './records.ts'
 
 const failedStart = { reason: 'port_taken', failedStartAt: 20_000 } as const
 const cost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
 
-it.each<[title: string, losses: Loss[]]>([
+it.each<[title: string, losses: ServerFailure[]]>([
   ['Brokers 1 and 4 crashed', [crash(1, 0, 60), crash(4, 0, 60)]],
   [
     'Broker 1 crashed and later could not start (port already in use); broker 4 crashed',

@@ -6,22 +6,22 @@ import {
   type DegradedPeriod,
   type FaultPeriod,
   type IncidentRecord,
-  type Loss,
-  type Run,
+  type ServerFailure,
+  type ImpactRun,
 } from '../../../src/answers/incidents/record.ts'
 import { unionOf } from '../../../src/answers/incidents/story.ts'
 import type { Incident } from '../../../src/model/records/incident.ts'
 
 export const span = (from: number, until: number) => ({ from: from * 1_000, until: until * 1_000 })
 
-export function crash(id: number, at: number, backAt: number, changes: Partial<Loss> = {}): Loss {
+export function crash(id: number, at: number, backAt: number, changes: Partial<ServerFailure> = {}): ServerFailure {
   const { from, until } = span(at, backAt)
   const times = { lostAt: from, givenUpAt: from + 9_000, backAt: until, overAt: until + 2_000 }
   const how = { cause: 'crash', losses: 1, isFoundLost: false, hasEnded: true, lastReason: 'refused' } as const
   return { kind: 'broker', id: String(id), host: '', ...how, ...times, ...changes }
 }
 
-export const stop = (id: number, at: number, backAt: number, changes: Partial<Loss> = {}): Loss =>
+export const stop = (id: number, at: number, backAt: number, changes: Partial<ServerFailure> = {}): ServerFailure =>
   crash(id, at, backAt, { cause: 'clean_stop', givenUpAt: at * 1_000, ...changes })
 export const fault = (kind: FaultPeriod['kind'], brokers: number[], from: number, until: number): FaultPeriod => ({
   kind,
@@ -34,14 +34,14 @@ export const notWriting = (id: number, from: number, until: number): DegradedPer
   reason: 'not_writing',
   ...span(from, until),
 })
-export const noWrites = (from: number, until: number, count = 6): Run => ({
+export const noWrites = (from: number, until: number, count = 6): ImpactRun => ({
   severity: 'unwritable',
   ...span(from, until),
   min: count,
   max: count,
 })
 
-export function recordOf(runs: readonly Run[], changes: Partial<IncidentRecord> = {}): IncidentRecord {
+export function recordOf(runs: readonly ImpactRun[], changes: Partial<IncidentRecord> = {}): IncidentRecord {
   const stretches = runs.filter(({ severity }) => severity === 'unwritable')
   const impact = { ...noImpactRecord, runs, stretches, periods: unionOf(runs) }
   const lists = {
@@ -59,5 +59,5 @@ export function recordOf(runs: readonly Run[], changes: Partial<IncidentRecord> 
   return { id: '1', ...span(0, 300), ...lists, ...flags, impact, dataLoss: noDataLossRecord, ...changes }
 }
 
-export const told = (runs: readonly Run[], changes: Partial<IncidentRecord> = {}): Incident =>
+export const told = (runs: readonly ImpactRun[], changes: Partial<IncidentRecord> = {}): Incident =>
   describeIncident(recordOf(runs, changes), 300_000)

@@ -6,8 +6,8 @@ import {
   totalOf,
   type DegradedPeriod,
   type IncidentRecord,
-  type Loss,
-  type Run,
+  type ServerFailure,
+  type ImpactRun,
 } from '../../../src/answers/incidents/record.ts'
 import type { CauseKind } from '../../../src/answers/incidents/cause-kinds.ts'
 import type { Category, Ending, Incident } from '../../../src/model/records/incident.ts'
@@ -216,7 +216,7 @@ describe('the story', () => {
     expect(sentences.map((text) => text.includes('request.timeout.ms'))).toEqual([true, false])
   })
 
-  it.each<[why: string, runs: Run[], worst: ReturnType<typeof span>]>([
+  it.each<[why: string, runs: ImpactRun[], worst: ReturnType<typeof span>]>([
     [
       'minutes without writes, not seconds offline',
       [{ ...noWrites(0, 10, 26), severity: 'unreadable' }, noWrites(0, 10, 56), noWrites(30, 217, 56)],
@@ -303,13 +303,14 @@ it.each([
 })
 
 describe('a consequence', () => {
-  const zookeeper = (id: number, at: number): Loss => crash(id, at, 280, { kind: 'zookeeper', cause: 'unknown' })
+  const zookeeper = (id: number, at: number): ServerFailure =>
+    crash(id, at, 280, { kind: 'zookeeper', cause: 'unknown' })
   const twoBrokers = [crash(1, 0, 280), crash(2, 30, 280)]
-  const noQuorum: Run = { ...noWrites(120, 280, 1), severity: 'quorum_lost' }
-  const allDown: Run = { ...noWrites(260, 280, 3), severity: 'all_brokers_down' }
+  const noQuorum: ImpactRun = { ...noWrites(120, 280, 1), severity: 'quorum_lost' }
+  const allDown: ImpactRun = { ...noWrites(260, 280, 3), severity: 'all_brokers_down' }
   const underMinIsr = { wasUnderMinIsr: true, underMinIsrAt: 48_000 }
 
-  it.each<[why: string, runs: Run[], changes: Partial<IncidentRecord>, cause: RegExp]>([
+  it.each<[why: string, runs: ImpactRun[], changes: Partial<IncidentRecord>, cause: RegExp]>([
     [
       'follows the cause before it',
       [noQuorum],

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Journal } from '../../../src/answers/journal/journal.ts'
-import { ChangeLog, lastChanges, type Change } from '../../../src/answers/status/changes.ts'
+import { ChangeLog, lastChanges, type RecentChange } from '../../../src/answers/status/changes.ts'
 import { killed, Restarts, stopped } from '../../support/restarts.ts'
 import { stateFileOf } from '../../support/state-file.ts'
 import { withoutDiskDeadlines } from '../../support/slow-disk.ts'
 
 withoutDiskDeadlines()
 
-function watch(store: Restarts): (pattern: RegExp) => readonly Change[] {
+function watch(store: Restarts): (pattern: RegExp) => readonly RecentChange[] {
   const [journal, log] = [new Journal(), new ChangeLog()]
   store.store.subscribe((after, before) => log.take(journal.entries(before, after), after.at.wall))
   return (pattern) => lastChanges(log.changes, []).filter(({ text }) => pattern.test(text))

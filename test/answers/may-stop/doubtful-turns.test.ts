@@ -15,7 +15,7 @@ it.each([
   const { take } = cluster.requests({
     refresh: () => Promise.resolve([reached.add('refresh'), cluster.poll(1)]),
     save: () => Promise.resolve(void reached.add('save')),
-    doubt: () => (reached.has(from) ? 'reload' : undefined),
+    uncertainty: () => (reached.has(from) ? 'reload' : undefined),
   })
   expect([(await take(query + more))?.answer, cluster.state.turns.length]).toEqual([answer, turns])
 })
@@ -23,7 +23,7 @@ it.each([
 it('a query gets no yes during a doubt', () => {
   const answerWith = (doubt: 'error' | undefined) =>
     running()
-      .requests({ doubt: () => doubt })
+      .requests({ uncertainty: () => doubt })
       .mayStop(new URLSearchParams(query))?.answer
   expect([answerWith(undefined), answerWith('error')]).toEqual(['yes', 'unknown'])
 })

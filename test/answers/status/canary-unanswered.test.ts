@@ -4,7 +4,7 @@ import { degradedAdvice } from '../../../src/answers/advice/replication-faults.t
 import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { canaryOutcomes } from '../../../src/engine/questions/canary/results.ts'
 import { hasOutage } from '../../../src/engine/tracking/faults/faults.ts'
-import { lacksSecondSign, rolesOf } from '../../../src/engine/questions/brokers/degraded-roles.ts'
+import { isOnlySeenByCanary, rolesOf } from '../../../src/engine/questions/brokers/degraded-roles.ts'
 import { changeBlocker } from '../../../src/engine/questions/risks/change-blockers.ts'
 import type { CanaryError } from '../../../src/model/facts/canary.ts'
 import { down } from '../../../testbed/scenes/facts.ts'
@@ -91,7 +91,7 @@ it('a withheld write does not end a failure', () => {
 it("the canary's own repeat is no second sign, but a probe that hangs is", () => {
   const scene = wait(confirmed(), 'no_response', 30)
   const lacksSign = ({ state }: CanaryScene): boolean =>
-    lacksSecondSign(state, 2, rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 }))
+    isOnlySeenByCanary(state, 2, rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 }))
   expect(lacksSign(scene)).toBe(true)
   scene.probes[2] = down('hung')
   expect(lacksSign(wait(scene, 'no_response', 5))).toBe(false)

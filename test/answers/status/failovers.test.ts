@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { failoverLine, failoversOf } from '../../../src/answers/status/failovers.ts'
-import type { LostMember, Failover, FailoverCost } from '../../../src/engine/records/failovers.ts'
+import type { FailedServer, Failover, FailoverCost } from '../../../src/engine/records/failovers.ts'
 import { wordingOf } from '../../support/wording.ts'
 
 const lostAt = Date.UTC(2026, 1, 3, 3)
-const broker = (id: string, cause: LostMember['cause']): LostMember => ({
+const broker = (id: string, cause: FailedServer['cause']): FailedServer => ({
   kind: 'broker',
   id,
   cause,
@@ -17,13 +17,13 @@ const broker = (id: string, cause: LostMember['cause']): LostMember => ({
 })
 const none: FailoverCost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
 
-function lineOf(members: readonly LostMember[], cost: Partial<FailoverCost>): string {
+function lineOf(members: readonly FailedServer[], cost: Partial<FailoverCost>): string {
   const record: Failover = { from: lostAt, quorumLostMs: 0, members, cost: { ...none, ...cost } }
   return failoversOf([record]).map(failoverLine).join()
 }
 
 it('the line of a failover', async () => {
-  const cases: readonly (readonly [why: string, members: readonly LostMember[], cost: Partial<FailoverCost>])[] = [
+  const cases: readonly (readonly [why: string, members: readonly FailedServer[], cost: Partial<FailoverCost>])[] = [
     ['several brokers with an unknown cause', [broker('3', 'unknown'), broker('2', 'unknown')], {}],
     ['a clean stop with negligible impact', [broker('2', 'clean_stop')], { unwritable: 1, unwritableMs: 32 }],
     [

@@ -5,7 +5,7 @@ import { IncidentRecorder } from '../../../src/answers/incidents/recorder.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { statusText, verdictLine } from '../../../src/answers/status/text.ts'
 import { unreachableHosts } from '../../../src/engine/questions/servers/hosts.ts'
-import { silenceOf } from '../../../src/engine/questions/servers/silence.ts'
+import { reachabilityVerdictOf } from '../../../src/engine/questions/servers/silence.ts'
 import { isFiring, nextAlerts, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../../src/model/facts/liveness.ts'
 import type { EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
@@ -174,7 +174,7 @@ describe('one ZooKeeper server', () => {
     ['the leader does not count', [dead('refused'), follows(), leads()], 'unwitnessed', ['start quorum']],
   ])('if %s', (_, zookeeper, verdict, steps) => {
     const scene = new Scene().run(30, { zookeeper })
-    expect([silenceOf(scene.state, zk1), scene.steps]).toEqual([verdict, steps])
+    expect([reachabilityVerdictOf(scene.state, zk1), scene.steps]).toEqual([verdict, steps])
     expect(statusText(scene.status).includes('The exporter cannot reach ZooKeeper')).toBe(verdict === 'contradicted')
     const unconfirmed = scene.run(10).status.failovers.map(({ isUnconfirmed }) => isUnconfirmed)
     expect(unconfirmed).toEqual([verdict === 'contradicted' || undefined])

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
-import type { Coverage, ParserOptions, ReadLine } from '../../../src/collect/logs/parse/parser.ts'
+import type { ParseCoverage, ParserOptions, ReadLine } from '../../../src/collect/logs/parse/parser.ts'
 
 export const fixtures = new URL('../../fixtures/logs/', import.meta.url)
 
@@ -12,7 +12,7 @@ export interface Parsed {
   readonly lines: Map<string, number>
   /** Why the text is unreadable, if it is. */
   readonly unreadableReason: string | undefined
-  readonly coverage: Coverage
+  readonly coverage: ParseCoverage
 }
 
 /** Parses a text with a fresh parser, including events of severity `noise`. */

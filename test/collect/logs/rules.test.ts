@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { Rule } from '../../../src/collect/logs/rules/rule.ts'
+import type { LogRule } from '../../../src/collect/logs/rules/rule.ts'
 import { allRules, countedEvents } from '../../../src/collect/logs/rules/all.ts'
-import type { Wording } from '../../../src/collect/logs/rules/line-pattern.ts'
+import type { CompiledLine } from '../../../src/collect/logs/rules/line-pattern.ts'
 import { firstLineOfFailedStart, isFatalEvent } from '../../../src/model/facts/exit-lines.ts'
 import { knownLines, linesOf, type KnownLine } from './known-lines.ts'
 import { parseText } from './lines.ts'
@@ -9,14 +9,14 @@ import { parseText } from './lines.ts'
 const examples = allRules.flatMap((rule) => linesOf(rule).map((example) => ({ rule, example })))
 const wordings = allRules.flatMap((rule) => rule.wordings.map((wording) => ({ rule, wording })))
 
-function run({ component }: Rule, { line, continuation }: KnownLine): ReturnType<typeof parseText> {
+function run({ component }: LogRule, { line, continuation }: KnownLine): ReturnType<typeof parseText> {
   return parseText(`${line}\n${continuation === undefined ? '' : `${continuation}\n\tat some.Frame(Frame.java:1)\n`}`, {
     component,
   })
 }
 
 /** Whether the wording matches anywhere in the line, since the head varies by layout. */
-function fits({ begins, pattern }: Wording, line: string): boolean {
+function fits({ begins, pattern }: CompiledLine, line: string): boolean {
   const words = line.replace(/ \([\w.$]+\)$/, '').split(' ')
   return line.includes(begins) && words.some((_, i) => pattern?.expression.test(words.slice(i).join(' ')) ?? true)
 }

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { FactName } from '../../../src/model/view.ts'
 import { emptyView } from '../../../src/model/view.ts'
-import type { Follower, FollowerEvents, LinesSink, LogStream } from '../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower, FollowerEvents, LinesSink, LogStream } from '../../../src/collect/logs/follow/follower.ts'
 import { LogsSource, type LogsOptions } from '../../../src/collect/sources/logs.ts'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
 import type { LogParser, ParserOptions, ParserSink } from '../../../src/collect/logs/parse/parser.ts'
@@ -53,7 +53,7 @@ class FakeParser implements LogParser {
 const now = { mono: 5_000, wall: Date.UTC(2026, 10, 27) }
 
 /** Runs one of the test's `steps` for each call of `read`. */
-class FakeFollower implements Follower {
+class FakeFollower implements LogFollower {
   readonly steps: ((sink: LinesSink) => void)[] = []
   readonly commits: (readonly number[])[] = []
   readonly events: FollowerEvents

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { PollsBeforeScrapes, ScrapeRhythms } from '../../../src/collect/sources/scrape-rhythm.ts'
+import { PollsBeforeScrapes, ScrapeSchedules } from '../../../src/collect/sources/scrape-rhythm.ts'
 import { Prng } from '../../../testbed/helpers/prng.ts'
 import { after, Polls } from '../../support/polls.ts'
 
@@ -27,23 +27,23 @@ interface Source {
 }
 
 /** Runs a source under these visits. Returns its polls, and for each visit how long ago the newest finished poll began. */
-async function play(visits: readonly Visit[], source: Source = {}) {
+async function play(scrapes: readonly Visit[], source: Source = {}) {
   const { tookMs = () => 50, busyMs = 0, mode = 'calm', triggersAt = [] } = source
-  const rhythms = new ScrapeRhythms()
+  const schedules = new ScrapeSchedules()
   const observe = (_: unknown, n: number): Promise<string> => {
     polls.busyMs += typeof busyMs === 'number' ? busyMs : busyMs(n)
     return after(tookMs(n), 'fact')
   }
-  const polls: Polls = new Polls(observe, { beforeScrapes: new PollsBeforeScrapes(rhythms) }, { isBulk: true })
+  const polls: Polls = new Polls(observe, { beforeScrapes: new PollsBeforeScrapes(schedules) }, { isBulk: true })
   polls.mode = mode
   const ages = new Map<number, number>()
   let passed = 0
   await polls.started()
   for (const at of triggersAt) setTimeout(() => polls.runner.trigger(), at)
-  for (const [client, at] of visits.toSorted((a, b) => a[1] - b[1])) {
+  for (const [client, at] of scrapes.toSorted((a, b) => a[1] - b[1])) {
     await polls.pass(at - passed)
     passed = at
-    rhythms.visit({ client, isPrometheus: !client.startsWith('probe') }, performance.now())
+    schedules.visit({ client, isPrometheus: !client.startsWith('probe') }, performance.now())
     ages.set(at, performance.now() - (polls.reports.at(-1)?.startedAt.mono ?? 0))
   }
   await polls.pass(runMs - passed)
@@ -63,9 +63,9 @@ const usualCount = runMs / calmMs + 1
 
 describe('a regular scraper', () => {
   it.each([5, 7.5, 10, 15, 20, 30, 60])('that comes every %d s gets values of one age', async (seconds) => {
-    const visits = regular('a', seconds * 1_000, 3_217)
-    const { agesOf, gaps } = await play(visits)
-    expect(agesOf(visits)).toEqual([1.5])
+    const scrapes = regular('a', seconds * 1_000, 3_217)
+    const { agesOf, gaps } = await play(scrapes)
+    expect(agesOf(scrapes)).toEqual([1.5])
     expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)
   })
 
@@ -74,32 +74,32 @@ describe('a regular scraper', () => {
   })
 
   it('gets the same age whether or not a poll takes its second look', async () => {
-    const visits = regular('a', 5_000, 3_217)
-    expect((await play(visits, { tookMs: (n) => (n % 3 === 0 ? 1_080 : 60) })).agesOf(visits)).toEqual([1.5])
+    const scrapes = regular('a', 5_000, 3_217)
+    expect((await play(scrapes, { tookMs: (n) => (n % 3 === 0 ? 1_080 : 60) })).agesOf(scrapes)).toEqual([1.5])
   })
 
   it('gets the newest poll of a slow source too', async () => {
-    const visits = regular('a', 15_000, 3_217)
-    expect((await play(visits, { tookMs: () => 2_100 })).agesOf(visits)).toEqual([2.5])
+    const scrapes = regular('a', 15_000, 3_217)
+    expect((await play(scrapes, { tookMs: () => 2_100 })).agesOf(scrapes)).toEqual([2.5])
   })
 
   it('is followed at alert pace', async () => {
-    const visits = regular('a', 15_000, 3_217)
-    const { gaps } = await play(visits, { mode: 'alert' })
+    const scrapes = regular('a', 15_000, 3_217)
+    const { gaps } = await play(scrapes, { mode: 'alert' })
     expect(Math.max(...gaps)).toBeLessThanOrEqual(510)
   })
 
   it.each([0.9999, 1.0001])('is followed although its clock runs at %d times ours', async (speed) => {
-    const visits = regular('a', 15_000 * speed, 3_217)
-    const { agesOf, count } = await play(visits)
-    expect(agesOf(visits)).toEqual([1.5])
+    const scrapes = regular('a', 15_000 * speed, 3_217)
+    const { agesOf, count } = await play(scrapes)
+    expect(agesOf(scrapes)).toEqual([1.5])
     expect(count).toBeLessThanOrEqual(usualCount + 1)
   })
 
   it('stays in step although some of its requests are delayed', async () => {
     const onTime = regular('a', 15_000, 3_217)
-    const visits = onTime.map(([client, at], i): Visit => [client, i > 5 && i % 5 === 0 ? at + 300 : at])
-    expect((await play(visits)).agesOf(visits.filter((_, i) => i % 5 !== 0))).toEqual([1.5])
+    const scrapes = onTime.map(([client, at], i): Visit => [client, i > 5 && i % 5 === 0 ? at + 300 : at])
+    expect((await play(scrapes)).agesOf(scrapes.filter((_, i) => i % 5 !== 0))).toEqual([1.5])
   })
 
   it('is followed after a change of its interval, and no longer once it has gone', async () => {
@@ -110,31 +110,31 @@ describe('a regular scraper', () => {
   })
 
   it('gets fresh values again right after one slow poll', async () => {
-    const visits = regular('a', 15_000, 3_217)
-    const { agesOf } = await play(visits, { tookMs: (n) => (n === 75 ? 2_900 : 50) })
-    expect(agesOf(visits)).toEqual([1.5])
+    const scrapes = regular('a', 15_000, 3_217)
+    const { agesOf } = await play(scrapes, { tookMs: (n) => (n === 75 ? 2_900 : 50) })
+    expect(agesOf(scrapes)).toEqual([1.5])
   })
 
   it('displaces the health checks that were recognized before it', async () => {
-    const visits = regular('a', 15_000, 63_217)
+    const scrapes = regular('a', 15_000, 63_217)
     const probes = [...regular('probe 1', 10_000, 100), ...regular('probe 2', 10_000, 2_500)]
-    expect((await play([...visits, ...probes])).agesOf(visits)).toEqual([1.5])
+    expect((await play([...scrapes, ...probes])).agesOf(scrapes)).toEqual([1.5])
   })
 
   it('is followed without the header of Prometheus too', async () => {
-    const visits = regular('probe', 15_000, 3_217)
-    expect((await play(visits)).agesOf(visits)).toEqual([1.5])
+    const scrapes = regular('probe', 15_000, 3_217)
+    expect((await play(scrapes)).agesOf(scrapes)).toEqual([1.5])
   })
 
   it('keeps its place among many other clients', async () => {
-    const visits = regular('a', 15_000, 3_217)
+    const scrapes = regular('a', 15_000, 3_217)
     const others = Array.from({ length: 500 }, (_, i) => regular(`client ${i}`, 60_000, 100_000 + i * 97))
-    expect((await play([...visits, ...others.flat()])).agesOf(visits).every((age) => age <= 3)).toBe(true)
+    expect((await play([...scrapes, ...others.flat()])).agesOf(scrapes).every((age) => age <= 3)).toBe(true)
   })
 })
 
 describe('a costly poll', () => {
-  const visits = regular('a', 15_000, 3_217)
+  const scrapes = regular('a', 15_000, 3_217)
   /** The poll before one of the scrapes is due then. */
   const dueAt = 451_717
 
@@ -145,18 +145,18 @@ describe('a costly poll', () => {
   ])('leaves the next scrape its poll after %s', async (_, triggersAt) => {
     const begin = performance.now()
     const busyMs = (): number => (Math.abs(performance.now() - begin - (dueAt - 2_000)) < 5 ? 600 : 0)
-    const { agesOf, count } = await play(visits, { busyMs, triggersAt })
-    expect(agesOf(visits)).toEqual([1.5])
+    const { agesOf, count } = await play(scrapes, { busyMs, triggersAt })
+    expect(agesOf(scrapes)).toEqual([1.5])
     expect(count).toBeLessThanOrEqual(usualCount + 2)
   })
 
   it('leaves the next scrape its poll without a trigger too', async () => {
-    expect((await play(visits, { busyMs: (n) => (n > 90 && n % 7 === 0 ? 600 : 0) })).agesOf(visits)).toEqual([1.5])
+    expect((await play(scrapes, { busyMs: (n) => (n > 90 && n % 7 === 0 ? 600 : 0) })).agesOf(scrapes)).toEqual([1.5])
   })
 
   it.each([60, 80, 200])('of %d ms at alert pace moves to the scrape', async (busyMs) => {
-    const { agesOf, gaps } = await play(visits, { busyMs, mode: 'alert', triggersAt: [dueAt - 2_500] })
-    expect(agesOf(visits)).toEqual([1.5])
+    const { agesOf, gaps } = await play(scrapes, { busyMs, mode: 'alert', triggersAt: [dueAt - 2_500] })
+    expect(agesOf(scrapes)).toEqual([1.5])
     expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)
   })
 })
@@ -185,9 +185,9 @@ describe('the load on Kafka', () => {
     'stays the same under random requests, %d ms apart on average',
     async (meanMs) => {
       const random = new Prng(meanMs)
-      const visits: Visit[] = []
-      for (let at = 0; at < runMs; at += Math.ceil(-Math.log(1 - random.next()) * meanMs)) visits.push(['a', at])
-      expect((await play(visits)).count).toBe(usualCount)
+      const scrapes: Visit[] = []
+      for (let at = 0; at < runMs; at += Math.ceil(-Math.log(1 - random.next()) * meanMs)) scrapes.push(['a', at])
+      expect((await play(scrapes)).count).toBe(usualCount)
     },
   )
 
@@ -196,13 +196,13 @@ describe('the load on Kafka', () => {
   })
 
   it('is bounded under many regular scrapers', async () => {
-    const visits = Array.from({ length: 30 }, (_, i) => regular(`client ${i}`, 5_000, i * 2_163)).flat()
-    expect((await play(visits)).count).toBeLessThanOrEqual(2 * usualCount)
+    const scrapes = Array.from({ length: 30 }, (_, i) => regular(`client ${i}`, 5_000, i * 2_163)).flat()
+    expect((await play(scrapes)).count).toBeLessThanOrEqual(2 * usualCount)
   })
 
   it('is limited by the cost of a poll', async () => {
-    const visits = [...regular('a', 5_000, 1_000), ...regular('b', 5_000, 3_500)]
-    const { gaps } = await play(visits, { busyMs: 400 })
+    const scrapes = [...regular('a', 5_000, 1_000), ...regular('b', 5_000, 3_500)]
+    const { gaps } = await play(scrapes, { busyMs: 400 })
     expect(Math.min(...gaps)).toBeGreaterThanOrEqual(4_000)
   })
 

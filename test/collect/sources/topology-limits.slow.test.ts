@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { hugePartitions, paceForSize, sources } from '../../../src/model/sources.ts'
 import { maxTimelyPartitions } from '../../../src/engine/tracking/faults/unknowns.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
-import type { Allowance } from '../../../src/collect/sources/capacity.ts'
+import type { CapacityShare } from '../../../src/collect/sources/capacity.ts'
 import { TopologySource } from '../../../src/collect/sources/topology.ts'
 import { Store } from '../../../src/engine/store.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
@@ -20,7 +20,7 @@ async function setUp(partitions: number) {
   const brokers = await Promise.all([1, 2, 3, 4, 5].map(() => startBroker({ metadata })))
   const limit = { partitions, brokers: 100, advice: 'Move it.' }
   const world = { now: 100_000, warnings: [] as string[] }
-  const allowance: Allowance = {
+  const allowance: CapacityShare = {
     limit: () => limit,
     take: (count) => count <= limit.partitions,
     release: () => undefined,
@@ -33,7 +33,7 @@ async function setUp(partitions: number) {
     clock,
     counters: store.addSource('topology', 15_000),
     pace: paceOf({ deadlineMs: longTimeoutMs }),
-    allowance,
+    capacityShare: allowance,
     warn: (message) => void world.warnings.push(message),
   })
   onTestFinished(() => source.close())

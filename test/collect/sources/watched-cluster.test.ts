@@ -4,7 +4,7 @@ import { nextLastAddresses } from '../../../src/collect/sources/liveness.ts'
 import {
   firstCluster,
   isFirstClusterCertain,
-  WatchedCluster,
+  ClusterIdentityGuard,
   watchedCluster,
 } from '../../../src/collect/sources/watched-cluster.ts'
 import { down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
@@ -37,7 +37,7 @@ describe('watchedCluster', () => {
   })
 
   it('gives no vote to bootstrap servers that have only ever belonged to another cluster', () => {
-    const watched = new WatchedCluster(seeds)
+    const watched = new ClusterIdentityGuard(seeds)
     const after = (first: TargetState): string | undefined => {
       watched.update(liveness({ 's1:1': first, 's2:1': other(), 's3:1': other() }).targets)
       return watched.id

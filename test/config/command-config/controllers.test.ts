@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { isSameExceptCredentials } from '../../../src/config/comparison.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
-import { Access, settingsOf } from '../../../src/server/create-sources.ts'
+import { ClusterAccess, settingsOf } from '../../../src/server/create-sources.ts'
 import { load, valid, type Beside } from './support.ts'
 
 const scram = 'security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n'
@@ -22,14 +22,14 @@ it.each(['', 'security.protocol=PLAINTEXT'])('%j means plain, whatever the broke
   const { config, warnings } = valid(withFile(text, { argv: ['--tls.enabled', '--sasl.enabled'] }))
   expect(warnings).toEqual([])
   expect(config.kafka.sasl).toMatchObject({ username: 'broker' })
-  expect(new Access(config, () => undefined).controllers.options).toMatchObject({
+  expect(new ClusterAccess(config, () => undefined).controllers.options).toMatchObject({
     tls: undefined,
     authenticator: undefined,
   })
 })
 
 it("without the file, the controllers get the brokers' settings", () => {
-  const access = new Access(valid(load(login('broker'))).config, () => undefined)
+  const access = new ClusterAccess(valid(load(login('broker'))).config, () => undefined)
   expect(access.controllers).toBe(access.brokers)
 })
 
@@ -96,7 +96,7 @@ it('a new password is renewed in place, and a new protocol restarts only the sou
       (name) => !isSameExceptCredentials(settingsOf(name, before), settingsOf(name, after)),
     )
   expect([restarted(renewed), restarted(plain)]).toEqual([[], ['quorum', 'certificates']])
-  const access = new Access(before, () => undefined)
+  const access = new ClusterAccess(before, () => undefined)
   access.update(renewed)
   expect([access.brokers.renewals, access.controllers.renewals]).toEqual([0, 1])
 })

@@ -3,9 +3,9 @@ import { steadyAdviceOf } from '../../../src/answers/advice/full-advice.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { parsePage } from '../../../src/collect/logs/remote/page-schema.ts'
 import { Feed } from '../../../src/commands/sidecar/feed.ts'
-import { complaintOf } from '../../../src/engine/questions/servers/complaints.ts'
+import { repeatedErrorOf } from '../../../src/engine/questions/servers/complaints.ts'
 import { linesOf } from '../../../src/engine/questions/servers/log-writers.ts'
-import { complaintIn, complaintQuote } from '../../../src/engine/subjects/complaints.ts'
+import { repeatedErrorIn, repeatedErrorQuote } from '../../../src/engine/subjects/complaints.ts'
 import type { Logs } from '../../../src/model/facts/logs.ts'
 import { healthy, leaderless, quorumLost } from '../../../testbed/scenes/scenes.ts'
 import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
@@ -38,8 +38,8 @@ const statusWith = (store: TestStore, log: string) =>
 describe('the complaint of a server whose fault began at 0 s, while broker 2 and zk2 are down', () => {
   function quoteIn(log: string): string | undefined {
     const period = { from: startedAt.wall, until: startedAt.wall + 30_000, downPeers: [2, 'zk2'] }
-    const line = complaintIn(linesOf(parsed(log)), period)
-    return line && complaintQuote(line)
+    const line = repeatedErrorIn(linesOf(parsed(log)), period)
+    return line && repeatedErrorQuote(line)
   }
 
   it.each([
@@ -77,7 +77,7 @@ describe('while broker 3 is down', () => {
   })
   const secondOf = (store: TestStore): number => Math.ceil((store.now.wall - startedAt.wall) / 1_000)
   const quoteOf = (store: TestStore, log: string) =>
-    complaintOf(store.receives('logs', parsed(log)).tick(100).state, { kind: 'broker', id: '3' })
+    repeatedErrorOf(store.receives('logs', parsed(log)).tick(100).state, { kind: 'broker', id: '3' })
 
   it.each([120_000, 3_600_000])('the mistake of %i ms ago is quoted again', (pauseMs) => {
     const cluster = running()

@@ -1,6 +1,6 @@
 /** What the alerts and the report say when whole hosts are cut off. */
 import { expect, it } from 'vitest'
-import { nextLosses } from '../../../src/answers/incidents/episodes.ts'
+import { nextServerFailures } from '../../../src/answers/incidents/episodes.ts'
 import { nextAlerts } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
 import { outgoingAlerts } from '../../../src/outputs/alerts/outgoing-alerts.ts'
@@ -37,9 +37,9 @@ it('each alert names the hosts, and no running broker in its caution', async () 
 
 it('a loss records its host, unless the process had exited before', () => {
   const state = twoHostsCut()
-  const losses = nextLosses([], state)
+  const losses = nextServerFailures([], state)
   const hostsOf = (hasEnded: boolean) =>
-    nextLosses(
+    nextServerFailures(
       losses.map((loss) => ({ ...loss, hasEnded })),
       state,
     ).flatMap(({ lostHost }) => lostHost ?? [])

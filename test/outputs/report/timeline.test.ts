@@ -1,16 +1,17 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Lane } from '../../../src/model/records/incident.ts'
-import { columnCount, rowsOf, statesByRank, type Row } from '../../../src/outputs/report/timeline-rows.ts'
+import type { TimelineRow } from '../../../src/model/records/incident.ts'
+import { columnCount, rowsOf, statesByRank, type ChartRow } from '../../../src/outputs/report/timeline-rows.ts'
 import { timelineSvg } from '../../../src/outputs/report/timeline.ts'
 import { after, laneOf, rollingRestart, totalOutage } from '../../support/sample-incidents.ts'
 
 /** One column is one second. */
 const window = { from: after(0), until: after(columnCount) }
-const brokers = (number: number): Lane[] => Array.from({ length: number }, (_, index) => laneOf(`broker ${index + 1}`))
-const crashed = (id: number): Lane => laneOf(`broker ${id}`, [[100, 'critical', 'crashed']])
-const unseen = (id: number): Lane => ({ kind: 'server', name: `broker ${id}`, segments: [] })
-const statesOf = (row: Row | undefined) => [...(row?.columns ?? [])].map((rank) => statesByRank[rank])
+const brokers = (number: number): TimelineRow[] =>
+  Array.from({ length: number }, (_, index) => laneOf(`broker ${index + 1}`))
+const crashed = (id: number): TimelineRow => laneOf(`broker ${id}`, [[100, 'critical', 'crashed']])
+const unseen = (id: number): TimelineRow => ({ kind: 'server', name: `broker ${id}`, segments: [] })
+const statesOf = (row: ChartRow | undefined) => [...(row?.columns ?? [])].map((rank) => statesByRank[rank])
 
 describe('the rows', () => {
   it.each([

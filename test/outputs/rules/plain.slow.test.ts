@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { alertKeyOf } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
-import { noDecisions, type Decision } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
+import { noDecisions, type AlertDecision } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
 import { HeldAlerts, type HeldAlert } from '../../../src/engine/tracking/alert-lifecycle/held.ts'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section.ts'
@@ -150,8 +150,8 @@ describe('a held alert', () => {
   })
 
   const alert: HeldAlert = { name: 'KafkaConsumerGroupBehind', labels: { consumergroup: 'pay' }, agreement: 'any' }
-  const decision = (state: Decision['state']): Decision => ({ ...alert, state, isPlanned: false })
-  const otherFault: Decision = { ...decision('inactive'), agreement: 'all' }
+  const decision = (state: AlertDecision['state']): AlertDecision => ({ ...alert, state, isPlanned: false })
+  const otherFault: AlertDecision = { ...decision('inactive'), agreement: 'all' }
 
   it.each([
     ['resolves once its subject is gone', { unchecked: new Set([]) }, [], false],

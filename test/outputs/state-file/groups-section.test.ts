@@ -56,5 +56,5 @@ it('reads a row of 1.1.0 whole', () => {
   })
   const store = new TestStore()
   sectionOf(store).read({ groups: [rowAt(store.now.wall)] }, store.now.wall)
-  expect(store.state.history.groupUses.byId.get('billing')).toMatchObject(rowAt(store.now.mono))
+  expect(store.state.history.groupUsages.byId.get('billing')).toMatchObject(rowAt(store.now.mono))
 })

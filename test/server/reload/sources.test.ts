@@ -4,7 +4,7 @@ import type { Config } from '../../../src/config/config.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { Connection } from '../../../src/collect/kafka/connection.ts'
 import { factNames, sources } from '../../../src/model/sources.ts'
-import { Access, settingsOf } from '../../../src/server/create-sources.ts'
+import { ClusterAccess, settingsOf } from '../../../src/server/create-sources.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { longTimeoutMs } from '../../support/connections.ts'
 import { plainServer, requireSasl } from '../../../testbed/fake-kafka/sasl.ts'
@@ -50,7 +50,7 @@ it.each<[option: string, value: string, restarted: readonly string[]]>([
 it('a running source uses a new password for its next connection', async () => {
   const broker = await startBroker()
   requireSasl(broker, 'PLAIN', () => plainServer('u', 'new'))
-  const access = new Access(configOf({ 'sasl.mechanism': 'plain' }), () => undefined)
+  const access = new ClusterAccess(configOf({ 'sasl.mechanism': 'plain' }), () => undefined)
   // Sources copy the options when they start.
   const options = { ...access.kafka }
   const connects = async (): Promise<boolean> => {

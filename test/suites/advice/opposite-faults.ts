@@ -43,7 +43,7 @@ function withQuotes(state: State): State {
     ...times,
   } as const
   const complaint = { since: 0, lastFaultyAt: 0, line, quotedKind: line.kind }
-  return { ...state, complaints: new Map([...state.history.lives.keys()].map((key) => [key, complaint])) }
+  return { ...state, repeatedErrors: new Map([...state.history.lives.keys()].map((key) => [key, complaint])) }
 }
 
 function* cautionFaults(state: State, status: Status): Iterable<string> {
@@ -55,7 +55,7 @@ function* cautionFaults(state: State, status: Status): Iterable<string> {
     for (const caution of lostCautions(status.advice, description))
       yield `${alert.name} lacks /${caution}/: ${description}`
   }
-  const [plain, quoted] = [{ ...state, complaints: undefined }, withQuotes(state)].map((each) =>
+  const [plain, quoted] = [{ ...state, repeatedErrors: undefined }, withQuotes(state)].map((each) =>
     statusIn(each).nextSteps.map(({ text, why }) =>
       `${text} ${why}`.replace(/ The log of [^"]+: "Noise"\./, '').trim(),
     ),

@@ -32,7 +32,7 @@ it('keeps the scroll position, the focus, open fold-outs and the selection, and 
   const cluster = new SimulatedCluster({ brokers: 3 })
   const deps = depsOf(cluster.store)
   cluster.run(20).kill(2).run(20)
-  const { page, complaints } = await site.open(deps, '', { viewport: { width: 1_440, height: 400 }, hasTestClock })
+  const { page, repeatedErrors } = await site.open(deps, '', { viewport: { width: 1_440, height: 400 }, hasTestClock })
   await page.locator('#failovers summary').click()
   await page.locator('#broker-1 strong').selectText()
   await page.locator('#failovers summary').focus()
@@ -55,12 +55,12 @@ it('keeps the scroll position, the focus, open fold-outs and the selection, and 
   // A patched element may have its attributes in another order.
   expect(sorted(patched)).toEqual(sorted(await page.locator('#page').innerHTML()))
   expect(await page.title()).toBe(title)
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })
 
 it('reorders the clusters of a fleet without losing the focus, and turns grey like the other pages', async () => {
   const clusters = [member('a'), member('b'), member('c')]
-  const { page, complaints, answerWith } = await site.open(fleetOf(clusters), subPath, { hasTestClock })
+  const { page, repeatedErrors, answerWith } = await site.open(fleetOf(clusters), subPath, { hasTestClock })
   await page.locator('#link-a').focus()
   clusters.splice(1, 2, playedMember('c', 'two-crashes'))
   await passUntilTitle(page, /^2 clusters: 1 critical/)
@@ -69,7 +69,7 @@ it('reorders the clusters of a fleet without losing the focus, and turns grey li
   await page.waitForURL(`**${subPath}/clusters/a/`)
   await page.getByRole('link', { name: 'All clusters' }).click()
   await page.waitForURL(`**${subPath}/`)
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 
   answerWith(() => undefined)
   await passUntilTitle(page, /^Out of date/)
@@ -155,8 +155,8 @@ async function hasGreenPixel(png: string): Promise<boolean | undefined> {
 }
 
 it('stays under a sub-path that was opened without its trailing slash', async () => {
-  const { page, complaints } = await site.open(calm(), subPath)
+  const { page, repeatedErrors } = await site.open(calm(), subPath)
   await page.getByRole('link', { name: 'Risks' }).click()
   await page.waitForURL(`**${subPath}/risks`)
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })

@@ -15,7 +15,7 @@ export const subPath = '/kafka'
 export interface Visit {
   readonly page: Page
   /** Requests that leave the sub-path, dialogs, errors and console messages. */
-  readonly complaints: readonly string[]
+  readonly repeatedErrors: readonly string[]
   /** Replaces what answers behind the proxy. */
   readonly answerWith: (handler: RequestListener) => void
 }
@@ -71,7 +71,7 @@ export function useSite({ reusesTab = false } = {}): Site {
     page.setDefaultTimeout(60_000)
     collectComplaints(page, base, complaints)
     await page.goto(new URL(path, `${base}/`).href)
-    return { page, complaints, answerWith: (next) => (upstream = next) }
+    return { page, repeatedErrors: complaints, answerWith: (next) => (upstream = next) }
   }
 
   return { open }

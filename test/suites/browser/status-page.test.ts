@@ -58,29 +58,29 @@ describe.each([3, 100])('with %i brokers', (brokers) => {
   it.each(Object.entries(pageScenes))(
     '%s has its verdict on the first screen, and no visual problems',
     async (name, play) => {
-      const { page, complaints } = await site.open(played(play, { brokers }, 10), stillQuery, {
+      const { page, repeatedErrors } = await site.open(played(play, { brokers }, 10), stillQuery, {
         viewport: screens.phone,
       })
       expect(await bottomOf(page, 'h1')).toBeLessThan(screens.phone.height / 2)
       const withAxe = brokers === 3 || axeScenes.manyBrokers.includes(name)
       expect(await visualProblems(page, { withAxe })).toEqual([])
       expect(await bottomOf(page, '#nodes')).toBeLessThan(screens.laptop.height)
-      expect(complaints).toEqual([])
+      expect(repeatedErrors).toEqual([])
     },
   )
 })
 
 it.each(Object.entries(scenes))('%s has no visual problems with its fold-outs open', async (name, scene) => {
-  const { page, complaints } = await site.open(depsOf(scene()), stillQuery)
+  const { page, repeatedErrors } = await site.open(depsOf(scene()), stillQuery)
   await page.evaluate(() => document.querySelectorAll('details').forEach((foldOut) => (foldOut.open = true)))
   expect(await visualProblems(page, { withAxe: axeScenes.foldOuts.includes(name) })).toEqual([])
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })
 
 it.each(['incidents', 'groups', 'risks', 'exporter', 'runbook'])('%s has no visual problems', async (view) => {
-  const { page, complaints } = await site.open(played(pageScenes['two-crashes'], { brokers: 3 }), view + stillQuery)
+  const { page, repeatedErrors } = await site.open(played(pageScenes['two-crashes'], { brokers: 3 }), view + stillQuery)
   expect(await visualProblems(page)).toEqual([])
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })
 
 it.each([2_000, 1])('stays short with a third of 100,000 partitions offline in %i topics', async (topics) => {
@@ -99,12 +99,12 @@ it('shows external text of any length as text, and executes none of it', async (
   cluster.run(10).kill(2, 3).run(30)
   const newest = [logEvent('kafka_logdir_failed', { severity: 'critical', text: line, at: cluster.store.now.wall })]
   cluster.store.receives('logs', logsOf({ newest }))
-  const { page, complaints } = await site.open(deps, stillQuery)
+  const { page, repeatedErrors } = await site.open(deps, stillQuery)
   const text = await page.locator('#page').textContent()
   for (const external of [image, line.slice(0, 100), name.replace('=', ':'), group]) expect(text).toContain(external)
   expect(await page.locator('#page :is(img, script, iframe, [onload], a[href^="javascript"])').count()).toBe(0)
   expect(await visualProblems(page)).toEqual([])
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })
 
 it('wraps the log lines that findings quote', async () => {
@@ -119,7 +119,7 @@ it('wraps the log lines that findings quote', async () => {
 })
 
 it('leads by keyboard from the verdict to the right section of the runbook', async () => {
-  const { page, complaints } = await site.open(depsOf(scenes['b-leaderless']()), '', { viewport: screens.phone })
+  const { page, repeatedErrors } = await site.open(depsOf(scenes['b-leaderless']()), '', { viewport: screens.phone })
   // The skip link, then past the link to the incident.
   for (const key of ['Tab', 'Enter', 'Tab', 'Tab']) await page.keyboard.press(key)
   expect(await page.locator('#verdict :focus').innerText()).toBe('Runbook')
@@ -127,7 +127,7 @@ it('leads by keyboard from the verdict to the right section of the runbook', asy
   const heading = page.locator('h2:target')
   expect(await heading.innerText()).toMatch(/^Kafka[A-Z]/)
   expect((await heading.boundingBox())?.y).toBeLessThan(screens.phone.height / 2)
-  expect(complaints).toEqual([])
+  expect(repeatedErrors).toEqual([])
 })
 
 describe('a fleet', () => {
@@ -135,19 +135,19 @@ describe('a fleet', () => {
 
   it.each([5, 100])('of %i clusters has the worst on the first screen, and no visual problems', async (size) => {
     const others = [throwing('broken'), playedMember('upgraded', 'maintenance'), member(longName)]
-    const { page, complaints } = await site.open(fleetOf([...mixedFleet(size), ...others]), stillQuery, {
+    const { page, repeatedErrors } = await site.open(fleetOf([...mixedFleet(size), ...others]), stillQuery, {
       viewport: screens.phone,
     })
     expect(await bottomOf(page, '#cluster-payments')).toBeLessThan(screens.phone.height)
     expect(await visualProblems(page, { withAxe: size === 5 })).toEqual([])
-    expect(complaints).toEqual([])
+    expect(repeatedErrors).toEqual([])
   })
 
   it('has cluster pages without visual problems', async () => {
     const fleet = fleetOf([playedMember(longName, 'crash')])
-    const { page, complaints } = await site.open(fleet, `clusters/${longName}${stillQuery}`)
+    const { page, repeatedErrors } = await site.open(fleet, `clusters/${longName}${stillQuery}`)
     expect(await page.locator('#header .cluster').innerText()).toBe(`All clusters › ${longName}`)
     expect(await visualProblems(page)).toEqual([])
-    expect(complaints).toEqual([])
+    expect(repeatedErrors).toEqual([])
   })
 })

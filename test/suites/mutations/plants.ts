@@ -20,7 +20,7 @@ export const stopPlants: readonly Plant[] = [
     name: 'a broker that has just restarted is trusted',
     file: 'src/engine/subjects/redundancy/replicas.ts',
     find: 'levels.set(id, levelOfBroker(broker))',
-    replace: "levels.set(id, broker.doubt === 'restarted' ? reliability.ready : levelOfBroker(broker))",
+    replace: "levels.set(id, broker.takeoverObstacle === 'restarted' ? reliability.ready : levelOfBroker(broker))",
   },
   {
     name: "a down broker's only copy is ignored",
@@ -73,7 +73,7 @@ export const stopPlants: readonly Plant[] = [
   {
     name: 'leadership may pass to a dead broker',
     file: 'src/engine/questions/what-if/without.ts',
-    find: "mayElectSilent ? 'silent_replica' : undefined",
+    find: "mayElectUnresponsive ? 'silent_replica' : undefined",
     replace: 'undefined',
   },
   {
@@ -109,8 +109,8 @@ export const stopPlants: readonly Plant[] = [
   {
     name: 'a member of the ISR that does not work is ignored',
     file: 'src/answers/may-stop/replicating.ts',
-    find: 'faultyReplica ?? doubt',
-    replace: 'doubt',
+    find: 'faultyReplica ?? unknownProgress',
+    replace: 'unknownProgress',
   },
   {
     name: 'the quorum may lose one voter too many',
@@ -245,8 +245,8 @@ export const advicePlants: readonly Plant[] = [
   {
     name: 'advice: a broker with a live session counts towards a dead host',
     file: 'src/engine/questions/servers/hosts.ts',
-    find: 'isSilence(server.failure) && !isContradicted(situation, server)',
-    replace: 'isSilence(server.failure)',
+    find: 'isNoResponse(server.failure) && !isContradicted(situation, server)',
+    replace: 'isNoResponse(server.failure)',
   },
   {
     name: 'advice: an unlisted ZooKeeper is never asked',

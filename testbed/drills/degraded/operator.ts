@@ -36,7 +36,7 @@ export class Operator {
   }
 
   /** Steps that were harmful, impossible or refused by may-stop. */
-  get complaints(): readonly string[] {
+  get repeatedErrors(): readonly string[] {
     return this.#complaints
   }
 

@@ -95,7 +95,7 @@ class Play {
     const from = this.#seconds
     let isOver = false
     const work = async (): Promise<void> => {
-      while (!isOver && operator.complaints.length === 0 && this.#seconds - from < DEADLINE_S) {
+      while (!isOver && operator.repeatedErrors.length === 0 && this.#seconds - from < DEADLINE_S) {
         const status = await this.#status()
         const doWritesFail = this.#partitions().some(({ silentS }) => silentS > FAILING_AFTER_S)
         isOver =
@@ -109,9 +109,9 @@ class Play {
       work().finally(() => ended.abort()),
       this.#watch('followed', Infinity, () => ended.signal.aborted),
     ])
-    const ok = (isOver as boolean) && operator.complaints.length === 0
+    const ok = (isOver as boolean) && operator.repeatedErrors.length === 0
     const steps = operator.taken.join(', ') || 'no step'
-    const detail = [steps, ...operator.complaints, ...(ok ? [] : [`at the end: ${this.#printed}`])].join('\n')
+    const detail = [steps, ...operator.repeatedErrors, ...(ok ? [] : [`at the end: ${this.#printed}`])].join('\n')
     return { kind: 'step', name: CHECKS.followed, ok, seconds: this.#seconds - from, detail }
   }
 

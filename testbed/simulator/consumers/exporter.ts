@@ -87,7 +87,7 @@ export class Exporter {
     const commands = verdicts.flatMap((verdict) => (verdict ? commandsFor(verdict.diagnosis, verdict, state) : []))
     return {
       diagnosis: verdicts.at(-1)?.diagnosis.kind ?? 'absent',
-      skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0), 0),
+      skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.usage.skippedTotal ?? 0), 0),
       commands: commands.map(({ command }) => command),
       alerts: firing.flatMap(({ name, labels: { consumergroup: group = '' }, holds }) => {
         return world.groups.some(({ id }) => id === group) ? [{ name, group, holds }] : []

@@ -3,7 +3,7 @@ import {
   isBehind,
   pendingHighWatermark,
   type BrokerEnds,
-  type Commits,
+  type CommitChecks,
   type Offsets,
   type ReplicaEnds,
 } from '../../../src/model/facts/topology.ts'
@@ -75,7 +75,7 @@ export class OffsetFacts {
     return (this.#last = fact)
   }
 
-  behindRows(commits: Commits | undefined): readonly number[] {
+  behindRows(commits: CommitChecks | undefined): readonly number[] {
     return commits === undefined ? [] : [...commits.logEnd.keys()].filter((row) => isBehind(commits, row))
   }
 

@@ -3,7 +3,7 @@
  * moment of the second, so the facts lag each other, and the outputs may be read between two of them.
  */
 import type { KraftQuorum } from '../../../src/model/facts/kraft.ts'
-import { sources, type Change, type FactName, type Facts } from '../../../src/model/sources.ts'
+import { sources, type PollTrigger, type FactName, type Facts } from '../../../src/model/sources.ts'
 import { sameLayout, type Offsets } from '../../../src/model/facts/topology.ts'
 import { hasNewOfflineReplicas } from '../../../src/engine/pace.ts'
 import type { Prng } from '../../helpers/prng.ts'
@@ -52,7 +52,7 @@ export class Pollers {
   #canary: CanaryFacts | undefined
   #pollers: Poller[] = []
   /** What each source last reported, as far as a change triggers other sources. */
-  readonly #seen = new Map<Change, unknown>()
+  readonly #seen = new Map<PollTrigger, unknown>()
   readonly #reported = new Map<FactName, { readonly fact: unknown; readonly at: number }>()
   #isRefreshing = false
   #seenChangeAt = 0
@@ -262,7 +262,7 @@ export class Pollers {
     return fact
   }
 
-  #notice(change: Change, value: unknown): void {
+  #notice(change: PollTrigger, value: unknown): void {
     const before = this.#seen.get(change)
     if (value === undefined || value === before) return
     this.#seen.set(change, value)
@@ -276,7 +276,7 @@ export class Pollers {
     this.#triggerBy(changes)
   }
 
-  #triggerBy(changes: readonly Change[]): void {
+  #triggerBy(changes: readonly PollTrigger[]): void {
     for (const { name } of this.#pollers)
       if (sources[name].triggeredBy.some((trigger) => changes.includes(trigger))) this.#trigger(name)
   }

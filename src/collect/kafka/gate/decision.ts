@@ -54,7 +54,7 @@ export interface GateState {
 }
 
 /** `abandon` frees the lane of a Fetch, which is never repeated. A request that is withheld as `busy` stays queued. */
-export type Decision =
+export type GateDecision =
   | { readonly action: 'send'; readonly reason: 'free' | 'spared' | 'topology' }
   | {
       readonly action: 'repeat'
@@ -83,13 +83,13 @@ const sparedAfterMs = 3_000
 /** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
 const maxArrivalMs = 60_000
 
-const withhold = (reason: WithholdReason): Decision => ({ action: 'withhold', reason })
+const withhold = (reason: WithholdReason): GateDecision => ({ action: 'withhold', reason })
 
 /**
  * For a taken lane, decides about its unanswered request. For any other lane, decides about a new request.
  * `isFirstRisk`: the process has just started, and the new request would be the lane's first that can wait for a lock.
  */
-export function decide(gate: GateState, lane: LaneState, now: number, isFirstRisk = false): Decision {
+export function decide(gate: GateState, lane: LaneState, now: number, isFirstRisk = false): GateDecision {
   const request = lane.isTaken ? lane.unanswered : undefined
   if (request === undefined) return decideNew(gate, lane, isFirstRisk)
   if (gate.isOneShot) return withhold('one_shot')
@@ -102,7 +102,7 @@ export function decide(gate: GateState, lane: LaneState, now: number, isFirstRis
   return decideRepeat(gate, lane, request, now)
 }
 
-function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Decision {
+function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): GateDecision {
   const { holdsHandler, blocksWith } = lanes[lane.name]
   if (!holdsHandler) return { action: 'send', reason: 'free' }
   const taken = gate.lanes.filter(({ isTaken }) => isTaken)
@@ -136,7 +136,7 @@ function decideRepeat(
   lane: LaneState,
   { since, closedAt = Infinity }: NonNullable<LaneState['unanswered']>,
   now: number,
-): Decision {
+): GateDecision {
   const repeats = gate.lanes.flatMap(({ repeatedAt }) => repeatedAt)
   const lastAt = repeats.length === 0 ? since : Math.max(...repeats)
   const held = countHeld(gate)
@@ -163,7 +163,7 @@ function decideRepeat(
  * The canary reads only what it has just written. Another Fetch may read any segment, and a response about one proves
  * nothing about the others, so its pauses are longer.
  */
-function decideFetch(gate: GateState, lane: LaneState, since: number, now: number): Decision {
+function decideFetch(gate: GateState, lane: LaneState, since: number, now: number): GateDecision {
   if (gate.symptoms === undefined || showsSymptom(gate, now)) return withhold('symptom')
   const recordsPauseMs = since - gate.recordsAbandonedAt < dayMs ? dayMs : repeatPauseMs(1)
   const pauseMs = lane.name === 'records' ? recordsPauseMs : repeatPauseMs(lane.abandonedFetches, lane.responseMs)

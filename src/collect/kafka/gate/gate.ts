@@ -9,9 +9,9 @@ import { failed, type Failure, type Result } from '../../../model/helpers/result
 import type { Clock } from '../../../model/time/instant.ts'
 import { isOlderThan27, type ApiVersions } from '../api.ts'
 import type { Connection } from '../connection.ts'
-import { countHeld, decide, isReportable, type Decision, type GateState } from './decision.ts'
+import { countHeld, decide, isReportable, type GateDecision, type GateState } from './decision.ts'
 import type { Sender } from './lane-connection.ts'
-import { Lane, unsent, withheld, type LaneRequest, type Unanswered } from './lane.ts'
+import { Lane, unsent, withheld, type LaneRequest, type InFlightRequest } from './lane.ts'
 import type { LaneName, Route } from './requests.ts'
 import { maxUnanswered } from './schedule.ts'
 import { hasSymptom, type Symptoms } from './symptoms.ts'
@@ -285,7 +285,7 @@ export class Gate {
     return at - Math.max(...sentAt) < stretchedWaitMs(togetherMs, this.probeMs)
   }
 
-  #decide(lane: Lane, isFirstRisk = false): Decision {
+  #decide(lane: Lane, isFirstRisk = false): GateDecision {
     return decide(this.#state, lane, this.#now, isFirstRisk)
   }
 
@@ -297,7 +297,7 @@ export class Gate {
     return this.#setup.clock().mono
   }
 
-  #reported(lane: Lane): Unanswered | undefined {
+  #reported(lane: Lane): InFlightRequest | undefined {
     // A broker that has answered such a request before may only be slow.
     const isFirstOfItsKind = lane.unanswered !== undefined && !lane.hasAnswered(lane.unanswered.api)
     return this.#setup.isOneShot && isFirstOfItsKind ? lane.unanswered : lane.overdue

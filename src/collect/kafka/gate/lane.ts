@@ -21,10 +21,10 @@ import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts
 import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
 import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
 import { ApiLimits } from './api-limits.ts'
-import type { Decision, LaneState } from './decision.ts'
+import type { GateDecision, LaneState } from './decision.ts'
 import { LaneConnection, outcomeOfClose, type Sender } from './lane-connection.ts'
 import { LaneTimes } from './lane-times.ts'
-import { Repeats } from './repeats.ts'
+import { RequestRepeats } from './repeats.ts'
 import { lanes, type LaneName, type LaneTraits } from './requests.ts'
 import { dayMs } from './schedule.ts'
 
@@ -46,12 +46,12 @@ interface LaneSetup {
   readonly probeMs: () => number
   /** When a probe of the broker last failed, in `mono` ms. */
   readonly probeFailedAt: () => number
-  readonly decide: () => Decision
+  readonly decide: () => GateDecision
   readonly onHandlerFree: () => void
 }
 
 /** The request that the broker is handling. Times are in `mono` ms. */
-export interface Unanswered {
+export interface InFlightRequest {
   readonly api: ApiName
   readonly subject: RequestSubject | undefined
   /** When it was sent, or the request before it was answered. */
@@ -62,7 +62,7 @@ export interface Unanswered {
   readonly closedAt: number | undefined
 }
 
-interface Entry extends LaneRequest<unknown> {
+interface QueuedRequest extends LaneRequest<unknown> {
   /** The usual deadline, on the clock of `unblockedNow`. */
   readonly until: number
   /** The lane's longest response time while the request has waited. Its deadline stretches with that. */
@@ -97,7 +97,7 @@ export class Lane implements LaneState {
   readonly name: LaneName
   readonly traits: LaneTraits
   readonly connection: LaneConnection
-  readonly repeats: Repeats
+  readonly repeats: RequestRepeats
   /** When the last response arrived, in `mono` ms. */
   answeredAt: number | undefined
   /** When an overdue request or its repeat was last answered. */
@@ -106,9 +106,9 @@ export class Lane implements LaneState {
   readonly #limits = new ApiLimits()
   /** The senders whose last response was late. */
   readonly #late = new WeakSet<Sender>()
-  #queued: Entry[] = []
+  #queued: QueuedRequest[] = []
   /** Oldest first. The broker is handling the first one, since `#firstSince`. */
-  #sent: Entry[] = []
+  #sent: QueuedRequest[] = []
   #firstSince = 0
   /** `#firstSince` on the clock of `unblockedNow`. */
   #firstSinceUnblocked = 0
@@ -123,7 +123,7 @@ export class Lane implements LaneState {
     this.name = name
     this.traits = lanes[name]
     this.connection = new LaneConnection(address)
-    this.repeats = new Repeats(address, setup.clock)
+    this.repeats = new RequestRepeats(address, setup.clock)
     this.#setup = setup
   }
 
@@ -131,7 +131,7 @@ export class Lane implements LaneState {
     return this.#queued.length + this.#sent.length > 0
   }
 
-  get unanswered(): Unanswered | undefined {
+  get unanswered(): InFlightRequest | undefined {
     const [first] = this.#sent
     if (first === undefined) return undefined
     const { api, subject, overdueAt, closedAt } = first
@@ -139,12 +139,12 @@ export class Lane implements LaneState {
   }
 
   /** The request that keeps the lane from sending others. */
-  get overdue(): Unanswered | undefined {
+  get overdue(): InFlightRequest | undefined {
     return this.#sent[0]?.overdueAt === undefined ? undefined : this.unanswered
   }
 
   /** The overdue request, once it is no use to wait for it. */
-  get takenBy(): Unanswered | undefined {
+  get takenBy(): InFlightRequest | undefined {
     const { overdue } = this
     return overdue !== undefined && this.#now - overdue.since >= minTakenMs ? overdue : undefined
   }
@@ -205,9 +205,15 @@ export class Lane implements LaneState {
     const { api, sender, deadlineMs } = request
     if (this.#queued.filter((entry) => entry.sender === sender).length >= maxQueued)
       return unsent(failed('hung', 'too many requests are waiting for this broker'))
-    let settle: Entry['settle'] = () => undefined
+    let settle: QueuedRequest['settle'] = () => undefined
     const response = new Promise<Result<unknown>>((resolve) => (settle = resolve))
-    const entry: Entry = { ...request, until: unblockedNow() + deadlineMs, settle, overdueAt: undefined, responseMs: 0 }
+    const entry: QueuedRequest = {
+      ...request,
+      until: unblockedNow() + deadlineMs,
+      settle,
+      overdueAt: undefined,
+      responseMs: 0,
+    }
     if (this.#queued.push(entry) === 1) this.#queuedSince = undefined
     this.#stretchWaits()
     this.advance()
@@ -318,7 +324,7 @@ export class Lane implements LaneState {
   }
 
   /** Whether the broker's response time explains the wait. It does not once the first request has waited much longer. */
-  #waitsForSlowBroker(entry: Entry): boolean {
+  #waitsForSlowBroker(entry: QueuedRequest): boolean {
     this.#stretchWaits()
     const { until, responseMs } = entry
     const firstWaitedMs = this.#sent.length === 0 ? 0 : unblockedNow() - this.#firstSinceUnblocked
@@ -327,12 +333,12 @@ export class Lane implements LaneState {
   }
 
   /** Whether a quota explains the wait. It does not once the broker has stopped responding in this lane. */
-  #waitsForQuota({ until }: Entry): boolean {
+  #waitsForQuota({ until }: QueuedRequest): boolean {
     const isAdvancing = this.#sent.length === 0 || this.#now < this.#firstSince + unannouncedThrottleMs
     return this.isThrottled && isAdvancing && unblockedNow() + minTakenMs < until + maxQuotaWaitMs
   }
 
-  async #confirm({ sender, until }: Entry): Promise<void> {
+  async #confirm({ sender, until }: QueuedRequest): Promise<void> {
     this.#isConfirming = true
     const usualMs = Math.max(this.isThrottled ? unannouncedThrottleMs : 1, until - unblockedNow())
     const deadlineMs = responseDeadlineMs(usualMs, this.#setup.probeMs())
@@ -375,7 +381,7 @@ export class Lane implements LaneState {
     }
   }
 
-  async #send(entry: Entry, connection: Connection): Promise<void> {
+  async #send(entry: QueuedRequest, connection: Connection): Promise<void> {
     const call = entry.call(connection.versions)
     if (call === undefined) {
       entry.settle(notOffered)
@@ -397,7 +403,7 @@ export class Lane implements LaneState {
     this.#end(entry, result)
   }
 
-  #onResponse(entry: Entry, throttleMs: number): void {
+  #onResponse(entry: QueuedRequest, throttleMs: number): void {
     const { api, sender } = entry
     const isOverdue = entry.overdueAt !== undefined
     const now = this.#now
@@ -427,7 +433,7 @@ export class Lane implements LaneState {
   }
 
   /** The broker has not begun the requests behind `first`. Those of other senders are queued again. */
-  #onClosed(first: Entry, connection: Connection, failure: Failure): void {
+  #onClosed(first: QueuedRequest, connection: Connection, failure: Failure): void {
     const now = this.#now
     for (const entry of this.#sent.splice(0).reverse()) {
       if (entry.sender === first.sender) entry.settle({ ok: false, failure })
@@ -446,7 +452,7 @@ export class Lane implements LaneState {
     this.#goOn()
   }
 
-  #end(entry: Entry, result: Result<unknown> | undefined): void {
+  #end(entry: QueuedRequest, result: Result<unknown> | undefined): void {
     if (result !== undefined) entry.settle(result)
     this.#goOn()
   }

@@ -10,7 +10,7 @@ const connectMs = 5_000
 /** Between attempts that have cost no thread, because they got no connection or were refused. */
 const attemptPauseMs = 5_000
 
-export class Repeats {
+export class RequestRepeats {
   readonly #address: Address
   readonly #clock: Clock
   readonly #sentAt = new Map<Connection, number>()

@@ -33,14 +33,14 @@ export function symptomsOf(address: string, view: View, isQuorumLost: boolean, c
   if (id === undefined || view.service.replication !== 'isr') return noSymptoms
   const usesZookeeper = view.service.hasQuorum && !probe.kraft && !view.hasKraftTakenOver
   const isZookeeperLed = view.zookeeper !== undefined && leadingServer(view.zookeeper.value) !== undefined
-  const isAnySilent = responding.size < view.knownBrokers.size
+  const isAnyUnresponsive = responding.size < view.knownBrokers.size
   const rowsBehind = outOfSync(partitions, view.reassignments?.value.partitions).get(id) ?? []
   catchUp.observe(view)
   return {
     isOutOfSync: rowsBehind.some((row) => !catchUp.isAdvancing(id, row)),
     lacksQuorum: usesZookeeper && (isQuorumLost || view.configs?.value.awaitsQuorum === true),
     mayWaitToShrinkIsr:
-      usesZookeeper && !isZookeeperLed && isAnySilent && leadersOfSilent(partitions, responding).has(id),
+      usesZookeeper && !isZookeeperLed && isAnyUnresponsive && leadersOfUnresponsive(partitions, responding).has(id),
   }
 }
 
@@ -73,7 +73,7 @@ const outOfSync = memoize(
   },
 )
 
-const leadersOfSilent = memoize(({ leader, isr }: Partitions, responding: ReadonlyMap<number, string>) => {
+const leadersOfUnresponsive = memoize(({ leader, isr }: Partitions, responding: ReadonlyMap<number, string>) => {
   const leaders = new Set<number>()
   for (let row = 0; row < leader.length; row++) {
     for (let i = isr.starts[row] ?? 0; i < (isr.starts[row + 1] ?? 0); i++)

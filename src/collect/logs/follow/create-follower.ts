@@ -19,11 +19,11 @@ import type { Readable } from 'node:stream'
 import type { LogFile } from '../../../model/facts/logs.ts'
 import { localDisk, type Disk } from './disk.ts'
 import { FollowedPath, quietMs, type PathDeps } from './followed-path.ts'
-import type { Follower, FollowerOptions, LinesSink, ReadPass } from './follower.ts'
+import type { LogFollower, FollowerOptions, LinesSink, ReadPass } from './follower.ts'
 import { KnownFile } from './known-file.ts'
 import { Mounts, readMounts } from './mounts.ts'
 import { DiskQueue, TimeoutDisk } from './timeout-disk.ts'
-import { Pattern } from './pattern.ts'
+import { FollowedPattern } from './pattern.ts'
 import { localPositions, PositionKeeper, type Place, type PositionDisk, type Positions } from './positions.ts'
 import { isCompressed, isRotationOfAny } from './rotated-files.ts'
 import { StandardInput } from './standard-input.ts'
@@ -54,14 +54,17 @@ export interface FollowerOverrides {
 /** All clusters share it, so that a dead mount blocks one of Node's four threads, and not one for each cluster. */
 const processQueue = new DiskQueue()
 
-export function createFollower(options: FollowerOptions, world: FollowerOverrides = { queue: processQueue }): Follower {
+export function createFollower(
+  options: FollowerOptions,
+  world: FollowerOverrides = { queue: processQueue },
+): LogFollower {
   return new FileFollower(options, world)
 }
 
-class FileFollower implements Follower {
+class FileFollower implements LogFollower {
   readonly #options: FollowerOptions
   readonly #deps: PathDeps
-  readonly #patterns: readonly Pattern[]
+  readonly #patterns: readonly FollowedPattern[]
   readonly #paths = new Map<string, FollowedPath>()
   readonly #keeper: PositionKeeper
   readonly #input: StandardInput | undefined
@@ -102,7 +105,7 @@ class FileFollower implements Follower {
     }
     this.#patterns = patterns
       .filter(({ pattern }) => pattern !== '-')
-      .map((pattern) => new Pattern(pattern, this.#deps))
+      .map((pattern) => new FollowedPattern(pattern, this.#deps))
   }
 
   get #followed(): readonly FollowedPath[] {
@@ -196,7 +199,7 @@ class FileFollower implements Follower {
     }
   }
 
-  #follow(path: string, { isGlob, previousScanMs, origin }: Pattern): void {
+  #follow(path: string, { isGlob, previousScanMs, origin }: FollowedPattern): void {
     const { fromStart, events } = this.#options
     const sinceMs = previousScanMs ?? this.#writtenMs
     const since =

@@ -15,11 +15,11 @@ export interface Disk {
   /** The names in a directory. */
   list(directory: string): Promise<readonly string[]>
   /** The files that match a glob, as absolute paths if the glob is absolute. Each system call goes through `step`. */
-  find(pattern: string, step: Step): Promise<readonly string[]>
+  find(pattern: string, step: FileOperationRunner): Promise<readonly string[]>
 }
 
 /** Runs one file system operation, and controls its queueing and timeout. */
-export type Step = <T>(path: string, work: () => Promise<T>) => Promise<T>
+export type FileOperationRunner = <T>(path: string, work: () => Promise<T>) => Promise<T>
 
 /** The disk did not respond in time, or an earlier operation on it is still pending. */
 export class HungError extends Error {

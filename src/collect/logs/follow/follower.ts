@@ -21,7 +21,7 @@ export interface LinesSink {
   ended(stream: LogStream): void
 }
 
-/** The state of one call of `Follower.read`. */
+/** The state of one call of `LogFollower.read`. */
 export interface ReadPass {
   readonly sink: LinesSink
   /** Monotonic milliseconds. */
@@ -39,7 +39,7 @@ export interface LogStream {
 }
 
 /** Finds log files and reads new lines across rotations. Never throws: failures are reported per file. */
-export interface Follower {
+export interface LogFollower {
   /**
    * Reads up to about `bytes`, and starts no further file once `signal` is aborted. Returns true if more is waiting.
    */

@@ -12,7 +12,7 @@ const minPauseMs = 5_000
 const pauseFactor = 10
 const maxPauseMs = 5 * 60_000
 
-export class Pattern {
+export class FollowedPattern {
   readonly origin: LogPattern
   readonly path: string
   readonly isGlob: boolean

@@ -4,7 +4,7 @@
  */
 import { originOf } from './logger-name.ts'
 import { owned, quotable } from './owned.ts'
-import type { Coverage } from './parser.ts'
+import type { ParseCoverage } from './parser.ts'
 
 /** A file with this many lines and no timestamp is unreadable. The limit is longer than any stack trace. */
 const enoughLines = 300
@@ -100,7 +100,7 @@ export class CoverageCounter {
   readonly #serverOutput = new Count()
   #firstText = ''
 
-  get coverage(): Omit<Coverage, 'ambiguousZone'> {
+  get coverage(): Omit<ParseCoverage, 'ambiguousZone'> {
     const counts: Count[] = [this.#unreadable, this.missed, this.missedInKnownLayout]
     if (this.#timed === 0) counts.push(this.#serverOutput)
     if (this.#timed === 0 || this.#foreign.count >= enoughForeignLines) counts.push(this.#foreign)

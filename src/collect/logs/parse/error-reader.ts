@@ -1,8 +1,8 @@
 /** Joins an error line with the exception and the causes in its stack trace, and finds the rule that knows it. */
 import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
-import type { Rule } from '../rules/rule.ts'
+import type { LogRule } from '../rules/rule.ts'
 import { withCause } from './causes.ts'
-import { needsNextLine, writerIn, type Matcher, type Message } from './matcher.ts'
+import { needsNextLine, writerIn, type Matcher, type LogMessage } from './matcher.ts'
 import type { ErrorLine } from './parser.ts'
 import { isLostConnection } from '../../../model/facts/log-errors.ts'
 
@@ -11,7 +11,7 @@ export interface Candidate extends Pick<ErrorLine, 'at' | 'line' | 'source' | 'c
   readonly level: LogLevel | undefined
   /** It counts only with an exception. If that is fatal, it is reported on its own, as output of the JVM. */
   readonly isOnlyWarning?: boolean
-  readonly message: Message
+  readonly message: LogMessage
   /** The first line of the stack trace, if the line or its record includes it. */
   readonly trace: string | undefined
   /** Likewise its `Caused by` lines. */
@@ -25,7 +25,7 @@ const causedBy = 'Caused by: '
 export const isException = (text: string): boolean => exceptionLine.test(text)
 
 /** A line of a message's stack trace, in the form in which the rules for the JVM's output match it. */
-export function thrownWith(message: Message, component: LogComponent, text: string): Message {
+export function thrownWith(message: LogMessage, component: LogComponent, text: string): LogMessage {
   return { ...message, text, origin: component === 'zookeeper' ? 'zookeeper' : 'kafka', isTimeless: true }
 }
 
@@ -102,7 +102,7 @@ export class ErrorReader {
   }
 
   /** A fatal rule comes first, so an OutOfMemoryError is fatal whichever line reports it. */
-  #ruleOf({ message, component }: Candidate): Rule | undefined {
+  #ruleOf({ message, component }: Candidate): LogRule | undefined {
     const thrown = [this.#exception, this.#causes.at(-1)].flatMap((text) =>
       text === undefined ? [] : thrownWith(message, component, text),
     )

@@ -18,12 +18,12 @@ import { readKnownLayout } from './known-layouts.ts'
 import { levelPattern } from './levels.ts'
 import { Times } from './log-time.ts'
 import { componentOf, originOf } from './logger-name.ts'
-import { Matcher, needsNextLine, type Match, type Message } from './matcher.ts'
+import { Matcher, needsNextLine, type Match, type LogMessage } from './matcher.ts'
 import { owned } from './owned.ts'
-import type { Coverage, LogParser, ParserOptions, ParserSink } from './parser.ts'
+import type { ParseCoverage, LogParser, ParserOptions, ParserSink } from './parser.ts'
 import { composePrefixLength, Prefixes, sourceOf } from './prefixes.ts'
 import { recordsOf, type LogRecord } from './records.ts'
-import { Repeats } from './repeats.ts'
+import { RepeatFilter } from './repeats.ts'
 import { beginsWithField, hasLineBesideMessage, isBase64Text, isKnownBehindField } from './unread-messages.ts'
 import { Unwrapper } from './unwrapper.ts'
 
@@ -57,7 +57,7 @@ type RecordMetadata = Omit<LogRecord, 'message'>
 const noMetadata: RecordMetadata = {}
 
 interface ParsedLine {
-  readonly message: Message
+  readonly message: LogMessage
   readonly level: LogLevel | undefined
   readonly at: number | undefined
   readonly line: number
@@ -66,7 +66,7 @@ interface ParsedLine {
 }
 
 interface Found {
-  readonly message: Message
+  readonly message: LogMessage
   readonly match: Match | typeof needsNextLine
 }
 
@@ -84,7 +84,7 @@ class LineParser implements LogParser {
   readonly #options: ParserOptions
   readonly #isPasted: boolean
   readonly #times: Times
-  readonly #repeats: Repeats
+  readonly #repeats: RepeatFilter
   readonly #unwrapper: Unwrapper
   readonly #prefixes = new Prefixes()
   readonly #counter = new CoverageCounter()
@@ -115,7 +115,7 @@ class LineParser implements LogParser {
   constructor(options: ParserOptions) {
     this.#options = options
     this.#isPasted = options.pasted === true
-    this.#repeats = options.repeats ?? new Repeats()
+    this.#repeats = options.repeats ?? new RepeatFilter()
     const zone = parseTimeZone(options.timeZone) ?? parseTimeZone(undefined) ?? (() => 0)
     this.#times = new Times(zone, Date.now())
     this.#unwrapper = new Unwrapper(this.#times, options, {
@@ -135,7 +135,7 @@ class LineParser implements LogParser {
     return this.#events.isHolding
   }
 
-  get coverage(): Coverage {
+  get coverage(): ParseCoverage {
     return { ...this.#counter.coverage, ambiguousZone: this.#times.ambiguousZone }
   }
 
@@ -600,7 +600,13 @@ function findAt(
   return match === undefined ? undefined : { message, match }
 }
 
-function messageAt(text: string, at: number, logger: string | undefined, head: Head, record: RecordMetadata): Message {
+function messageAt(
+  text: string,
+  at: number,
+  logger: string | undefined,
+  head: Head,
+  record: RecordMetadata,
+): LogMessage {
   return {
     text: text.slice(at, head.messageEnd),
     logger,

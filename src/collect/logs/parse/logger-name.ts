@@ -2,7 +2,7 @@
 import type { LogComponent } from '../../../model/facts/log-event.ts'
 
 /** Which program logged a line. Undefined if the logger name does not show it. */
-export type Origin = 'kafka' | 'zookeeper' | undefined
+export type LoggerProgram = 'kafka' | 'zookeeper' | undefined
 
 const maxLoggerLength = 160
 /** A logger name contains at least one dot. */
@@ -22,7 +22,7 @@ export function loggerEndingAt(text: string, end: number, from: number): number 
  */
 const kafkaLogger = /^(?:kafka\.|state\.change|org\.apache\.(?:kafka\.|zookeeper\.(?:ClientCnxn|ZooKeeper$)))/
 
-export function originOf(logger: string | undefined): Origin {
+export function originOf(logger: string | undefined): LoggerProgram {
   if (logger === undefined) return undefined
   if (kafkaLogger.test(logger)) return 'kafka'
   return logger.startsWith('org.apache.zookeeper.server.') ? 'zookeeper' : undefined

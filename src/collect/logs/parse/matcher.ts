@@ -1,15 +1,15 @@
 /** Finds the rule that matches a log message, and extracts the event's fields. */
-import type { EventFields, Severity } from '../../../model/facts/log-event.ts'
-import { shortName, type Origin } from './logger-name.ts'
-import type { Rule } from '../rules/rule.ts'
-import { lengthOfList, readInto, type Wording, type Writable } from '../rules/line-pattern.ts'
+import type { EventFields, LogSeverity } from '../../../model/facts/log-event.ts'
+import { shortName, type LoggerProgram } from './logger-name.ts'
+import type { LogRule } from '../rules/rule.ts'
+import { lengthOfList, readInto, type CompiledLine, type Writable } from '../rules/line-pattern.ts'
 
 /** A log message, without its time, level, logger and stack trace. */
-export interface Message {
+export interface LogMessage {
   readonly text: string
   readonly logger: string | undefined
   readonly thread: string | undefined
-  readonly origin: Origin
+  readonly origin: LoggerProgram
   /** The id of the ZooKeeper server that wrote the line, if the layout includes it. */
   readonly myid: number | undefined
   /** The line has neither time nor level. */
@@ -17,8 +17,8 @@ export interface Message {
 }
 
 export interface Match {
-  readonly rule: Rule
-  readonly severity: Severity
+  readonly rule: LogRule
+  readonly severity: LogSeverity
   readonly fields: EventFields
 }
 
@@ -26,9 +26,9 @@ export interface Match {
 export const needsNextLine = Symbol('needsNextLine')
 
 interface Candidate {
-  readonly rule: Rule
-  readonly wording: Wording
-  readonly origin: Origin
+  readonly rule: LogRule
+  readonly wording: CompiledLine
+  readonly origin: LoggerProgram
 }
 
 /** Patterns are applied to at most this many characters of a message. */
@@ -47,12 +47,12 @@ const unattributed = { logger: undefined, thread: undefined, origin: undefined, 
  * lines match no rule, and are rejected after one table lookup.
  */
 export class Matcher {
-  readonly #byBody = new Table()
+  readonly #byBody = new PatternIndex()
   /** Patterns whose body starts with a variable, indexed by their prefix. */
-  readonly #byPrefix = new Table()
-  readonly #timeless = new Table()
+  readonly #byPrefix = new PatternIndex()
+  readonly #timeless = new PatternIndex()
 
-  constructor(rules: readonly Rule[]) {
+  constructor(rules: readonly LogRule[]) {
     for (const rule of rules) {
       const origin = rule.component === 'zookeeper' ? 'zookeeper' : 'kafka'
       for (const wording of rule.wordings) {
@@ -118,7 +118,7 @@ export class Matcher {
    * The first matching rule. `trace` is the first line of the stack trace, undefined if there is none, or null if the
    * next line has not been read yet.
    */
-  match(message: Message, trace: string | null | undefined): Match | typeof needsNextLine | undefined {
+  match(message: LogMessage, trace: string | null | undefined): Match | typeof needsNextLine | undefined {
     const { text } = message
     if (message.isTimeless) return firstMatch(this.#timeless.at(text, 0), message, 0, 0, trace)
     const body = bodyAt(text, 0, text.length)
@@ -130,7 +130,7 @@ export class Matcher {
 
 function firstMatch(
   candidates: readonly Candidate[],
-  message: Message,
+  message: LogMessage,
   body: number,
   begins: number,
   trace: string | null | undefined,
@@ -159,7 +159,7 @@ function firstMatch(
 }
 
 /** Checks everything except the regular expressions. */
-function mayMatch({ wording, origin }: Candidate, message: Message, body: number, begins: number): boolean {
+function mayMatch({ wording, origin }: Candidate, message: LogMessage, body: number, begins: number): boolean {
   const { text, logger } = message
   if (!text.startsWith(wording.begins, begins)) return false
   if (wording.prefix !== undefined && (body === 0 || !text.startsWith(wording.prefix))) return false
@@ -181,7 +181,7 @@ function afterNumber(text: string, at: number): number {
 }
 
 /** Line patterns by their first four characters. */
-class Table {
+class PatternIndex {
   readonly #candidates = new Map<string, Candidate[]>()
 
   add(begins: string, candidate: Candidate): void {

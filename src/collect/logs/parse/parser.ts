@@ -1,9 +1,9 @@
 /** The interfaces of the log parser, which line-parser.ts implements. */
 import type { LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogComponent, LogEvent, LogLevel } from '../../../model/facts/log-event.ts'
-import type { Rule } from '../rules/rule.ts'
+import type { LogRule } from '../rules/rule.ts'
 import type { LogRecord } from './records.ts'
-import type { Repeats } from './repeats.ts'
+import type { RepeatFilter } from './repeats.ts'
 
 /** A line that has a time or a level. Its text may be a slice of a large chunk, so copy it before keeping it. */
 export interface ReadLine {
@@ -23,7 +23,7 @@ export interface ErrorLine
   extends Pick<ReadLine, 'at' | 'line' | 'source'>, Pick<LoggedError, 'component' | 'self' | 'level'> {
   /** The line is JVM output, and `at` may be the time of the line before it. */
   readonly isTimeless: boolean
-  readonly rule: Rule | undefined
+  readonly rule: LogRule | undefined
   readonly message: string
   readonly exception: string | undefined
   readonly middleCauses?: readonly string[] | undefined
@@ -55,7 +55,7 @@ export interface ParserOptions {
    * The deduplication state, carried over from the log's previous file. Two lines about the same event may be separated
    * by a rotation, and must still count as one event.
    */
-  readonly repeats?: Repeats
+  readonly repeats?: RepeatFilter
   /** Also emit events of severity `noise`. */
   readonly noise?: boolean
   /**
@@ -73,7 +73,7 @@ export interface ParserOptions {
 }
 
 /** How much of a file the parser has understood so far. Complete after `flush`. */
-export interface Coverage {
+export interface ParseCoverage {
   /** The number of lines and records with a timestamp. */
   readonly timed: number
   /** How many of the timed lines have a Kafka or ZooKeeper logger, layout or message, or were parsed by `others`. */
@@ -108,7 +108,7 @@ export interface LogParser {
   readonly isWaiting: boolean
   /** Whether it is holding back an event until its stack trace ends. */
   readonly isHolding: boolean
-  readonly coverage: Coverage
+  readonly coverage: ParseCoverage
   /**
    * Why the file is unreadable, quoting its first line. Undefined if it is readable, or too short to decide.
    * - If `isWhole` (the file has ended), only the timestamps are checked. `coverage` reports the other problems.

@@ -24,7 +24,7 @@ export class RecentErrors {
     const kind = kindOf(line)
     const known = shelf.get(kind)
     shelf.delete(kind)
-    if (shelf.size >= maxKindsPerShelf) shelf.delete(leastNeeded(shelf))
+    if (shelf.size >= maxKindsPerShelf) shelf.delete(kindToEvict(shelf))
     const continues = known !== undefined && !known.hasStoppedBy(at)
     if (continues) {
       known.add(line, at)
@@ -53,7 +53,7 @@ export class RecentErrors {
 }
 
 /** The oldest kind. One that is repeating outlasts a flood of single lines, until it has stopped. */
-function leastNeeded(shelf: Shelf): string {
+function kindToEvict(shelf: Shelf): string {
   let least = { kind: '', until: Infinity }
   for (const [kind, { error }] of shelf) {
     const until = error.lastAt + (error.count > 1 ? maxPauseMs(error) : 0)

@@ -1,7 +1,7 @@
 /** Deduplicates events that Kafka or ZooKeeper log as several lines, according to each rule's `once`. */
 import type { EventFields } from '../../../model/facts/log-event.ts'
 import { owned } from './owned.ts'
-import type { Rule } from '../rules/rule.ts'
+import type { LogRule } from '../rules/rule.ts'
 
 const maxEntries = 512
 
@@ -11,11 +11,11 @@ interface Occurrence {
   readonly values: string
 }
 
-export class Repeats {
+export class RepeatFilter {
   readonly #seen = new Map<string, Occurrence>()
 
   /** Records the event, and returns false if it repeats an earlier one. */
-  isNew({ event, once }: Rule, fields: EventFields, at: number | undefined, line: number): boolean {
+  isNew({ event, once }: LogRule, fields: EventFields, at: number | undefined, line: number): boolean {
     if (once === undefined) return true
     const { by, withinMs } = once
     const values = owned(by.map((key) => String(fields[key])).join('\u0000'))

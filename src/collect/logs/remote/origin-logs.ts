@@ -1,5 +1,5 @@
 /** What the exporter keeps of one origin's logs. It outlasts a restart of that origin. */
-import { mostTelling, type LoggedError } from '../../../model/facts/log-errors.ts'
+import { mostSignificant, type LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { LogFile, LogOrigin } from '../../../model/facts/logs.ts'
 import { pageLimits } from '../../../model/facts/sidecar-page.ts'
@@ -77,7 +77,7 @@ export class OriginLogs {
         const isSame = known?.count === error.count && (known.lastAt - error.lastAt) % quarterMs === 0
         if (!isSame) newestOfKind.set(key, error)
       }
-      this.errors = mostTelling([...newestOfKind.values()], pageLimits.errors)
+      this.errors = mostSignificant([...newestOfKind.values()], pageLimits.errors)
     }
   }
 

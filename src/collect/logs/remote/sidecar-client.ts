@@ -33,7 +33,7 @@ const pauseMs = 400
 const retryMs = 2_000
 
 /** One deadline covers the whole request, so a connection that times out is `hung` too. */
-const silences: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
+const unresponsiveReasons: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
 
 const statusTexts: Readonly<Record<number, string>> = {
   401: 'it needs another user or password in --logs.sidecar',
@@ -71,7 +71,7 @@ export async function pollSidecar(
     else
       sink.fail(
         `its sidecar cannot be read (${printable(page.failure.detail)})`,
-        silences.includes(page.failure.reason),
+        unresponsiveReasons.includes(page.failure.reason),
       )
     await pause(page.ok ? pauseMs : retryMs, signal)
   }

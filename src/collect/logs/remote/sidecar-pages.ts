@@ -47,10 +47,10 @@ export class SidecarPages {
     this.position = { run, after: cursor }
     const skewMs = page.now - now.wall
     if (Math.abs(skewMs - this.#skewMs) > minSkewMs) this.#skewMs = Math.abs(skewMs) > minSkewMs ? skewMs : 0
-    const dated = (at: number): number => Math.max(0, at - this.#skewMs)
-    const unseen = isNewRun ? this.#withoutRepeats(page) : page.newest
+    const toLocalClock = (at: number): number => Math.max(0, at - this.#skewMs)
+    const newEvents = isNewRun ? this.#withoutRepeats(page) : page.newest
     if (this.#lastEvents.size > maxFiles) this.#lastEvents.clear()
-    for (const event of unseen) this.#lastEvents.set(event.file, identityOf(event))
+    for (const event of newEvents) this.#lastEvents.set(event.file, identityOf(event))
     return {
       run,
       // If the exporter has asked for 60 s, the first page of a sidecar that has run for an hour is history. That of
@@ -61,17 +61,17 @@ export class SidecarPages {
       events: page.events.map((tally) => ({
         ...tally,
         count: tally.count - (this.#repeats.get(tally.event) ?? 0),
-        lastAt: tally.lastAt && dated(tally.lastAt),
+        lastAt: tally.lastAt && toLocalClock(tally.lastAt),
       })),
-      newest: unseen.map((event) => ({
+      newest: newEvents.map((event) => ({
         ...event,
-        at: event.at && dated(event.at),
-        ...(event.readAt !== undefined && { readAt: dated(event.readAt) }),
+        at: event.at && toLocalClock(event.at),
+        ...(event.readAt !== undefined && { readAt: toLocalClock(event.readAt) }),
       })),
       errors: [...page.errors, ...(page.warnings ?? [])].map((error) => ({
         ...error,
-        firstAt: dated(error.firstAt),
-        lastAt: dated(error.lastAt),
+        firstAt: toLocalClock(error.firstAt),
+        lastAt: toLocalClock(error.lastAt),
       })),
     }
   }
@@ -84,13 +84,13 @@ export class SidecarPages {
     const seenUpTo = new Map<string, number>()
     for (const [index, event] of events.entries())
       if (this.#lastEvents.get(event.file) === identityOf(event)) seenUpTo.set(event.file, index)
-    const unseen = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
+    const newEvents = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
     // The counters include repeats that the page has no room to list. If an event's counter is 250, and 3 such events
     // follow the last known one, the other 247 are repeats. If the page lists no known event, all 250 count as new.
     const repeated = seenUpTo.size === 0 ? [] : tallies
     this.#repeats = new Map(
-      repeated.map(({ event, count }) => [event, count - unseen.filter((each) => each.event === event).length]),
+      repeated.map(({ event, count }) => [event, count - newEvents.filter((each) => each.event === event).length]),
     )
-    return unseen
+    return newEvents
   }
 }

@@ -1,6 +1,6 @@
 /** The list of all log rules. */
 import type { LogComponent } from '../../../model/facts/log-event.ts'
-import type { Rule } from './rule.ts'
+import type { LogRule } from './rule.ts'
 import { brokerRules } from './broker.ts'
 import { controllerRules } from './controller.ts'
 import { jvmRules } from './jvm.ts'
@@ -17,7 +17,7 @@ import { zookeeperRules } from './zookeeper.ts'
  * 2. Add a sample line per version to test/fixtures/logs/known-lines.txt.
  * 3. Regenerate docs/reference/log-events.md with its test.
  */
-export const allRules: readonly Rule[] = [
+export const allRules: readonly LogRule[] = [
   jvmRules,
   brokerRules,
   zookeeperClientRules,

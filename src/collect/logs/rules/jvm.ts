@@ -1,15 +1,15 @@
 /** Rules for JVM errors and exhausted resources, for both Kafka and ZooKeeper. */
 import type { LogComponent } from '../../../model/facts/log-event.ts'
-import { rulesOf, type Rule, type RuleTable } from './rule.ts'
-import type { Line } from './line-pattern.ts'
+import { rulesOf, type LogRule, type RuleTable } from './rule.ts'
+import type { LineSpec } from './line-pattern.ts'
 
-const timeless = (line: string): Line => ({ line, isTimeless: true })
+const timeless = (line: string): LineSpec => ({ line, isTimeless: true })
 
 /**
  * A start that ends before the server can log. Strimzi and the image apache/kafka run `kafka-storage.sh` first, so a
  * wrong setting or cluster id is an uncaught exception of that tool. Each line must match `failedLaunch`.
  */
-export const failedLaunchLines: readonly Line[] = [
+export const failedLaunchLines: readonly LineSpec[] = [
   'Exception in thread "main" <reason:.{1,2000}>',
   'Invalid maximum heap size',
   'Invalid initial heap size',
@@ -23,12 +23,12 @@ const wordsOfServer =
   /meta\.properties|(?:ConfigException|requirement failed).{0,300}[ "'](?:listeners|(?:log|controller|broker|node|process|advertised|listener|replica|offsets|inter\.broker)\.[a-z])/
 
 /** Pasted text may include the output of a client or a command, whose JVM fails with the same lines as a server's. */
-export function mayBeOfOtherProgram({ event }: Rule, jvmOutput: string): boolean {
+export function mayBeOfOtherProgram({ event }: LogRule, jvmOutput: string): boolean {
   return !(event in jvmRules) && !wordsOfServer.test(jvmOutput)
 }
 
 /** Matches the words anywhere in the first line of an exception. */
-const exceptionWith = (words: string): Line[] =>
+const exceptionWith = (words: string): LineSpec[] =>
   [
     'java.lang.',
     'java.io.',
@@ -43,7 +43,12 @@ const exceptionWith = (words: string): Line[] =>
  * The rules for exhausted memory, file descriptors and disk. Most match exceptions or JVM output, which have no
  * timestamp.
  */
-function exhausted(component: LogComponent, name: string, memory: readonly Line[], files: readonly Line[]): RuleTable {
+function exhausted(
+  component: LogComponent,
+  name: string,
+  memory: readonly LineSpec[],
+  files: readonly LineSpec[],
+): RuleTable {
   const { fatal, disk } = rulesOf(component)
   const once = { by: [], withinMs: 1_000 } as const
   return {

@@ -1,7 +1,7 @@
 /** Rules for the log lines of KRaft controllers. */
 import type { EventFields } from '../../../model/facts/log-event.ts'
 import { rulesOf, type RuleTable } from './rule.ts'
-import { ids, type Line, type MatchedLine } from './line-pattern.ts'
+import { ids, type LineSpec, type MatchedLine } from './line-pattern.ts'
 
 const { failover, controller, quorum, lifecycle, disk } = rulesOf('controller')
 
@@ -140,7 +140,7 @@ function partitionChange({ body }: MatchedLine): EventFields {
 }
 
 /** Matches only `Completed transition`. The preceding `Attempting durable transition` line adds nothing. */
-function transitionTo(state: string): Line {
+function transitionTo(state: string): LineSpec {
   return { line: `Completed transition to ${state}<:State|>(`, more: raftState }
 }
 

@@ -1,5 +1,5 @@
 /** Compiles the line patterns of the rule tables into regular expressions. */
-import type { EventFields, Severity } from '../../../model/facts/log-event.ts'
+import type { EventFields, LogSeverity } from '../../../model/facts/log-event.ts'
 
 /**
  * A line pattern: the literal text of a log message, with `<field>` in place of each value.
@@ -16,11 +16,11 @@ import type { EventFields, Severity } from '../../../model/facts/log-event.ts'
  * | `$` at the end          | the end of the message                                                                 |
  * | `\n…`                   | the first line of the stack trace, if there is one, captured as `reason`               |
  */
-export type Line = string | LineWithDetails
+export type LineSpec = string | LineWithDetails
 
 interface Details {
   /** Overrides the rule's severity for this line. */
-  readonly severity?: Severity
+  readonly severity?: LogSeverity
   /** Restricts the pattern to these short logger names, for messages that are too generic by themselves. */
   readonly loggers?: readonly string[]
   /** Extracts fields that the pattern syntax cannot express. */
@@ -50,8 +50,8 @@ export interface Pattern {
   readonly fields: readonly (keyof EventFields)[]
 }
 
-/** A compiled `Line`. */
-export interface Wording extends Details {
+/** A compiled `LineSpec`. */
+export interface CompiledLine extends Details {
   /**
    * The fixed text at the start of the message, after any `[...]` prefix and leading number. It is compared first,
    * because that is cheap. If it is empty, `prefix` is compared instead.
@@ -95,7 +95,7 @@ const forms: Readonly<Record<keyof EventFields, Form>> = {
 }
 const anything = '.{0,1500}?'
 
-export function wordingOf(written: Line): Wording {
+export function wordingOf(written: LineSpec): CompiledLine {
   const { line, ...details } = typeof written === 'string' ? { line: written } : written
   const [message = '', trace] = line.split('\n')
   const [, prefix, rest] = /^(\[[^\]…]*)…?\] (.*)$/.exec(message) ?? []

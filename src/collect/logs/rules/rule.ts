@@ -1,18 +1,18 @@
 /** Defines a log rule, and the helper with which the rule tables are written. */
 import { eventClasses } from '../../../model/facts/log-event.ts'
-import type { EventClass, EventFields, LogComponent, Severity } from '../../../model/facts/log-event.ts'
-import { wordingOf, type Line, type Wording } from './line-pattern.ts'
+import type { EventClass, EventFields, LogComponent, LogSeverity } from '../../../model/facts/log-event.ts'
+import { wordingOf, type LineSpec, type CompiledLine } from './line-pattern.ts'
 
 /** One kind of event, with the line patterns that match it across Kafka and ZooKeeper versions. */
-export interface Rule {
+export interface LogRule {
   /** `zk_session_expired` */
   readonly event: string
   readonly component: LogComponent
   readonly class: EventClass
-  readonly severity: Severity
+  readonly severity: LogSeverity
   /** A one-sentence description, shown in docs/reference/log-events.md and in the report of `analyze`. */
   readonly meaning: string
-  readonly wordings: readonly Wording[]
+  readonly wordings: readonly CompiledLine[]
   /** Merges repeated lines into one event. */
   readonly once?: Once
 }
@@ -28,17 +28,17 @@ export interface Once {
 }
 
 /** Rules by event name. */
-export type RuleTable = Readonly<Record<string, Omit<Rule, 'event'>>>
+export type RuleTable = Readonly<Record<string, Omit<LogRule, 'event'>>>
 
-type MakeRule = (meaning: string, lines: readonly Line[], once?: Once) => Omit<Rule, 'event'>
-type RulesOfClass = Readonly<Record<Severity, MakeRule>>
+type MakeRule = (meaning: string, lines: readonly LineSpec[], once?: Once) => Omit<LogRule, 'event'>
+type RulesOfClass = Readonly<Record<LogSeverity, MakeRule>>
 
 /**
  * Returns the rule constructors of a component: `rulesOf('kafka').failover.major('Description.', ['Line pattern'])`.
  */
 export function rulesOf(component: LogComponent): Readonly<Record<EventClass, RulesOfClass>> {
   const make =
-    (kind: EventClass, severity: Severity): MakeRule =>
+    (kind: EventClass, severity: LogSeverity): MakeRule =>
     (meaning, lines, once) => ({
       component,
       class: kind,

@@ -11,7 +11,7 @@ import type { Clock, Instant } from '../../../model/time/instant.ts'
 import type { Failure, Result } from '../../../model/helpers/result.ts'
 import { isLoginWithheld, isThrottled } from '../../../model/facts/throttling.ts'
 import { canaryRecord, type CanaryConnection } from './connection.ts'
-import type { AcknowledgedRecord, CanaryLedger, Found, Leadership, RecordId } from './ledger.ts'
+import type { AcknowledgedRecord, CanaryLedger, Found, PartitionLeader, RecordId } from './ledger.ts'
 
 export interface CanaryDeadlines {
   /** For each step of connecting. */
@@ -76,7 +76,7 @@ interface Written extends AcknowledgedRecord {
 export async function attemptWrite(
   setup: AttemptSetup,
   connection: CanaryConnection,
-  partitions: ReadonlyMap<number, Leadership>,
+  partitions: ReadonlyMap<number, PartitionLeader>,
 ): Promise<Outcome> {
   const { topic, clock, deadlines } = setup
   const [partition = 0] = partitions.keys()
@@ -86,7 +86,7 @@ export async function attemptWrite(
     const { failure } = prepared
     const error = errorOfFailure(failure, 'unreachable')
     return {
-      attempt: { ...failedAttempt(partition, startedAt, error, failure.detail), ...doubtOf(failure) },
+      attempt: { ...failedAttempt(partition, startedAt, error, failure.detail), ...uncertaintyOf(failure) },
       isWithheld: wasWithheld(failure, connection),
     }
   }
@@ -102,7 +102,7 @@ export async function attemptWrite(
     const isStuckInWrite = failure.reason === 'hung' && failure.isUnsent !== true
     const error = errorOfFailure(failure, isStuckInWrite ? 'no_response' : 'unreachable')
     return {
-      attempt: { ...failedAttempt(partition, sentAt, error, failure.detail), pingMs, ...doubtOf(failure) },
+      attempt: { ...failedAttempt(partition, sentAt, error, failure.detail), pingMs, ...uncertaintyOf(failure) },
       isWithheld: wasWithheld(failure, connection),
     }
   }
@@ -155,7 +155,7 @@ export async function attemptWrite(
 }
 
 /** A proxy or a firewall can drop or reset any one connection. */
-function doubtOf({ reason }: Failure): Pick<CanaryAttempt, 'mayBeLost'> {
+function uncertaintyOf({ reason }: Failure): Pick<CanaryAttempt, 'mayBeLost'> {
   return reason === 'hung' || reason === 'closed' ? { mayBeLost: true } : {}
 }
 
@@ -199,7 +199,12 @@ async function readBack(
   if (!fetched.ok) {
     const { failure } = fetched
     const error = errorOfFailure(failure, failure.reason === 'hung' ? 'not_read_back' : 'unreachable')
-    const results = written.map(({ partition }) => ({ partition, error, detail: failure.detail, ...doubtOf(failure) }))
+    const results = written.map(({ partition }) => ({
+      partition,
+      error,
+      detail: failure.detail,
+      ...uncertaintyOf(failure),
+    }))
     return { stored: written, results, throttleTimeMs: 0, isWithheld: wasWithheld(failure, connection) }
   }
   const { partitions, throttleTimeMs } = fetched.value

@@ -23,7 +23,7 @@ import { isLoginWithheld } from '../../../model/facts/throttling.ts'
 import { canaryDeadlines, errorOfFailure, type CanaryDeadlines } from './attempt.ts'
 import { CanaryLedger } from './ledger.ts'
 import { CanaryTopic, type TopicSetup } from './topic.ts'
-import { CanaryWriter, type Obstacle, type Task, type Writes } from './writer.ts'
+import { CanaryWriter, type WriteObstacle, type Task, type Writes } from './writer.ts'
 import { requestMarginMs, type Poll, type Source, type Triggers } from '../source.ts'
 
 export interface CanarySetup extends TimedBrokerSetup, TopicSetup, Pick<Triggers, 'trigger'> {
@@ -198,7 +198,7 @@ function writesTo(
 }
 
 /** Why a leader that does not respond at its address gets no write. undefined: no probe has shown that yet. */
-function unreachable(id: number, partition: number, { knownBrokers, liveness }: View): Obstacle | undefined {
+function unreachable(id: number, partition: number, { knownBrokers, liveness }: View): WriteObstacle | undefined {
   const address = knownBrokers.get(id)?.address
   if (address === undefined) return { partition, error: 'unreachable', detail: 'the leader has no known address' }
   const state = liveness?.value.targets.get(addressText(address))

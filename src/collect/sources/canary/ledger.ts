@@ -4,7 +4,7 @@
  */
 
 /** One period in which a broker leads a partition. Records can be lost only between two such periods. */
-export interface Leadership {
+export interface PartitionLeader {
   readonly broker: number
   /** -1 if the metadata has no leader epochs. */
   readonly epoch: number
@@ -19,7 +19,7 @@ export interface RecordId {
 }
 
 export interface AcknowledgedRecord extends RecordId {
-  readonly leadership: Leadership
+  readonly leadership: PartitionLeader
   /** In `mono` ms. */
   readonly sentAt: number
   readonly acknowledgedAt: number
@@ -88,7 +88,7 @@ export class CanaryLedger {
   }
 }
 
-function isSameLeadership(a: Leadership, b: Leadership): boolean {
+function isSameLeadership(a: PartitionLeader, b: PartitionLeader): boolean {
   return a.broker === b.broker && a.epoch === b.epoch && a.returnedAt === b.returnedAt
 }
 

@@ -48,7 +48,7 @@ const creationTimeoutMs = 5_000
 const smallClusterWaitMs = 10_000
 
 /** The wait while a configured address does not respond. It ends, because the address may be out of date. */
-const silentAddressWaitMs = 300_000
+const unresponsiveAddressWaitMs = 300_000
 
 /** A topic that is still missing after this time is a problem, even if Kafka has not refused to create it. */
 const maxCreationMs = smallClusterWaitMs + creationTimeoutMs
@@ -173,10 +173,10 @@ export class CanaryTopic {
       brokers.length > 0 && brokers.length === knownBrokers.size && now - this.#brokerCount.since >= smallClusterWaitMs
     if (this.#unlistedState !== 'missing') return undefined
     const mayGrow = brokers.length < fullReplicationFactor && brokers.length === knownBrokers.size
-    if (mayGrow && now - this.#brokerCount.since < silentAddressWaitMs) {
+    if (mayGrow && now - this.#brokerCount.since < unresponsiveAddressWaitMs) {
       const advertised = new Set(brokers.map(addressText))
-      const silent = [...(liveness?.value.targets ?? [])].filter(([text, { up }]) => !up && !advertised.has(text))
-      this.awaitedAddresses = silent.map(([text]) => text)
+      const unresponsive = [...(liveness?.value.targets ?? [])].filter(([text, { up }]) => !up && !advertised.has(text))
+      this.awaitedAddresses = unresponsive.map(([text]) => text)
     }
     if (this.awaitedAddresses.length > 0) {
       // The creation is not overdue while it waits on purpose.

@@ -11,7 +11,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import { attemptWrite, stretchedDeadlines, failedAttempt, type AttemptSetup } from './attempt.ts'
 import { CanaryConnection, type CanaryConnectionSetup } from './connection.ts'
-import type { Leadership } from './ledger.ts'
+import type { PartitionLeader } from './ledger.ts'
 
 export interface WriterSetup extends AttemptSetup, CanaryConnectionSetup {
   readonly intervalMs: () => number
@@ -21,7 +21,7 @@ export interface WriterSetup extends AttemptSetup, CanaryConnectionSetup {
 }
 
 /** Why no write is sent. */
-export interface Obstacle {
+export interface WriteObstacle {
   readonly partition: number
   readonly error: CanaryError
   readonly detail: string
@@ -30,7 +30,7 @@ export interface Obstacle {
 
 export interface Writes {
   readonly broker: AnsweringBroker
-  readonly partitions: ReadonlyMap<number, Leadership>
+  readonly partitions: ReadonlyMap<number, PartitionLeader>
   /** The response time of the cluster's slowest broker, in ms. 0 if all are prompt. */
   readonly responseMs: number
   /** Partition -> the high watermark that this broker last reported to the source `offsets`, and when (`mono` ms). */
@@ -38,7 +38,7 @@ export interface Writes {
 }
 
 /** What the loop does in each interval. undefined: nothing, because the broker leads no partition of the topic. */
-export type Task = Writes | Obstacle | undefined
+export type Task = Writes | WriteObstacle | undefined
 
 /** The verdict `slow` needs a minute of attempts. */
 const keepAttemptsMs = 90_000
@@ -66,7 +66,7 @@ export class CanaryWriter {
   #isWithheld = false
   /** When the last attempt began. All times are in `mono` ms. */
   #startedAt = -Infinity
-  #pause: (Obstacle & { readonly until: number }) | undefined
+  #pause: (WriteObstacle & { readonly until: number }) | undefined
   #notLeaderSince: number | undefined
   /** Partition -> its first known high watermark since a write became overdue. */
   readonly #stuckAt = new Map<number, number>()
@@ -189,7 +189,7 @@ export class CanaryWriter {
     return true
   }
 
-  #obstacle(connection: CanaryConnection, { partitions }: Writes, now: Instant): Obstacle | undefined {
+  #obstacle(connection: CanaryConnection, { partitions }: Writes, now: Instant): WriteObstacle | undefined {
     const [partition = 0] = partitions.keys()
     if (connection.unansweredSince !== undefined)
       return { partition, error: 'no_response', detail: 'an earlier write is still unanswered', mayBeLost: true }
@@ -230,6 +230,6 @@ export class CanaryWriter {
   }
 }
 
-function skipped({ partition, error, detail, mayBeLost }: Obstacle, at: Instant): CanaryAttempt {
+function skipped({ partition, error, detail, mayBeLost }: WriteObstacle, at: Instant): CanaryAttempt {
   return { ...failedAttempt(partition, at, error, detail), isSkipped: true, ...(mayBeLost && { mayBeLost }) }
 }

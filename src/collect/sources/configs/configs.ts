@@ -27,8 +27,8 @@ import {
   criticalTopics,
   dueTopics,
   healthyIntervalMs,
-  isQuorumInDoubt,
-  isQuorumUnseen,
+  isQuorumUncertain,
+  isQuorumUnobserved,
   needsQuickPolls,
   quorumProbe,
   wasRecentlyDenied,
@@ -141,7 +141,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     const brokers = answeringBrokers(view)
     const mayBlock = this.#mayBlock(view, now)
     // Quick reads would nearly always block a thread in the seconds before a lost quorum is known.
-    const critical = mayBlock || isQuorumInDoubt(view) ? new Set<string>() : criticalTopics(partitions, draft, now)
+    const critical = mayBlock || isQuorumUncertain(view) ? new Set<string>() : criticalTopics(partitions, draft, now)
     const ages = { dueBefore: this.#dueBefore, healthyMs: healthyIntervalMs(view, partitions) }
     const due = mayBlock ? [] : dueTopics(partitions, draft, now, ages, critical)
     const intervalMs = brokerIntervalMs(draft, due, critical)
@@ -151,7 +151,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // threads on the same broker.
     const needsProof = isRefresh || draft.brokersWithUnknownDefault(dueBrokers).length > 0
     const topics = mayBlock
-      ? this.#witnessTopic(view, draft, now)
+      ? this.#quorumTestTopic(view, draft, now)
       : [...quorumProbe(view, draft, due, now, needsProof), ...due]
     return { brokers, dueBrokers, topics, mayBlock }
   }
@@ -160,7 +160,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    * If no ZooKeeper server responds at all, only a broker can show whether the fault is the exporter's own. A real loss
    * then costs one request handler, as it does without `--zookeeper.server`.
    */
-  #witnessTopic(view: View, draft: ConfigDraft, now: number): readonly string[] {
+  #quorumTestTopic(view: View, draft: ConfigDraft, now: number): readonly string[] {
     const isUnknown = view.zookeeper !== undefined && isUnheard(view.zookeeper.value)
     const mayAsk = this.setup.ensemble !== undefined && this.#topics.unansweredSince === undefined
     return isUnknown && mayAsk ? quorumProbe(view, draft, [], now, true) : []
@@ -196,17 +196,17 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   /** `describing` are this poll's requests for broker configs, which name ZooKeeper's servers. */
   async #mayReadTopics(view: View, draft: ConfigDraft, describing: readonly Promise<boolean>[]): Promise<boolean> {
     const { ensemble, clock, counters } = this.setup
-    const isInDoubt = this.#quorumTest !== 'passed' || this.#topics.unansweredSince !== undefined
-    if (isInDoubt && ensemble !== undefined && isQuorumUnseen(view)) {
+    const isUncertain = this.#quorumTest !== 'passed' || this.#topics.unansweredSince !== undefined
+    if (isUncertain && ensemble !== undefined && isQuorumUnobserved(view)) {
       await deadline(Promise.all(describing), this.pace.deadlineMs / 2)
       // A client certificate goes only to servers that the user has named.
       const found = { servers: zookeeperOf(draft.brokers, view.knownBrokers)?.servers ?? [], tls: undefined }
       const isNew = clock().mono - this.#startedAt < newProcessMs
       const isListed = ensemble.servers.length > 0
-      const sign = await showsNoQuorum(isListed ? ensemble : found, isNew, counters)
-      if (sign !== false) {
+      const evidence = await showsNoQuorum(isListed ? ensemble : found, isNew, counters)
+      if (evidence !== false) {
         // The brokers' addresses need not work from here, so a refusal alone says nothing about ZooKeeper.
-        const isOnlyGuess = sign === 'refused' && !isListed && this.#topics.unansweredSince === undefined
+        const isOnlyGuess = evidence === 'refused' && !isListed && this.#topics.unansweredSince === undefined
         this.#quorumTest = isOnlyGuess ? 'guess_refused' : 'no_quorum'
         return false
       }
@@ -226,7 +226,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    * after the exporter's start there is no quorum verdict yet, so the states of the ZooKeeper servers are used instead.
    */
   #mayBlock(view: View, now: number): boolean {
-    return this.setup.isQuorumLost() || (now - this.#startedAt < quorumVerdictDelayMs && isQuorumInDoubt(view))
+    return this.setup.isQuorumLost() || (now - this.#startedAt < quorumVerdictDelayMs && isQuorumUncertain(view))
   }
 
   #scheduleRetry(isIncomplete: boolean): void {

@@ -70,7 +70,7 @@ export function healthyIntervalMs(view: View, { layout, leader }: Partitions): n
     layout.topics.length <= cheapRead.topics &&
     leader.length <= cheapRead.partitions &&
     (view.configs?.value.fullReadMs ?? 0) <= cheapRead.ms
-  return isCheap && !isQuorumInDoubt(view) ? currentConfigsMs : maxIntervalMs
+  return isCheap && !isQuorumUncertain(view) ? currentConfigsMs : maxIntervalMs
 }
 
 /** The topics to read, most urgent first. Configs that were read before `dueBefore` are due for a refresh. */
@@ -197,14 +197,14 @@ export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]
 }
 
 /** Whether ZooKeeper is electing a leader, or has lost its quorum. The quorum verdict needs time to tell which. */
-export function isQuorumInDoubt(view: View): boolean {
+export function isQuorumUncertain(view: View): boolean {
   if (inZookeeperMode(view).length === 0) return false
   const servers = [...(view.zookeeper?.value.servers.values() ?? [])]
   return servers.some(({ state }) => state === 'not_serving') && !isAnyServing(view)
 }
 
 /** Whether a broker reads topic configs from ZooKeeper, and no server of ZooKeeper is known to be serving. */
-export function isQuorumUnseen(view: View): boolean {
+export function isQuorumUnobserved(view: View): boolean {
   return view.service.hasQuorum && inZookeeperMode(view).length > 0 && !isAnyServing(view)
 }
 

@@ -105,7 +105,7 @@ const answeredCodes: ReadonlySet<number> = new Set([
   unknownTopicId,
 ])
 /** The default of group.share.partition.max.record.locks. The stored start offset trails by up to this many records. */
-const maxShareTrail = 2_000
+const maxShareUncommitted = 2_000
 
 /** The group, with what its offsets do not show. */
 export function withCaveats({ group, response, index }: GroupCommits, isShareStateServed: boolean): Group {
@@ -120,7 +120,7 @@ export function withCaveats({ group, response, index }: GroupCommits, isShareSta
     if (mayHideError || !answeredCodes.has(response.errors[row] ?? 0)) return { ...group, areOffsetsUnknown: true }
     lacksLag ||= Number.isNaN(lags?.[row]) && !Number.isNaN(response.offsets[row])
   }
-  return lacksLag ? { ...group, maxTrail: maxShareTrail } : group
+  return lacksLag ? { ...group, maxTrail: maxShareUncommitted } : group
 }
 
 /**

@@ -52,7 +52,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
   readonly apis = ['ApiVersions', 'ListGroups', 'ListTransactions', 'DescribeShareGroupOffsets']
   #last: CoordinatorLoads | undefined
   /** The moment by whose system clock `#last` is dated. */
-  #datedAt: Instant | undefined
+  #clockReference: Instant | undefined
 
   async observe({ view, refreshAt }: Poll): Promise<CoordinatorLoads | undefined> {
     const { pace, clock } = this.setup
@@ -90,8 +90,8 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
   }
 
   #followClock(now: Instant): void {
-    const byMs = clockStepMs(this.#datedAt ?? now, now)
-    this.#datedAt = now
+    const byMs = clockStepMs(this.#clockReference ?? now, now)
+    this.#clockReference = now
     if (byMs !== 0) this.#last &&= { loads: this.#last.loads.map((load) => ({ ...load, since: load.since + byMs })) }
   }
 

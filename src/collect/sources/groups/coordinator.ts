@@ -90,7 +90,7 @@ export class Coordinator {
   /** False while the broker is loading a partition of `__consumer_offsets`, because its list may then be incomplete. */
   hasListedAll = false
   /** The moment by whose system clock `notCoordinated` and `loading` are dated. */
-  #datedAt: Instant | undefined
+  #clockReference: Instant | undefined
   readonly #pool: Pool
   readonly #setup: GroupsSetup
   /** The time for the current poll's requests. */
@@ -182,8 +182,8 @@ export class Coordinator {
 
   #followClock(): Instant {
     const now = this.#setup.clock()
-    const byMs = clockStepMs(this.#datedAt ?? now, now)
-    this.#datedAt = now
+    const byMs = clockStepMs(this.#clockReference ?? now, now)
+    this.#clockReference = now
     if (byMs === 0) return now
     const shift = valuesOf<string, number>(time)
     this.notCoordinated = shift(this.notCoordinated, { byMs })

@@ -98,8 +98,11 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const ends = await this.#readHighWatermarks(columns, partitions, known, brokers)
     const commits = await commitsOf(counters, columns, ends, known.latest)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
-    const dated = { ...commits, ...(await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)) }
-    await this.#oldest.dateByTime(dated, partitions, brokers, view)
+    const withWriteTimes = {
+      ...commits,
+      ...(await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)),
+    }
+    await this.#oldest.dateByTime(withWriteTimes, partitions, brokers, view)
     this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
     const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
@@ -130,7 +133,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const isShareStateServed = servesShareState(view, partitions, brokers)
     return {
       groups: groups.map((group) => withCaveats(group, isShareStateServed)),
-      commits: dated,
+      commits: withWriteTimes,
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,

@@ -29,7 +29,7 @@ import { RecordTimes, type Span } from './record-times.ts'
 import { TimeBudget } from '../time-budget.ts'
 import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
-import { TimeLookups, type Undated } from './time-lookups.ts'
+import { TimeLookups, type PositionWithoutAge } from './time-lookups.ts'
 import { forEachRowInSlices } from '../source.ts'
 import { withoutStuckWrites } from './stuck-writes.ts'
 
@@ -57,7 +57,7 @@ const bytesPerPartition = 32 * 1024
 /** The maximum number of offsets that one poll can look up on one leader. */
 const maxPositionsPerLeader = (maxBytesPerLeader / maxBytesPerRequest) * maxPartitionsPerRequest
 /** A group that keeps up passes the records from before the first poll within this time, and needs no lookup. */
-const minUndatedMs = 10_000
+const minUnknownAgeMs = 10_000
 
 /** What is cached about a position. A position is the offset from which a group will consume next. */
 interface PositionInfo {
@@ -250,14 +250,14 @@ export class OldestRecords {
     const { layout, lag, writtenAt } = commits
     const now = clock().mono
     const limitsOf = limitsOfAll(layout.ids, view.groupLimits ?? defaultGroupLimits)
-    const open = new Map<number, Undated>()
-    const date = (i: number, position: Undated): void => {
+    const open = new Map<number, PositionWithoutAge>()
+    const date = (i: number, position: PositionWithoutAge): void => {
       const { index, offset, maxLagMs } = position
-      const dating = index.date(offset, maxLagMs, now)
-      if (dating.askFor !== undefined) open.set(i, position)
+      const estimate = index.date(offset, maxLagMs, now)
+      if (estimate.askFor !== undefined) open.set(i, position)
       // The engine believes no age that grows faster than time passes, so a rough one is the last resort.
       writtenAt[i] =
-        dating.askFor === undefined || this.#lookups.hasFailed(position, now) ? dating.writtenAt : Number.NaN
+        estimate.askFor === undefined || this.#lookups.hasFailed(position, now) ? estimate.writtenAt : Number.NaN
     }
     await forEachRowInSlices(counters, lag.length, (i) => {
       if (!((lag[i] ?? 0) > 0) || !Number.isNaN(writtenAt[i])) return
@@ -292,7 +292,7 @@ export class OldestRecords {
     const { times, positions, index } = partition
     if (index !== undefined) return index
     const cannotFetch = isLeaderSpared || this.#unreadable.has(this.#topicOf(row)) || isFinal(positions?.get(offset))
-    if (!cannotFetch || now - (times.spanOf(offset)?.before ?? now) < minUndatedMs) return undefined
+    if (!cannotFetch || now - (times.spanOf(offset)?.before ?? now) < minUnknownAgeMs) return undefined
     const topic = this.#topicOf(row)
     const config = configs?.value.deniedTopics.has(topic) ? undefined : configs?.value.topics.get(topic)
     partition.index = new TimeIndex(times, config === undefined || config.isCompacted === true)

@@ -21,14 +21,14 @@ interface Answer {
 }
 
 /** A record was written between these times. */
-interface Bounds {
+interface WriteTimeBounds {
   readonly after: number
   readonly before: number
   /** `after` is only where the search ends, so the record may be older, or gone. */
   readonly isOpen: boolean
 }
 
-export interface Dating {
+export interface WriteTimeEstimate {
   /** The latest time at which the record can have been written. NaN if that would mislead. */
   readonly writtenAt: number
   /** The time to ask the leader for. While it is set, `writtenAt` can be far too late. */
@@ -76,7 +76,7 @@ export class TimeIndex {
   }
 
   /** Dates the record at `offset` exactly enough to decide whether it is older than `maxLagMs`. */
-  date(offset: number, maxLagMs: number, now: number): Dating {
+  date(offset: number, maxLagMs: number, now: number): WriteTimeEstimate {
     const own = this.#bisect(offset, offset + 1, maxLagMs, now)
     const { isOpen } = this.#boundsOf(offset, now)
     if (!isOpen && !this.#mayBeCompacted) return own
@@ -94,13 +94,13 @@ export class TimeIndex {
   }
 
   /** `later` is an unread offset after the group's own. */
-  #bisect(offset: number, later: number, maxLagMs: number, now: number): Dating {
+  #bisect(offset: number, later: number, maxLagMs: number, now: number): WriteTimeEstimate {
     const limitAt = now - maxLagMs
-    const isUndecided = ({ after, before }: Bounds): boolean =>
+    const isUndecided = ({ after, before }: WriteTimeBounds): boolean =>
       after < limitAt && limitAt <= before && before - after > toleranceMs
     const own = this.#boundsOf(offset, now)
     const isRough = own.before - own.after > Math.max(toleranceMs, tolerance * (now - own.before))
-    const question = (bounds: Bounds): number =>
+    const question = (bounds: WriteTimeBounds): number =>
       this.#replies === 0 && isUndecided(bounds) ? limitAt - toleranceMs : middleOf(bounds, now)
     const askFor = isRough || isUndecided(own) ? question(own) : undefined
     if (own.before >= limitAt)
@@ -116,7 +116,7 @@ export class TimeIndex {
    * Every search finds an earlier record with a future timestamp, so all records after it seem to be new. If no answer
    * has shown any age, one more question is about a time that no record of the first poll can rightly have.
    */
-  #unlessMasked(offset: number, { after, before }: Bounds): Dating {
+  #unlessMasked(offset: number, { after, before }: WriteTimeBounds): WriteTimeEstimate {
     if (after > before) return { writtenAt: Number.NaN }
     const isChecked = after === before || this.#answers.some((each) => each.at >= before && each.offset > offset)
     if (isChecked) return { writtenAt: before }
@@ -124,7 +124,7 @@ export class TimeIndex {
     return { writtenAt: Number.NaN, askFor: this.#deadEnds.includes(askFor) ? undefined : askFor }
   }
 
-  #boundsOf(offset: number, now: number): Bounds {
+  #boundsOf(offset: number, now: number): WriteTimeBounds {
     const span = this.#watched.spanOf(offset)
     if (span === undefined || span.after !== undefined) {
       const at = this.#watched.estimate(offset) ?? now
@@ -149,7 +149,7 @@ export class TimeIndex {
  * The geometric mean of the two ages. It goes back by a factor of 8 at most, because records far beyond the group's are
  * the likeliest to be in remote storage.
  */
-function middleOf({ after, before }: Bounds, now: number): number {
+function middleOf({ after, before }: WriteTimeBounds, now: number): number {
   const minAgeMs = Math.max(1_000, now - before)
   return now - Math.min(8 * minAgeMs, Math.sqrt(minAgeMs * (now - after)))
 }

@@ -7,12 +7,12 @@ import { notOffered } from '../../kafka/api.ts'
 import type { Pool } from '../../kafka/pool.ts'
 import type { TimeBudget } from '../time-budget.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
-import { SearchRations, storageOf, type Search } from '../search-rations.ts'
+import { SearchBudgets, storageOf, type Search } from '../search-rations.ts'
 import { offsetsByRow } from '../tier-offsets.ts'
 import type { TimeIndex } from './time-index.ts'
 
 /** A group's position in a partition. */
-export interface Undated extends Search {
+export interface PositionWithoutAge extends Search {
   readonly row: number
   readonly leader: number
   readonly index: TimeIndex
@@ -20,7 +20,7 @@ export interface Undated extends Search {
   readonly maxLagMs: number
 }
 
-interface Question extends Undated {
+interface TimeQuery extends PositionWithoutAge {
   readonly at: number
 }
 
@@ -44,7 +44,7 @@ const minRemoteMs = 1_000
 export class TimeLookups {
   readonly #pool: Pick<Pool, 'request'>
   readonly #clock: Clock
-  readonly #rations = new SearchRations()
+  readonly #budgets = new SearchBudgets()
   readonly #failures = new WeakMap<TimeIndex, Failures>()
   /** Broker id -> its requests in the current window. */
   readonly #sent = new Map<number, number>()
@@ -56,15 +56,15 @@ export class TimeLookups {
   }
 
   /** Whether no better answer can be expected soon. */
-  hasFailed(position: Undated, now: number): boolean {
+  hasFailed(position: PositionWithoutAge, now: number): boolean {
     const { index, leader } = position
-    if (this.#rations.placesAt(leader, now)[storageOf(position)] === 0) return true
+    if (this.#budgets.placesAt(leader, now)[storageOf(position)] === 0) return true
     return index.isFull || (this.#failures.get(index)?.inRow ?? 0) >= maxFailures
   }
 
   /** Adds answers to the indexes until the positions are dated as of `now`, or a limit is reached. Times are `mono` ms. */
   async search(
-    positions: readonly Undated[],
+    positions: readonly PositionWithoutAge[],
     { layout }: Partitions,
     brokers: readonly AnsweringBroker[],
     { now, budget }: { readonly now: number; readonly budget: TimeBudget },
@@ -74,7 +74,7 @@ export class TimeLookups {
       this.#sent.clear()
     }
     // The partitions take turns, because a failure ends a leader's requests for this poll.
-    const retryAt = ({ index }: Undated): number => this.#failures.get(index)?.retryAt ?? 0
+    const retryAt = ({ index }: PositionWithoutAge): number => this.#failures.get(index)?.retryAt ?? 0
     const byLeader = groupBy(
       positions.toSorted((a, b) => retryAt(a) - retryAt(b)),
       ({ leader }) => leader,
@@ -103,7 +103,7 @@ export class TimeLookups {
   async #readNewest(
     broker: AnsweringBroker,
     layout: Layout,
-    positions: readonly Undated[],
+    positions: readonly PositionWithoutAge[],
     budget: TimeBudget,
   ): Promise<void> {
     const due = positions.filter(({ index }) => index.newestAt === undefined)
@@ -121,7 +121,7 @@ export class TimeLookups {
   async #request(
     { id, address }: AnsweringBroker,
     layout: Layout,
-    positions: readonly Undated[],
+    positions: readonly PositionWithoutAge[],
     at: Position | Times,
     budget: TimeBudget,
   ): Promise<ReadonlyMap<number, number>> {
@@ -136,14 +136,14 @@ export class TimeLookups {
     if (answer === notOffered) return new Map(positions.map(({ row }) => [row, -1]))
     const replies = answer.ok ? offsetsByRow(answer.value, layout) : new Map<number, number>()
     const unanswered = positions.filter(({ row }) => !replies.has(row))
-    if (at !== newestTimestamp) this.#rations.noteFailed(id, unanswered, answer, this.#clock().mono)
+    if (at !== newestTimestamp) this.#budgets.noteFailed(id, unanswered, answer, this.#clock().mono)
     return replies
   }
 
   /** One for each partition, in ascending order, because a request can list a partition only once. */
-  #questionsFor(leader: number, positions: readonly Undated[], now: number): readonly Question[] {
-    const byRow = new Map<number, Question>()
-    const places = this.#rations.placesAt(leader, now)
+  #questionsFor(leader: number, positions: readonly PositionWithoutAge[], now: number): readonly TimeQuery[] {
+    const byRow = new Map<number, TimeQuery>()
+    const places = this.#budgets.placesAt(leader, now)
     let room = Infinity
     for (const position of positions) {
       if (byRow.size >= room) break

@@ -42,7 +42,7 @@ interface WatchSetup extends Triggers, NumbersOptions {
 }
 
 /** A single missed poll is not enough to declare a server down. */
-const pollsUntilSilent = 2
+const pollsUntilUnresponsive = 2
 /** The membership and `ruok` are read after each state change, but at most this often if the server flaps. */
 const minDetailsIntervalMs = 10_000
 /** These failures mean that no listener accepted the connection. */
@@ -76,7 +76,7 @@ export class ServerWatch {
   #stateOfLastPoll: EnsembleServer['state'] | undefined
   #missedPolls = 0
   /** When the server was last declared unresponsive, on the clock of `performance.now`. */
-  #judgedSilentAt = -Infinity
+  #judgedUnresponsiveAt = -Infinity
   #firstMissedAt = 0
   /**
    * The server accepted the connection for a request, but a later connection attempt failed. That indicates a network
@@ -129,7 +129,7 @@ export class ServerWatch {
     this.#polling ??= this.#runPoll(options)
     this.#isPollOpen = true
     const answered = this.#polling.then(() => true)
-    const isDone = await deadline(answered, this.#isSilent || this.slowMs !== undefined ? pollMs / 10 : pollMs)
+    const isDone = await deadline(answered, this.#isUnresponsive || this.slowMs !== undefined ? pollMs / 10 : pollMs)
     this.#isPollOpen = false
     this.#stateOfLastPoll = this.state?.state
     if (isDone !== undefined || this.#closed.signal.aborted) return
@@ -165,13 +165,13 @@ export class ServerWatch {
   }
 
   /** Whether the server was declared unresponsive and has not responded since. */
-  get #isSilent(): boolean {
-    return this.#missedPolls >= pollsUntilSilent
+  get #isUnresponsive(): boolean {
+    return this.#missedPolls >= pollsUntilUnresponsive
   }
 
   /** Whether the newest response is outdated, because the server has been declared unresponsive since it arrived. */
   get #isAnswerOutdated(): boolean {
-    return this.#isSilent && this.#client.answeredAt < this.#judgedSilentAt
+    return this.#isUnresponsive && this.#client.answeredAt < this.#judgedUnresponsiveAt
   }
 
   async #runPoll(options: PollOptions): Promise<void> {
@@ -282,9 +282,9 @@ export class ServerWatch {
       if (this.#client.isAccepted) void this.#tryToConnect()
       this.#setup.alert()
     }
-    if (this.#missedPolls !== pollsUntilSilent) return
-    this.#judgedSilentAt = performance.now()
-    const waited = `no response in ${pollsUntilSilent} polls`
+    if (this.#missedPolls !== pollsUntilUnresponsive) return
+    this.#judgedUnresponsiveAt = performance.now()
+    const waited = `no response in ${pollsUntilUnresponsive} polls`
     this.#recordFailure(
       (this.#client.isAccepted ? failed('hung', waited) : failed('timeout', `no connection, ${waited}`)).failure,
     )

@@ -48,7 +48,7 @@ const calmConnectionsMs = 60_000
 /** How often the leader's `dump` is read in a calm cluster: often enough that the expiry times never go stale. */
 const calmDumpMs = 10_000
 /** How often `dump` is read while a broker that still has a session is down. */
-const unsettledMs = 5_000
+const downBrokerPollMs = 5_000
 /** How often `dump` is read while a session is about to expire. */
 const expiringMs = 1_000
 /**
@@ -60,7 +60,7 @@ const inexactMs = 2_000
 const slackMs = 100
 
 const commands = { dump: 'dump', cons: 'connections' } as const
-const neverRead: LastRead = { at: -Infinity, fingerprint: '', pauseMs: unsettledMs }
+const neverRead: LastRead = { at: -Infinity, fingerprint: '', pauseMs: downBrokerPollMs }
 
 export class SessionsSource implements Source<Sessions> {
   readonly apis: readonly string[]
@@ -138,7 +138,7 @@ export class SessionsSource implements Source<Sessions> {
     const isRepeat = last.fingerprint === fingerprint
     // Treat a session as missing only if two reads of `cons` did not list it. A client that is merely changing servers
     // has reconnected by the second read.
-    const missing = isRepeat && last.pauseMs > unsettledMs ? sessionsWithoutServer(this.#known) : []
+    const missing = isRepeat && last.pauseMs > downBrokerPollMs ? sessionsWithoutServer(this.#known) : []
     const timeoutReads = missing.length > 0 ? this.#readMissingTimeouts(view) : []
     const serving = this.#servers.filter((server) => serves(view, server))
     // Mark the result as partial if a broker is running but no server's `cons` lists its session. That broker must be
@@ -146,7 +146,7 @@ export class SessionsSource implements Source<Sessions> {
     const haveAllListed = serving.every((server) => this.#known.servers.has(server))
     const isPartial = haveAllListed && !missing.every((session) => isOwnerDown(session, this.#known, view))
     this.#known = { ...this.#known, isPartial }
-    const pauseMs = isRepeat ? Math.min(calmConnectionsMs, last.pauseMs * 2) : unsettledMs
+    const pauseMs = isRepeat ? Math.min(calmConnectionsMs, last.pauseMs * 2) : downBrokerPollMs
     this.#connections = { at: now, fingerprint, pauseMs }
     return [
       ...timeoutReads,
@@ -354,9 +354,9 @@ interface LastRead {
 /** The interval from the last `dump` to the next. */
 function nextDumpMs(view: View, known: Sessions): number {
   const { dump } = known
-  if (dump === undefined) return unsettledMs
+  if (dump === undefined) return downBrokerPollMs
   const answering = respondingAddresses(view.knownBrokers, view.liveness?.value)
-  let pauseMs = dump.errorMs > inexactMs ? unsettledMs : calmDumpMs
+  let pauseMs = dump.errorMs > inexactMs ? downBrokerPollMs : calmDumpMs
   for (const [session, { broker, expiresAt }] of dump.sessions) {
     if (broker === undefined) continue
     const configured = configuredSessionTimeoutMs(view.configs?.value, broker)
@@ -364,7 +364,7 @@ function nextDumpMs(view: View, known: Sessions): number {
     // A live client pings often enough that at least two thirds of its session timeout always remain. So if less
     // remains, the pings have stopped and the session is about to expire.
     if (expiresAt - dump.at.wall < (timeoutMs * 2) / 3) return expiringMs
-    if (view.knownBrokers.get(broker)?.address !== undefined && !answering.has(broker)) pauseMs = unsettledMs
+    if (view.knownBrokers.get(broker)?.address !== undefined && !answering.has(broker)) pauseMs = downBrokerPollMs
   }
   return pauseMs
 }

@@ -1,21 +1,21 @@
 /** Finds what a faulty server kept logging during an incident, by the rule of the running exporter. */
 import {
-  complaintIn,
-  complaintQuote,
+  repeatedErrorIn,
+  repeatedErrorQuote,
   hostWarningsIn,
   isrDetectionMs,
-  maxSilenceMs,
-  type Line,
+  maxRepeatGapMs,
+  type ErrorCandidate,
 } from '../../../engine/subjects/complaints.ts'
 import { capitalize } from '../../../model/text/text.ts'
 import { between } from '../timeline/by-time.ts'
-import type { Actor, Loss } from '../timeline/types.ts'
+import type { LoggedProcess, ProcessFailure } from '../timeline/types.ts'
 import type { Context } from './context.ts'
 import type { IncidentParts } from './grouping.ts'
-import { serverLossesOf, serverName } from './servers.ts'
+import { serverFailuresOf, serverName } from './servers.ts'
 
-interface Fault {
-  readonly actor: Actor
+interface ProcessFault {
+  readonly process: LoggedProcess
   readonly from: number
   readonly until: number | undefined
 }
@@ -23,19 +23,19 @@ interface Fault {
 /** Enough to show that a warning is much older than the fault. */
 const lookBackMs = 900_000
 
-const isZookeeper = ({ role }: Actor): boolean => role === 'zookeeper'
+const isZookeeper = ({ role }: LoggedProcess): boolean => role === 'zookeeper'
 
 /** The sentence for the first fault that has a complaint. */
-export function complaintText(parts: IncidentParts, context: Context): string | undefined {
-  const losses = parts.failovers.flatMap(serverLossesOf)
-  for (const { actor, from, until = context.logsEndAt } of faultsOf(parts, context)) {
-    const downPeers = losses
-      .filter((loss) => loss.from <= until && (loss.backAt ?? until) >= from)
-      .filter((loss) => isZookeeper(loss.actor) === isZookeeper(actor) && loss.actor.id !== actor.id)
-      .map((loss) => loss.actor.id ?? loss.actor.name)
-    const line = complaintIn(linesOf(actor, from, until, context), { from, until, downPeers })
+export function repeatedErrorText(parts: IncidentParts, context: Context): string | undefined {
+  const failures = parts.failovers.flatMap(serverFailuresOf)
+  for (const { process, from, until = context.logsEndAt } of faultsOf(parts, context)) {
+    const downPeers = failures
+      .filter((failure) => failure.from <= until && (failure.backAt ?? until) >= from)
+      .filter((failure) => isZookeeper(failure.process) === isZookeeper(process) && failure.process.id !== process.id)
+      .map((failure) => failure.process.id ?? failure.process.name)
+    const line = repeatedErrorIn(linesOf(process, from, until, context), { from, until, downPeers })
     if (line !== undefined)
-      return `${capitalize(serverName(actor, context.timeline.brokers))} kept logging: ${complaintQuote(line)}.`
+      return `${capitalize(serverName(process, context.timeline.brokers))} kept logging: ${repeatedErrorQuote(line)}.`
   }
   return undefined
 }
@@ -43,20 +43,24 @@ export function complaintText(parts: IncidentParts, context: Context): string | 
 function faultsOf(
   { failovers, quorumGaps, fetchStalls, zookeeperGaps }: IncidentParts,
   context: Context,
-): readonly Fault[] {
+): readonly ProcessFault[] {
   const { timeline } = context
   // Kafka logs a failure other than an exit only after a timeout.
-  const late = (role: Actor['role'], id: number, { from, until }: Omit<Fault, 'actor'>): Fault => {
-    return { actor: { role, id, name: '' }, from: from - isrDetectionMs, until }
+  const late = (
+    role: LoggedProcess['role'],
+    id: number,
+    { from, until }: Omit<ProcessFault, 'process'>,
+  ): ProcessFault => {
+    return { process: { role, id, name: '' }, from: from - isrDetectionMs, until }
   }
-  const hasLostZookeeper = failovers.flatMap(serverLossesOf).some(({ actor }) => isZookeeper(actor))
+  const hasLostZookeeper = failovers.flatMap(serverFailuresOf).some(({ process }) => isZookeeper(process))
   const myids = [...new Set(timeline.files.flatMap(({ myid }) => myid ?? []))]
   const nodes = [...new Set(timeline.files.flatMap(({ node }) => node ?? []))]
   return [
     ...failovers.flatMap((failover) =>
-      serverLossesOf(failover).map((loss) => ({
-        actor: loss.actor,
-        from: faultStartOf(loss, context),
+      serverFailuresOf(failover).map((failure) => ({
+        process: failure.process,
+        from: faultStartOf(failure, context),
         until: failover.until,
       })),
     ),
@@ -70,30 +74,35 @@ function faultsOf(
 }
 
 /** A start that fails continues the server's recent losses, unless a start has succeeded in between. */
-function faultStartOf({ actor, from, hasFailedStart }: Loss, { events, timeline }: Context): number {
-  if (!hasFailedStart || isZookeeper(actor)) return from
+function faultStartOf({ process, from, hasFailedStart }: ProcessFailure, { events, timeline }: Context): number {
+  if (!hasFailedStart || isZookeeper(process)) return from
   const started = between(events, from - lookBackMs, from).findLast(
-    ({ event, fields }) => event === 'kafka_started' && fields.self === actor.id,
+    ({ event, fields }) => event === 'kafka_started' && fields.self === process.id,
   )
   const own = timeline.failovers
-    .flatMap(serverLossesOf)
-    .filter((loss) => loss.actor.role === actor.role && loss.actor.id === actor.id)
-  return own.find((loss) => loss.from > (started?.at ?? from - lookBackMs) && loss.from < from)?.from ?? from
+    .flatMap(serverFailuresOf)
+    .filter((failure) => failure.process.role === process.role && failure.process.id === process.id)
+  return own.find((failure) => failure.from > (started?.at ?? from - lookBackMs) && failure.from < from)?.from ?? from
 }
 
-function linesOf(actor: Actor, from: number, until: number, { errors, events, timeline }: Context): readonly Line[] {
-  const isOwn = ({ component, self, file }: Line): boolean => {
-    if ((component === 'zookeeper') !== isZookeeper(actor)) return false
-    if (actor.id === undefined) return file === actor.name
+function linesOf(
+  process: LoggedProcess,
+  from: number,
+  until: number,
+  { errors, events, timeline }: Context,
+): readonly ErrorCandidate[] {
+  const isOwn = ({ component, self, file }: ErrorCandidate): boolean => {
+    if ((component === 'zookeeper') !== isZookeeper(process)) return false
+    if (process.id === undefined) return file === process.name
     const facts = timeline.files.find((each) => each.file === file)
-    return (self ?? (isZookeeper(actor) ? facts?.myid : facts?.node)) === actor.id
+    return (self ?? (isZookeeper(process) ? facts?.myid : facts?.node)) === process.id
   }
   // A count covers the whole file, so it may be that of single lines on several days.
   const dense = errors.filter(
-    ({ isRepeating, lastAt, isOverflow }) => !isOverflow && (isRepeating || lastAt <= until + maxSilenceMs),
+    ({ isRepeating, lastAt, isOverflow }) => !isOverflow && (isRepeating || lastAt <= until + maxRepeatGapMs),
   )
   // An old error begins anew in each rotated file.
-  const older = errors.filter(({ firstAt, lastAt }) => firstAt < from && lastAt >= from - maxSilenceMs).filter(isOwn)
+  const older = errors.filter(({ firstAt, lastAt }) => firstAt < from && lastAt >= from - maxRepeatGapMs).filter(isOwn)
   const oldKinds = new Set(older.map(({ kind }) => kind))
   return [
     ...dense.filter(({ kind }) => !oldKinds.has(kind)),

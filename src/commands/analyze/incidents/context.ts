@@ -1,13 +1,13 @@
 /** What all incidents of one analysis are built from. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { Evidence } from '../../../model/records/incident.ts'
+import type { CitedLine } from '../../../model/records/incident.ts'
 import type { LogFileFacts, TimedEvent } from '../parsed-logs.ts'
-import type { Proof, Timeline } from '../timeline/types.ts'
+import type { ProofLine, Timeline } from '../timeline/types.ts'
 import type { IncidentParts } from './grouping.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
 
 /** Converts a log line to the form in which the report shows it. */
-export type Cite = (proof: Proof) => Evidence
+export type Cite = (proof: ProofLine) => CitedLine
 
 export interface Context {
   readonly timeline: Timeline
@@ -37,13 +37,13 @@ export function internalTopicsOf(
 const quietMs = 60_000
 
 /** The time for which some logs of one server, or of one quorum, are evidence. */
-export interface Coverage {
+export interface LogCoverage {
   readonly from: number
   readonly lastAt: number
   readonly until: number
 }
 
-export function coverageOf(files: readonly LogFileFacts[]): Coverage {
+export function coverageOf(files: readonly LogFileFacts[]): LogCoverage {
   const from = files.reduce((first, { firstAt = first }) => Math.min(first, firstAt), Infinity)
   const lastAt = files.reduce((last, file) => Math.max(last, file.lastAt ?? last), -Infinity)
   return { from, lastAt, until: lastAt + quietMs }
@@ -64,8 +64,8 @@ export function hasAllBrokerLogs(
   const neverReturned = new Set(
     failovers
       .flatMap(({ losses }) => losses)
-      .filter(({ actor, backAt }) => actor.role !== 'zookeeper' && backAt === undefined)
-      .map(({ actor }) => actor.id),
+      .filter(({ process, backAt }) => process.role !== 'zookeeper' && backAt === undefined)
+      .map(({ process }) => process.id),
   )
   const isCovered = (id: number): boolean => {
     const log = coverageOf(serverLogs.get(id) ?? [])

@@ -11,7 +11,7 @@ const truncationEvents: ReadonlySet<string> = new Set(['kafka_truncating_below_h
 const truncationText = 'A replica truncated its log below the high watermark'
 
 /** Lines after which records may be missing, without saying whether any are. */
-const doubts: Readonly<Record<string, string>> = {
+const riskyEvents: Readonly<Record<string, string>> = {
   kafka_unclean_election: 'There was an unclean leader election',
   kraft_unclean_election: 'There was an unclean leader election',
   exporter_unclean_election: 'There was an unclean leader election',
@@ -20,7 +20,7 @@ const doubts: Readonly<Record<string, string>> = {
 }
 
 export const isAboutDataLoss = ({ event }: TimedEvent): boolean =>
-  truncationEvents.has(event) || Object.hasOwn(doubts, event)
+  truncationEvents.has(event) || Object.hasOwn(riskyEvents, event)
 
 interface Premises {
   readonly hasAllBrokerLogs: boolean
@@ -31,15 +31,15 @@ interface Premises {
 /** `lines` are the incident's lines for which `isAboutDataLoss` is true. */
 export function dataLossOf(lines: readonly TimedEvent[], { hasAllBrokerLogs, isOver }: Premises): IncidentDataLoss {
   const truncations = lines.filter(({ event }) => truncationEvents.has(event))
-  if (truncations.length > 0) return lossOf(truncations)
+  if (truncations.length > 0) return truncationLossOf(truncations)
   const withoutLoss = (state: 'none_seen' | 'unknown', basis: string): IncidentDataLoss => ({
     state,
     basis,
     records: undefined,
     topics: [],
   })
-  const [doubt] = lines
-  if (doubt !== undefined) return { ...withoutLoss('unknown', `${doubts[doubt.event] ?? ''}.`), isSuspected: true }
+  const [risk] = lines
+  if (risk !== undefined) return { ...withoutLoss('unknown', `${riskyEvents[risk.event] ?? ''}.`), isSuspected: true }
   if (!hasAllBrokerLogs)
     return withoutLoss('unknown', 'Input was skipped, or the log of a broker is missing or incomplete.')
   if (!isOver) return withoutLoss('unknown', 'The logs do not show that all replicas returned.')
@@ -53,7 +53,7 @@ const maxEvidence = 5
 
 /** One event for each kind of line, because every controller and replica repeats it for every partition. */
 export function dataLossEventsOf(lines: readonly TimedEvent[], cite: Cite): Event[] {
-  return [...groupBy(lines, ({ event }) => doubts[event] ?? truncationText)].map(([text, ofKind]) => {
+  return [...groupBy(lines, ({ event }) => riskyEvents[event] ?? truncationText)].map(([text, ofKind]) => {
     const partitions = [...new Set(ofKind.flatMap(({ fields }) => fields.partition ?? []))]
     return {
       at: ofKind.reduce((first, { at }) => Math.min(first, at), Infinity),
@@ -63,7 +63,7 @@ export function dataLossEventsOf(lines: readonly TimedEvent[], cite: Cite): Even
   })
 }
 
-function lossOf(truncations: readonly TimedEvent[]): IncidentDataLoss {
+function truncationLossOf(truncations: readonly TimedEvent[]): IncidentDataLoss {
   const topicIn = ({ fields, facts }: TimedEvent): string => facts?.['topic'] ?? topicOf(fields.partition ?? '')
   const topics = [...groupBy(truncations, topicIn)].map(([topic, lines]) => ({ topic, records: recordsIn(lines) }))
   const isCounted = topics.every(({ records }) => records !== undefined)

@@ -3,10 +3,10 @@ import { ongoing, simultaneousWithinMs, unionOf } from '../../../answers/inciden
 import type { Ending, Span } from '../../../model/records/incident.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { followMs, openEnd } from '../timeline/timing.ts'
-import type { Loss, PhaseName } from '../timeline/types.ts'
+import type { ProcessFailure, PhaseName } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import type { IncidentParts } from './grouping.ts'
-import { serverKindOf, serverLossesOf, lostServersText } from './servers.ts'
+import { serverKindOf, serverFailuresOf, failedServersText } from './servers.ts'
 
 interface Facts {
   readonly parts: IncidentParts
@@ -36,22 +36,22 @@ const recoveryMs = 60_000
 const isJustBefore = (at: number, time = openEnd): boolean =>
   time >= at - recoveryMs && time <= at + simultaneousWithinMs
 
-const brokerLossesOf = ({ parts, brokers }: Facts): Loss[] =>
-  parts.failovers.flatMap(serverLossesOf).filter(({ actor }) => serverKindOf(actor, brokers) === 'broker')
+const brokerFailuresOf = ({ parts, brokers }: Facts): ProcessFailure[] =>
+  parts.failovers.flatMap(serverFailuresOf).filter(({ process }) => serverKindOf(process, brokers) === 'broker')
 
-const backOf = (losses: readonly Loss[], { brokers }: Facts): ReturnType<Rule> =>
-  losses.length === 0 ? undefined : { kind: 'server_back', text: `${lostServersText(losses, brokers)} came back` }
+const backOf = (failures: readonly ProcessFailure[], { brokers }: Facts): ReturnType<Rule> =>
+  failures.length === 0 ? undefined : { kind: 'server_back', text: `${failedServersText(failures, brokers)} came back` }
 
 const allBack: Rule = (_, facts) =>
   backOf(
-    facts.parts.failovers.flatMap(serverLossesOf).filter(({ backAt }) => backAt !== undefined),
+    facts.parts.failovers.flatMap(serverFailuresOf).filter(({ backAt }) => backAt !== undefined),
     facts,
   )
 
 const brokerBack: Rule = (at, facts) => {
   const since = unionOf([...facts.parts.unavailable, ...facts.parts.totalOutages]).at(-1)?.from ?? at
   return backOf(
-    brokerLossesOf(facts).filter(
+    brokerFailuresOf(facts).filter(
       ({ backAt = openEnd }) => backAt >= since - simultaneousWithinMs && isJustBefore(at, backAt),
     ),
     facts,
@@ -87,26 +87,26 @@ const removals: ReadonlySet<PhaseName> = new Set([
 /** Kafka went on without a broker that was still down. */
 const failover: Rule = (at, facts) => {
   const { parts, brokers, isMinIsrUnknown } = facts
-  const losses = brokerLossesOf(facts)
-  const down = losses.filter(({ from, backAt = openEnd }) => from < at && backAt > at)
+  const failures = brokerFailuresOf(facts)
+  const down = failures.filter(({ from, backAt = openEnd }) => from < at && backAt > at)
   const removed = parts.failovers
     .filter(({ phases }) =>
       phases.some((phase) => removals.has(phase.name) && (isNear(phase.at, at) || isNear(phase.until, at))),
     )
-    .flatMap((one) => one.losses.filter((loss) => down.includes(loss)))
+    .flatMap((one) => one.losses.filter((failure) => down.includes(failure)))
   // A failover that had to wait for the return of a broker or the quorum is the effect of that return.
   const hasWaited =
     parts.totalOutages.some(({ until }) => isJustBefore(at, until)) ||
-    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= simultaneousWithinMs) ||
+    failures.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= simultaneousWithinMs) ||
     quorumBack(at, facts) !== undefined
   if (removed.length === 0 || hasWaited) return undefined
   if (down.length > 1 && isMinIsrUnknown)
     return {
       kind: 'unknown',
-      text: `partitions may have stayed under min ISR while ${lostServersText(down, brokers)} were down`,
+      text: `partitions may have stayed under min ISR while ${failedServersText(down, brokers)} were down`,
     }
-  const servers = lostServersText(removed, brokers)
-  const isRepair = removed.every(({ actor }) => parts.directoryFailures.some(({ broker }) => broker === actor.id))
+  const servers = failedServersText(removed, brokers)
+  const isRepair = removed.every(({ process }) => parts.directoryFailures.some(({ broker }) => broker === process.id))
   return isRepair
     ? { kind: 'server_stopped', text: `${servers} stopped` }
     : { kind: 'failover', text: `Kafka failed over from ${servers}` }

@@ -1,5 +1,5 @@
 /** Finds what caused an incident, the first cause first, and leaves out consequences and repairs. */
-import type { Cause } from '../../../answers/incidents/cause-kinds.ts'
+import type { IncidentCause } from '../../../answers/incidents/cause-kinds.ts'
 import { degradedLabels } from '../../../answers/incidents/loss-text.ts'
 import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
@@ -10,10 +10,10 @@ import { between } from '../timeline/by-time.ts'
 import { isCleanStop } from '../timeline/causes.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { followMs, openEnd } from '../timeline/timing.ts'
-import type { DirectoryFailure, Failover, Loss, PhaseName, QuorumLoss } from '../timeline/types.ts'
+import type { DirectoryFailure, LoggedFailover, ProcessFailure, PhaseName, QuorumLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { isMaintenance, recoveryOf, type IncidentParts } from './grouping.ts'
-import { serverKindOf, serverLossesOf, lostServersText, traitsOf } from './servers.ts'
+import { serverKindOf, serverFailuresOf, failedServersText, traitsOf } from './servers.ts'
 
 export const systemOf = ({ system }: QuorumLoss): string => (system === 'kraft' ? 'KRaft' : 'ZooKeeper')
 
@@ -30,27 +30,27 @@ export function causesOf(
   const symptom = firstSymptomOf(parts)
   const failovers = parts.failovers
     .filter((failover) => !isConsequence(failover, parts) && !isBystander(failover, parts))
-    .map((failover): Failover => ({
+    .map((failover): LoggedFailover => ({
       ...failover,
-      losses: failover.losses.filter((loss) => !isFencedByHungController(loss, failover, lines)),
+      losses: failover.losses.filter((failure) => !isFencedByHungController(failure, failover, lines)),
     }))
   const faults = [...failovers.filter(isFault), ...parts.directoryFailures]
   const isExplained =
     faults.some(({ from }) => from <= symptom.at + detectionMs) ||
     failovers.some(({ from }) => from <= symptom.at + simultaneousWithinMs)
-  const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedHarm(failover, parts)))
-  const isCause = (failover: Failover): boolean =>
+  const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedImpact(failover, parts)))
+  const isCause = (failover: LoggedFailover): boolean =>
     isFault(failover) || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
   const causes = joined([
     ...parts.directoryFailures.map(directoryCause),
-    ...togetherIn(failovers.filter(isCause)).flatMap((together) => lossCauses(together, brokers)),
+    ...togetherIn(failovers.filter(isCause)).flatMap((together) => failureCauses(together, brokers)),
   ])
   const degraded = degradedCauseIn(
     lines,
     Math.min(...[...failovers, ...parts.directoryFailures].map(({ from }) => from)) - followMs,
   )
   if (degraded !== undefined) {
-    const isOfOthers = ({ servers }: Cause): boolean =>
+    const isOfOthers = ({ servers }: IncidentCause): boolean =>
       servers.some(({ kind, id }) => kind !== 'broker' || id !== degraded.servers[0]?.id)
     return { causes: [degraded, ...causes.filter(isOfOthers)], symptom: symptom.text }
   }
@@ -58,7 +58,7 @@ export function causesOf(
   return { causes: [], symptom: causes[0] === undefined ? symptom.text : `${symptom.text} before ${causes[0].text}` }
 }
 
-const isFault = ({ how, losses }: Failover): boolean =>
+const isFault = ({ how, losses }: LoggedFailover): boolean =>
   how !== 'stop' || losses.some(({ hasFailedStart }) => hasFailedStart)
 
 function firstSymptomOf({
@@ -83,7 +83,7 @@ function firstSymptomOf({
 
 /** The exit of a broker with a failed directory, or a broker that merely lost its session for want of a quorum. */
 function isConsequence(
-  { from, how, nodes, scope }: Failover,
+  { from, how, nodes, scope }: LoggedFailover,
   { directoryFailures, quorumGaps }: IncidentParts,
 ): boolean {
   const isDuring = ({ from: start, until = openEnd }: DirectoryFailure | QuorumLoss): boolean =>
@@ -95,7 +95,7 @@ function isConsequence(
 
 /** While ZooKeeper keeps its quorum, the loss of one of its servers does not explain what a broker's exit cost. */
 const isBystander = (
-  { scope }: Failover,
+  { scope }: LoggedFailover,
   { failovers, unavailable, quorumGaps, zookeeperGaps }: IncidentParts,
 ): boolean =>
   scope === 'zookeeper' &&
@@ -104,19 +104,23 @@ const isBystander = (
   failovers.some(({ how }) => how === 'stop' || how === 'crash')
 
 /** A controller that resumes after a pause fences the healthy brokers whose heartbeats it has missed. */
-function isFencedByHungController({ actor, how }: Loss, { losses }: Failover, lines: readonly TimedEvent[]): boolean {
+function isFencedByHungController(
+  { process, how }: ProcessFailure,
+  { losses }: LoggedFailover,
+  lines: readonly TimedEvent[],
+): boolean {
   if (how !== 'cut') return false
   return losses
     .filter((other) => other.how === 'silent' || other.how === 'frozen')
-    .some(({ actor: { id }, from, backAt = from }) =>
+    .some(({ process: { id }, from, backAt = from }) =>
       between(lines, from, backAt + followMs).some(
-        ({ event, fields }) => event === 'kraft_broker_fenced' && fields.peer === actor.id && fields.self === id,
+        ({ event, fields }) => event === 'kraft_broker_fenced' && fields.peer === process.id && fields.self === id,
       ),
     )
 }
 
 /** The first broker that the exporter found degraded, if that was before any server was lost. */
-function degradedCauseIn(lines: readonly TimedEvent[], before: number): Cause | undefined {
+function degradedCauseIn(lines: readonly TimedEvent[], before: number): IncidentCause | undefined {
   const line = lines.find((other) => isOf(other, 'broker_degraded') && other.at < before)
   const { broker: id, reason = '' } = line?.facts ?? {}
   if (line === undefined || id === undefined || !Object.hasOwn(degradedLabels, reason)) return undefined
@@ -133,7 +137,10 @@ const handovers: ReadonlySet<PhaseName> = new Set([
 ])
 
 /** Beside another cause, a clean stop is a cause only if harm began while a server that had been healthy was missing. */
-function hasAddedHarm(stop: Failover, { failovers, unavailable, quorumGaps, totalOutages }: IncidentParts): boolean {
+function hasAddedImpact(
+  stop: LoggedFailover,
+  { failovers, unavailable, quorumGaps, totalOutages }: IncidentParts,
+): boolean {
   const isRepair = failovers.some(
     ({ how, from, nodes, scope }) =>
       how !== 'stop' && from < stop.from && scope === stop.scope && stop.nodes.every((id) => nodes.includes(id)),
@@ -153,7 +160,7 @@ function hasAddedHarm(stop: Failover, { failovers, unavailable, quorumGaps, tota
   )
 }
 
-function directoryCause({ broker, isFull, exception, from }: DirectoryFailure): Cause {
+function directoryCause({ broker, isFull, exception, from }: DirectoryFailure): IncidentCause {
   const failed = exception === undefined ? 'failed' : `failed (${truncateQuoting(exception, maxDetailLength)})`
   return {
     kind: isFull ? 'disk_full' : 'disk_failed',
@@ -163,8 +170,8 @@ function directoryCause({ broker, isFull, exception, from }: DirectoryFailure): 
   }
 }
 
-function togetherIn(failovers: readonly Failover[]): Failover[][] {
-  const groups: Failover[][] = []
+function togetherIn(failovers: readonly LoggedFailover[]): LoggedFailover[][] {
+  const groups: LoggedFailover[][] = []
   for (const failover of failovers) {
     const last = groups.at(-1)
     if (last?.[0] !== undefined && failover.from - last[0].from < simultaneousWithinMs) last.push(failover)
@@ -173,31 +180,34 @@ function togetherIn(failovers: readonly Failover[]): Failover[][] {
   return groups
 }
 
-function lossCauses(failovers: readonly Failover[], brokers: readonly number[]): Cause[] {
-  const losses = failovers.flatMap((failover) =>
-    serverLossesOf(failover).map((loss) => ({
-      ...loss,
-      verb: verbOf(loss, failover),
+function failureCauses(failovers: readonly LoggedFailover[], brokers: readonly number[]): IncidentCause[] {
+  const failures = failovers.flatMap((failover) =>
+    serverFailuresOf(failover).map((failure) => ({
+      ...failure,
+      verb: verbOf(failure, failover),
       isStartUnseen: failover.isFromFirstLine,
     })),
   )
-  return [...groupBy(losses, ({ verb }) => verb)].map(([verb, same]) => ({
+  return [...groupBy(failures, ({ verb }) => verb)].map(([verb, same]) => ({
     kind: same[0] === undefined ? 'down' : traitsOf(same[0]).kind,
     at: Math.min(...same.map(({ from }) => from)),
-    servers: same.map(({ actor }) => ({ kind: serverKindOf(actor, brokers), id: String(actor.id ?? actor.name) })),
-    text: `${lostServersText(same, brokers)} ${same.length > 1 ? verb.replace(/^was /, 'were ') : verb}`,
+    servers: same.map(({ process }) => ({
+      kind: serverKindOf(process, brokers),
+      id: String(process.id ?? process.name),
+    })),
+    text: `${failedServersText(same, brokers)} ${same.length > 1 ? verb.replace(/^was /, 'were ') : verb}`,
     isStartUnseen: same.every(({ isStartUnseen }) => isStartUnseen),
   }))
 }
 
-function verbOf(loss: Loss, { alone }: Failover): string {
-  const { how, detail } = loss
+function verbOf(failure: ProcessFailure, { alone }: LoggedFailover): string {
+  const { how, detail } = failure
   if (alone.length > 1 && (how === 'cut' || how === 'silent')) return 'could not reach each other'
-  return detail === undefined ? traitsOf(loss).verb : truncateQuoting(detail, maxDetailLength)
+  return detail === undefined ? traitsOf(failure).verb : truncateQuoting(detail, maxDetailLength)
 }
 
 /** In time order. A cause that recurs, as in a crash loop, is listed once. */
-function joined(causes: Cause[]): Cause[] {
+function joined(causes: IncidentCause[]): IncidentCause[] {
   return [
     ...groupBy(
       causes.sort((a, b) => a.at - b.at),
@@ -206,7 +216,7 @@ function joined(causes: Cause[]): Cause[] {
   ].flatMap((same) =>
     same
       .slice(0, 1)
-      .map((first): Cause =>
+      .map((first): IncidentCause =>
         same.length === 1 ? first : { ...first, text: `${first.text} (${same.length} times)`, isRepeated: true },
       ),
   )
@@ -214,10 +224,10 @@ function joined(causes: Cause[]): Cause[] {
 
 function plannedTitleOf(parts: IncidentParts, brokers: readonly number[]): string | undefined {
   const { failovers } = parts
-  const losses = failovers.flatMap(serverLossesOf)
-  const servers = lostServersText(losses, brokers)
+  const failures = failovers.flatMap(serverFailuresOf)
+  const servers = failedServersText(failures, brokers)
   const isOnlyBroker = parts.totalOutages.length > 0 && brokers.length === 1
-  if (isOnlyBroker && parts.directoryFailures.length === 0 && losses.every(isCleanStop))
+  if (isOnlyBroker && parts.directoryFailures.length === 0 && failures.every(isCleanStop))
     return `${capitalize(servers)} stopped cleanly, and these logs show no other broker to serve clients`
   if (!isMaintenance(parts)) return undefined
   const isOneAtATime = failovers.every(({ from }, index) => index === 0 || from > (failovers[index - 1]?.until ?? from))

@@ -5,7 +5,7 @@
 import { maxRestartMs } from '../../../answers/incidents/rolling-restart.ts'
 import type {
   DirectoryFailure,
-  Failover,
+  LoggedFailover,
   FetchStall,
   QuorumLoss,
   Timeline,
@@ -15,8 +15,8 @@ import type {
 } from '../timeline/types.ts'
 
 /** The findings that belong to one incident. Each list is in the order of start. */
-export interface Findings {
-  readonly failovers: Failover[]
+export interface IncidentFindings {
+  readonly failovers: LoggedFailover[]
   readonly directoryFailures: DirectoryFailure[]
   readonly quorumGaps: QuorumLoss[]
   readonly zookeeperGaps: ZookeeperLoss[]
@@ -25,7 +25,7 @@ export interface Findings {
   readonly unavailable: Unavailability[]
 }
 
-export interface IncidentParts extends Findings {
+export interface IncidentParts extends IncidentFindings {
   readonly from: number
   /** Undefined if no line shows the end of one of the findings. */
   until: number | undefined
@@ -40,42 +40,42 @@ const rollingRestartGapMs = 10 * 60_000
 /** A server that never returns may have been decommissioned, so it does not join all later failures into one incident. */
 const maxOpenReachMs = 3_600_000
 
-interface Sign {
+interface Symptom {
   readonly from: number
   readonly until: number | undefined
-  readonly addTo: (findings: Findings) => void
+  readonly addTo: (findings: IncidentFindings) => void
 }
 
-const signsOf = <T extends { readonly from: number; readonly until: number | undefined }>(
+const symptomsOf = <T extends { readonly from: number; readonly until: number | undefined }>(
   items: readonly T[],
-  listIn: (findings: Findings) => T[],
+  listIn: (findings: IncidentFindings) => T[],
   endOf = (item: T): number | undefined => item.until,
-): Sign[] =>
+): Symptom[] =>
   items.map((item) => ({ from: item.from, until: endOf(item), addTo: (into) => void listIn(into).push(item) }))
 
 /** Redundancy is back once the broker has rejoined the ISRs. */
-export function recoveryOf({ from, until, phases, isDurationUnknown }: Failover): number | undefined {
+export function recoveryOf({ from, until, phases, isDurationUnknown }: LoggedFailover): number | undefined {
   if (until === undefined) return isDurationUnknown ? from : undefined
   return Math.max(until, phases.find(({ name }) => name === 'back in ISR')?.until ?? until)
 }
 
 /** An ended session of an unknown owner may be any client's, so it is not an incident. */
-export const isOfServer = ({ scope }: Failover): boolean => scope !== 'client'
+export const isOfServer = ({ scope }: LoggedFailover): boolean => scope !== 'client'
 
 /** Returns the incidents in time order. */
 export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
   const lostQuorums = timeline.quorumGaps.filter(({ kind }) => kind === 'lost')
-  const signs = [
-    ...signsOf(timeline.failovers.filter(isOfServer), ({ failovers }) => failovers, recoveryOf),
-    ...signsOf(timeline.directoryFailures, ({ directoryFailures }) => directoryFailures),
-    ...signsOf(lostQuorums, ({ quorumGaps }) => quorumGaps),
-    ...signsOf(timeline.zookeeperGaps, ({ zookeeperGaps }) => zookeeperGaps),
-    ...signsOf(timeline.totalOutages, ({ totalOutages }) => totalOutages),
-    ...signsOf(timeline.fetchStalls, ({ fetchStalls }) => fetchStalls),
-    ...signsOf(timeline.unavailable, ({ unavailable }) => unavailable),
+  const symptoms = [
+    ...symptomsOf(timeline.failovers.filter(isOfServer), ({ failovers }) => failovers, recoveryOf),
+    ...symptomsOf(timeline.directoryFailures, ({ directoryFailures }) => directoryFailures),
+    ...symptomsOf(lostQuorums, ({ quorumGaps }) => quorumGaps),
+    ...symptomsOf(timeline.zookeeperGaps, ({ zookeeperGaps }) => zookeeperGaps),
+    ...symptomsOf(timeline.totalOutages, ({ totalOutages }) => totalOutages),
+    ...symptomsOf(timeline.fetchStalls, ({ fetchStalls }) => fetchStalls),
+    ...symptomsOf(timeline.unavailable, ({ unavailable }) => unavailable),
   ].sort((a, b) => a.from - b.from)
   const incidents: IncidentParts[] = []
-  for (const { from, until, addTo } of signs) {
+  for (const { from, until, addTo } of symptoms) {
     let incident = incidents.at(-1)
     if (incident === undefined || from > incident.reach) {
       const findings = {
@@ -98,7 +98,7 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
 }
 
 /** Only clean stops, with no failed start, no late recovery and no effect on clients, replication or the quorum. */
-export const isMaintenance = ({ failovers, ...others }: Findings): boolean =>
+export const isMaintenance = ({ failovers, ...others }: IncidentFindings): boolean =>
   failovers.every(({ how, losses }) => how === 'stop' && losses.every(({ detail }) => detail === undefined)) &&
   failovers.every((failover) => (recoveryOf(failover) ?? failover.from) - failover.from <= maxRestartMs) &&
   [

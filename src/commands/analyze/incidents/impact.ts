@@ -4,7 +4,7 @@ import type { TopicImpact } from '../../../model/records/incident.ts'
 import type { Unavailability } from '../timeline/types.ts'
 import type { Context } from './context.ts'
 
-type Step = Omit<Spell, 'steps'>
+type SpellInterval = Omit<Spell, 'steps'>
 
 /** A stretch of time in which at least one partition was unavailable. */
 export interface Spell {
@@ -13,7 +13,7 @@ export interface Spell {
   /** The highest number of partitions at one time. */
   readonly partitions: number
   /** The parts of the spell in which the number of partitions did not change. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly SpellInterval[]
 }
 
 /** Joins overlapping periods. A period without an end lasts until `logsEndAt`. */
@@ -33,7 +33,7 @@ export function spellsOf(
   // The exporter counts the same partitions without naming them, so the counts are not added.
   let perExporter = 0
   let withoutTopic = 0
-  let current: { readonly from: number; partitions: number; steps: Step[] } | undefined
+  let current: { readonly from: number; partitions: number; steps: SpellInterval[] } | undefined
   for (const [index, { at, step, period }] of edges.entries()) {
     const { partition } = period
     if (partition === undefined && period.topic === undefined) withoutTopic += step * period.partitions

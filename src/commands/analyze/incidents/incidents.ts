@@ -9,7 +9,7 @@ import { isRejectedWrite } from '../timeline/availability.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { topicOf } from '../timeline/leadership.ts'
-import type { Failover, FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
+import type { LoggedFailover, FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { hasAllBrokerLogs, type Context } from './context.ts'
 import { dataLossEventsOf, dataLossOf, isAboutDataLoss } from './data-loss.ts'
@@ -17,10 +17,10 @@ import { endingOf } from './ending.ts'
 import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
 import { longestOf, topicImpactsOf } from './impact.ts'
-import { lanesOf } from './lanes.ts'
-import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf, serverLossesOf } from './servers.ts'
-import { allStretchesOf, peakMsOf, worstRunOf } from './worst-run.ts'
-import { complaintText } from './complaints.ts'
+import { timelineRowsOf } from './lanes.ts'
+import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf, serverFailuresOf } from './servers.ts'
+import { allIntervalsOf, peakMsOf, worstRunOf } from './worst-run.ts'
+import { repeatedErrorText } from './complaints.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
@@ -57,7 +57,7 @@ export function incidentsOf(context: Context, range: TimeRange): LogIncident[] {
   return built
     .sort((a, b) => worstFirst(a, b, context.logsEndAt))
     .map(({ parts, incident, rejections, limits }, rank) => ({
-      incident: rank < maxCharts ? { ...incident, lanes: lanesOf(parts, context) } : incident,
+      incident: rank < maxCharts ? { ...incident, lanes: timelineRowsOf(parts, context) } : incident,
       rejections,
       limits,
     }))
@@ -102,8 +102,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const ofClients = ofUsers.length > 0 ? { ...parts, unavailable: ofUsers } : parts
   const impact = impactOf(ofClients)
   const isCovered = hasAllBrokerLogs(context, parts)
-  const lossLines = lines.filter(isAboutDataLoss)
-  const dataLoss = dataLossOf(lossLines, { hasAllBrokerLogs: isCovered, isOver: until !== undefined })
+  const dataLossLines = lines.filter(isAboutDataLoss)
+  const dataLoss = dataLossOf(dataLossLines, { hasAllBrokerLogs: isCovered, isOver: until !== undefined })
   const isHarmful = impact !== undefined || dataLoss.state === 'lost'
   const kind = isHarmful ? 'outage' : kindWithoutImpact(parts, context)
   const rejections = rejectionsIn(lines, context)
@@ -122,7 +122,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     ...causesOf(parts, lines, brokers),
     // Logs may show only the topics with steady writes, and those are often the canary's and the offsets'.
     topics: userTopics,
-    stretches: allStretchesOf(ofUsers, logsEndAt),
+    stretches: allIntervalsOf(ofUsers, logsEndAt),
     blindSpot: (otherLimits[0] ?? minIsrLimit[0])?.blindSpot,
     moreTopics: 0,
     ending: isUnrecovered
@@ -139,7 +139,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     ...parts.totalOutages.map((outage) => startOf(outage, totalOutageText(outage, parts, context), context)),
     ...stallEventOf(parts.fetchStalls, context),
     ...(rejections === undefined ? [] : [rejections]),
-    ...dataLossEventsOf(lossLines, cite),
+    ...dataLossEventsOf(dataLossLines, cite),
   ]
   const incident: Incident = {
     id,
@@ -171,7 +171,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
       'Logs name only the partitions whose leader or ISR changed, or that rejected a write. They show neither stalled consumer groups nor alerts.',
     ],
   }
-  const cause = [incident.summary.cause, complaintText(parts, context) ?? []].flat().join(' ')
+  const cause = [incident.summary.cause, repeatedErrorText(parts, context) ?? []].flat().join(' ')
   return { incident: { ...incident, summary: { ...incident.summary, cause } }, rejections: rejections?.text, limits }
 }
 
@@ -188,7 +188,7 @@ const ensembleEvents: ReadonlySet<string> = new Set([
 const afterStartMs = 30_000
 
 /** A missing rejoin alone may be a missing log, and an error alone may be harmless. */
-const hasFailedToRejoin = ({ lacksRejoin, nodes, from, until }: Failover, { errors }: Context): boolean =>
+const hasFailedToRejoin = ({ lacksRejoin, nodes, from, until }: LoggedFailover, { errors }: Context): boolean =>
   lacksRejoin &&
   until !== undefined &&
   errors.some(
@@ -208,8 +208,8 @@ function kindWithoutImpact(parts: IncidentParts, context: Context): Incident['ki
   if (isMaintenance(parts) && !parts.failovers.some((failover) => hasFailedToRejoin(failover, context)))
     return 'maintenance'
   // A ZooKeeper server is no spare for a broker, or the other way around.
-  const lost = parts.failovers.flatMap(serverLossesOf).map(({ actor }) => actor)
-  const isZookeeper = lost.length > 0 && lost.every(({ role }) => role === 'zookeeper')
+  const failed = parts.failovers.flatMap(serverFailuresOf).map(({ process }) => process)
+  const isZookeeper = failed.length > 0 && failed.every(({ role }) => role === 'zookeeper')
   const ids = [
     ...(isZookeeper ? [] : brokers),
     ...files
@@ -248,7 +248,7 @@ function impactOf({ unavailable, totalOutages }: IncidentParts): Span | undefine
 }
 
 /** Something that the logs do not show: as a clause of the opening sentence, and in full. */
-interface Limit {
+interface BlindSpot {
   readonly blindSpot: string
   readonly note: string
 }
@@ -256,7 +256,7 @@ interface Limit {
 function minIsrLimitOf(
   { from, reach, until = reach }: IncidentParts,
   { timeline, logsEndAt, isInternal }: Context,
-): Limit[] {
+): BlindSpot[] {
   const periods = between(timeline.singleReplicas, from, until)
   const ms = lengthOf(longestOf(periods, logsEndAt), logsEndAt)
   if (ms === 0) return []
@@ -276,7 +276,7 @@ function limitsOf(
   { until, failovers, unavailable, totalOutages, directoryFailures }: IncidentParts,
   isCovered: boolean,
   context: Context,
-): Limit[] {
+): BlindSpot[] {
   const isUnbounded =
     unavailable.some(({ isLowerBound }) => isLowerBound) ||
     totalOutages.some(({ from, earliestFrom }) => earliestFrom < from) ||

@@ -1,15 +1,15 @@
 /** Builds the rows of the charts. Time for which the input has no log stays empty, which means unknown. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { Lane, Segment } from '../../../model/records/incident.ts'
+import type { TimelineRow, Segment } from '../../../model/records/incident.ts'
 import { count } from '../../../model/text/text.ts'
 import type { LogFileFacts } from '../parsed-logs.ts'
 import { isCleanStop } from '../timeline/causes.ts'
-import type { Actor, Timeline } from '../timeline/types.ts'
+import type { LoggedProcess, Timeline } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { coverageOf, hasAllBrokerLogs, type Context } from './context.ts'
 import type { IncidentParts } from './grouping.ts'
 import { spellsOf } from './impact.ts'
-import { serverLossesOf, serverName, traitsOf } from './servers.ts'
+import { serverFailuresOf, serverName, traitsOf } from './servers.ts'
 
 interface Window {
   readonly from: number
@@ -41,7 +41,7 @@ function segmentsOf(problems: readonly Segment[], window: Window, covered: Windo
   return segments
 }
 
-function writersOf({ roles, node, myid }: LogFileFacts): Actor[] {
+function writersOf({ roles, node, myid }: LogFileFacts): LoggedProcess[] {
   return roles.flatMap((role) => {
     const id = role === 'zookeeper' ? myid : node
     if (id === undefined || role === 'client' || role === 'exporter') return []
@@ -49,23 +49,26 @@ function writersOf({ roles, node, myid }: LogFileFacts): Actor[] {
   })
 }
 
-function serverLanes({ timeline: { files, failovers, brokers, directoryFailures } }: Context, window: Window): Lane[] {
-  const logs = files.flatMap((file) => writersOf(file).map((actor) => ({ actor, file })))
-  const logsByName = groupBy(logs, ({ actor }) => serverName(actor, brokers))
-  const losses = failovers
+function serverRows(
+  { timeline: { files, failovers, brokers, directoryFailures } }: Context,
+  window: Window,
+): TimelineRow[] {
+  const logs = files.flatMap((file) => writersOf(file).map((process) => ({ process, file })))
+  const logsByName = groupBy(logs, ({ process }) => serverName(process, brokers))
+  const failures = failovers
     .filter(({ from, until = window.until }) => from <= window.until && until >= window.from)
-    .flatMap(serverLossesOf)
-  const lossesByName = groupBy(losses, ({ actor }) => serverName(actor, brokers))
-  const names = [...new Set([...logsByName.keys(), ...lossesByName.keys()])]
+    .flatMap(serverFailuresOf)
+  const failuresByName = groupBy(failures, ({ process }) => serverName(process, brokers))
+  const names = [...new Set([...logsByName.keys(), ...failuresByName.keys()])]
   return names
     .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     .map((name) => {
-      const problems = (lossesByName.get(name) ?? []).map((loss): Segment => {
+      const problems = (failuresByName.get(name) ?? []).map((failure): Segment => {
         return {
-          from: loss.from,
-          until: loss.backAt,
-          state: isCleanStop(loss) ? 'maintenance' : 'critical',
-          label: loss.hasFailedStart ? 'failed to start' : traitsOf(loss).label,
+          from: failure.from,
+          until: failure.backAt,
+          state: isCleanStop(failure) ? 'maintenance' : 'critical',
+          label: failure.hasFailedStart ? 'failed to start' : traitsOf(failure).label,
         }
       })
       for (const { broker, from, until } of directoryFailures)
@@ -76,7 +79,7 @@ function serverLanes({ timeline: { files, failovers, brokers, directoryFailures 
     })
 }
 
-function quorumLane({ timeline }: Context, window: Window): Lane {
+function quorumRow({ timeline }: Context, window: Window): TimelineRow {
   const problems = [
     ...timeline.quorumGaps.map(({ from, until, kind }): Segment => {
       return kind === 'lost'
@@ -95,12 +98,12 @@ function quorumLane({ timeline }: Context, window: Window): Lane {
   }
 }
 
-function writesLane(
+function writesRow(
   { unavailable, totalOutages }: Pick<Timeline, 'unavailable' | 'totalOutages'>,
   logsEndAt: number,
   window: Window,
   covered: Window | undefined,
-): Lane {
+): TimelineRow {
   const problems = [
     ...spellsOf(unavailable, logsEndAt).map((spell) => ({
       ...spell,
@@ -111,11 +114,11 @@ function writesLane(
   return { kind: 'writes', name: 'writes', segments: segmentsOf(problems, window, covered) }
 }
 
-function leadersLane(
+function leadersRow(
   { timeline: { leaderless }, logsEndAt }: Context,
   window: Window,
   covered: Window | undefined,
-): Lane {
+): TimelineRow {
   const periods = leaderless.map((period) => ({ ...period, topic: undefined, partitions: 1 }))
   const problems = spellsOf(periods, logsEndAt).map(({ from, until, partitions }): Segment => {
     return { from, until, state: 'critical', label: `${count(partitions, 'partition')} without a leader` }
@@ -135,7 +138,7 @@ function partitionCoverageOf(context: Context, { until }: Window): Window | unde
 }
 
 export interface Overview {
-  readonly lanes: readonly Lane[]
+  readonly lanes: readonly TimelineRow[]
   readonly window: Window
 }
 
@@ -145,12 +148,12 @@ export function overviewOf(context: Context, from: number, to: number): Overview
   const window = { from: Math.max(from, timeline.from ?? Infinity), until: Math.min(to, logsEndAt) }
   if (window.from >= window.until) return undefined
   const covered = partitionCoverageOf(context, window)
-  const leaders = timeline.leaderless.length === 0 ? [] : [leadersLane(context, window, covered)]
-  const writes = writesLane(timeline, logsEndAt, window, covered)
-  return { window, lanes: [...serverLanes(context, window), quorumLane(context, window), ...leaders, writes] }
+  const leaders = timeline.leaderless.length === 0 ? [] : [leadersRow(context, window, covered)]
+  const writes = writesRow(timeline, logsEndAt, window, covered)
+  return { window, lanes: [...serverRows(context, window), quorumRow(context, window), ...leaders, writes] }
 }
 
-export function lanesOf(parts: IncidentParts, context: Context): Lane[] {
+export function timelineRowsOf(parts: IncidentParts, context: Context): TimelineRow[] {
   const { timeline, logsEndAt } = context
   const { from, until = logsEndAt } = parts
   const marginMs = (until - from) * margin
@@ -159,5 +162,5 @@ export function lanesOf(parts: IncidentParts, context: Context): Lane[] {
     until: Math.min(logsEndAt, until + marginMs),
   }
   const covered = timeline.hasPartitions && hasAllBrokerLogs(context, parts) ? window : undefined
-  return [...serverLanes(context, window), quorumLane(context, window), writesLane(parts, logsEndAt, window, covered)]
+  return [...serverRows(context, window), quorumRow(context, window), writesRow(parts, logsEndAt, window, covered)]
 }

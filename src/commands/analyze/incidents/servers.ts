@@ -4,8 +4,16 @@ import type { CauseKind } from '../../../answers/incidents/cause-kinds.ts'
 import type { Event, ServerEpisode } from '../../../model/records/incident.ts'
 import { capitalize, list } from '../../../model/text/text.ts'
 import { keyDurationsText } from '../report/durations.ts'
-import { actorName } from '../timeline/actors.ts'
-import type { Actor, DirectoryFailure, Failover, How, Loss, Phase, PhaseName } from '../timeline/types.ts'
+import { loggedProcessName } from '../timeline/actors.ts'
+import type {
+  LoggedProcess,
+  DirectoryFailure,
+  LoggedFailover,
+  How,
+  ProcessFailure,
+  FailoverPhase,
+  PhaseName,
+} from '../timeline/types.ts'
 import { duration, isLong } from '../wording.ts'
 import type { Context } from './context.ts'
 
@@ -23,12 +31,13 @@ const causes: Readonly<
 }
 
 /** A shutdown request alone does not show how the process ended. */
-export const traitsOf = ({ how, isUnfinished }: Loss): (typeof causes)[How] =>
+export const traitsOf = ({ how, isUnfinished }: ProcessFailure): (typeof causes)[How] =>
   isUnfinished ? { ...causes.unknown, label: 'stopping' } : causes[how]
 
-export const serverLossesOf = ({ losses }: Failover): Loss[] => losses.filter(({ actor }) => actor.role !== 'client')
+export const serverFailuresOf = ({ losses }: LoggedFailover): ProcessFailure[] =>
+  losses.filter(({ process }) => process.role !== 'client')
 
-export function serverKindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
+export function serverKindOf({ role, id }: LoggedProcess, brokers: readonly number[]): ServerEpisode['kind'] {
   if (role === 'zookeeper') return 'zookeeper'
   return role === 'broker' || (id !== undefined && brokers.includes(id)) ? 'broker' : 'controller'
 }
@@ -36,13 +45,13 @@ export function serverKindOf({ role, id }: Actor, brokers: readonly number[]): S
 const nouns = { broker: 'broker', controller: 'controller', zookeeper: 'ZooKeeper server' } as const
 
 /** A combined KRaft node is called a broker, as in the running exporter. */
-export const serverName = (actor: Actor, brokers: readonly number[]): string =>
-  actor.id === undefined ? actorName(actor) : `${nouns[serverKindOf(actor, brokers)]} ${actor.id}`
+export const serverName = (process: LoggedProcess, brokers: readonly number[]): string =>
+  process.id === undefined ? loggedProcessName(process) : `${nouns[serverKindOf(process, brokers)]} ${process.id}`
 
 /** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
-export function withServerNames(text: string, { losses }: Failover, brokers: readonly number[]): string {
+export function withServerNames(text: string, { losses }: LoggedFailover, brokers: readonly number[]): string {
   // With ZooKeeper, a node is a host with two processes.
-  if (losses.some(({ actor }) => actor.role === 'zookeeper')) return text
+  if (losses.some(({ process }) => process.role === 'zookeeper')) return text
   return text.replace(/\b([Nn])ode(s? \d+(?:(?:, | and )\d+)*)/g, (whole, initial: string, ids: string) => {
     const [noun, other] = new Set(
       ids.match(/\d+/g)?.map((id) => (brokers.includes(Number(id)) ? 'broker' : 'controller')),
@@ -53,8 +62,8 @@ export function withServerNames(text: string, { losses }: Failover, brokers: rea
 }
 
 /** What the logs cannot show about a failover, with the servers that this applies to. */
-export function failoverNotesOf(failover: Failover, { timeline: { brokers } }: Context): string[] {
-  return failover.notes.map((note) => `${capitalize(lostServersText(serverLossesOf(failover), brokers))}: ${note}.`)
+export function failoverNotesOf(failover: LoggedFailover, { timeline: { brokers } }: Context): string[] {
+  return failover.notes.map((note) => `${capitalize(failedServersText(serverFailuresOf(failover), brokers))}: ${note}.`)
 }
 
 /** The incident's events have these for every lost quorum, whether or not a server was lost. */
@@ -66,7 +75,7 @@ const clusterPhases: ReadonlySet<PhaseName> = new Set([
   'partitions available',
 ])
 
-function eventOf(phase: Phase, failover: Failover, { cite, timeline }: Context): Event {
+function eventOf(phase: FailoverPhase, failover: LoggedFailover, { cite, timeline }: Context): Event {
   const length = isLong(phase) ? `, over ${duration(phase.until - phase.at)}` : ''
   return {
     at: phase.at,
@@ -76,7 +85,7 @@ function eventOf(phase: Phase, failover: Failover, { cite, timeline }: Context):
 }
 
 /** The steps of a failover that are about the whole cluster. */
-export function clusterEventsOf(failover: Failover, context: Context): Event[] {
+export function clusterEventsOf(failover: LoggedFailover, context: Context): Event[] {
   const { phases, order } = failover
   const events = phases.filter(({ name }) => clusterPhases.has(name)).map((phase) => eventOf(phase, failover, context))
   if (order === undefined) return events
@@ -84,45 +93,47 @@ export function clusterEventsOf(failover: Failover, context: Context): Event[] {
   return [...events, { at, text: order.text, evidence: order.proof.map(context.cite) }]
 }
 
-export function episodesOf(failover: Failover, context: Context): ServerEpisode[] {
+export function episodesOf(failover: LoggedFailover, context: Context): ServerEpisode[] {
   const { brokers } = context.timeline
-  const losses = serverLossesOf(failover)
+  const failures = serverFailuresOf(failover)
   // A step covers all processes of the failover at once, so it is listed with one of them.
-  const main = losses.find(({ actor }) => actor.role !== 'zookeeper') ?? losses[0]
-  const zookeeper = losses.find(({ actor }) => actor.role === 'zookeeper') ?? main
+  const main = failures.find(({ process }) => process.role !== 'zookeeper') ?? failures[0]
+  const zookeeper = failures.find(({ process }) => process.role === 'zookeeper') ?? main
   const phases = failover.phases.filter(({ name }) => !clusterPhases.has(name) && !quorumPhases.has(name))
-  const byLoss = groupBy(phases, ({ name }) => (name.includes('ZooKeeper') ? zookeeper : main))
+  const byFailure = groupBy(phases, ({ name }) => (name.includes('ZooKeeper') ? zookeeper : main))
   const durations = keyDurationsText(failover)
   const lastAt = phases.reduce((last, { until }) => Math.max(last, until), failover.from)
   const summary = durations === '' ? [] : [{ at: lastAt, text: `In summary: ${durations}` }]
-  return losses.map((loss) => ({
-    kind: serverKindOf(loss.actor, brokers),
-    id: String(loss.actor.id ?? loss.actor.name),
-    name: serverName(loss.actor, brokers),
-    from: loss.from,
-    until: loss.backAt,
-    cause: traitsOf(loss).cause,
-    causeText: loss.causeText,
-    evidence: loss.because.flatMap(({ proof }) => proof.map(context.cite)),
+  return failures.map((failure) => ({
+    kind: serverKindOf(failure.process, brokers),
+    id: String(failure.process.id ?? failure.process.name),
+    name: serverName(failure.process, brokers),
+    from: failure.from,
+    until: failure.backAt,
+    cause: traitsOf(failure).cause,
+    causeText: failure.causeText,
+    evidence: failure.because.flatMap(({ proof }) => proof.map(context.cite)),
     phases: [
-      ...(byLoss.get(loss) ?? []).map((phase) => eventOf(phase, failover, context)),
-      ...(loss === main ? summary : []),
+      ...(byFailure.get(failure) ?? []).map((phase) => eventOf(phase, failover, context)),
+      ...(failure === main ? summary : []),
     ],
   }))
 }
 
 /** `brokers 1 and 2 and ZooKeeper server 1` */
-export function lostServersText(losses: readonly Loss[], brokers: readonly number[]): string {
+export function failedServersText(failures: readonly ProcessFailure[], brokers: readonly number[]): string {
   const byKind = groupBy(
-    losses.filter(({ actor }) => actor.id !== undefined),
-    ({ actor }) => serverKindOf(actor, brokers),
+    failures.filter(({ process }) => process.id !== undefined),
+    ({ process }) => serverKindOf(process, brokers),
   )
   const parts = [...byKind].map(([kind, ofKind]) => {
-    const ids = [...new Set(ofKind.map(({ actor }) => String(actor.id)))]
+    const ids = [...new Set(ofKind.map(({ process }) => String(process.id)))]
     ids.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     return `${nouns[kind]}${ids.length === 1 ? '' : 's'} ${list(ids)}`
   })
-  const withoutId = new Set(losses.flatMap(({ actor }) => (actor.id === undefined ? actorName(actor) : [])))
+  const withoutId = new Set(
+    failures.flatMap(({ process }) => (process.id === undefined ? loggedProcessName(process) : [])),
+  )
   return list([...parts, ...withoutId])
 }
 

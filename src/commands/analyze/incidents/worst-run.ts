@@ -1,5 +1,5 @@
 /** Puts the periods from logs into the form in which the exporter weighs its own, so that both choose the same moment. */
-import { costOf, lengthOf, type Run } from '../../../answers/incidents/record.ts'
+import { costOf, lengthOf, type ImpactRun } from '../../../answers/incidents/record.ts'
 import { worstRun } from '../../../answers/incidents/worst.ts'
 import { lastUntil } from '../timeline/by-time.ts'
 import type { TotalOutage, Unavailability } from '../timeline/types.ts'
@@ -10,8 +10,8 @@ const maxSpells = 20
 /** Kafka logs one change partition by partition, so a spell is sampled in this many slices. */
 const slices = 50
 
-function stretchesOf(spell: Spell): Run[] {
-  const runs: Run[] = []
+function intervalsOf(spell: Spell): ImpactRun[] {
+  const runs: ImpactRun[] = []
   for (let slice = 0; slice < slices; slice++) {
     const step = lastUntil(spell.steps, spell.from + (lengthOf(spell) * (slice + 0.5)) / slices)
     const last = runs.at(-1)
@@ -27,7 +27,7 @@ export function worstRunOf(
   periods: readonly Unavailability[],
   total: TotalOutage | undefined,
   logsEndAt: number,
-): Run | undefined {
+): ImpactRun | undefined {
   const costliest = (some: readonly Unavailability[], limit: number): Spell[] =>
     spellsOf(some, logsEndAt)
       .sort((a, b) => costOf(b, b.partitions) - costOf(a, a.partitions))
@@ -36,19 +36,19 @@ export function worstRunOf(
   const runs = costliest(
     periods.filter(({ isOffline }) => isOffline),
     1,
-  ).map((spell): Run => {
-    const min = Math.min(...stretchesOf(spell).map((run) => run.min))
+  ).map((spell): ImpactRun => {
+    const min = Math.min(...intervalsOf(spell).map((run) => run.min))
     return { severity: 'unreadable', from: spell.from, until: spell.until, min, max: spell.partitions }
   })
   if (total !== undefined)
     runs.unshift({ severity: 'all_brokers_down', from: total.from, until: total.until ?? logsEndAt, min: 1, max: 1 })
-  const stretches = costliest(periods, maxSpells).flatMap(stretchesOf)
-  return worstRun({ runs, stretches, topics: [], moreTopics: 0, moreGroups: 0, events: [] })
+  const intervals = costliest(periods, maxSpells).flatMap(intervalsOf)
+  return worstRun({ runs, stretches: intervals, topics: [], moreTopics: 0, moreGroups: 0, events: [] })
 }
 
-export function allStretchesOf(periods: readonly Unavailability[], logsEndAt: number): readonly Run[] {
+export function allIntervalsOf(periods: readonly Unavailability[], logsEndAt: number): readonly ImpactRun[] {
   return spellsOf(periods, logsEndAt).flatMap(({ steps }) =>
-    steps.map(({ from, until, partitions }): Run => ({
+    steps.map(({ from, until, partitions }): ImpactRun => ({
       severity: 'unwritable',
       from,
       until,
@@ -59,7 +59,11 @@ export function allStretchesOf(periods: readonly Unavailability[], logsEndAt: nu
 }
 
 /** For how long the run had its highest number of partitions. */
-export function peakMsOf({ from, until, max }: Run, periods: readonly Unavailability[], logsEndAt: number): number {
+export function peakMsOf(
+  { from, until, max }: ImpactRun,
+  periods: readonly Unavailability[],
+  logsEndAt: number,
+): number {
   return spellsOf(periods, logsEndAt)
     .flatMap(({ steps }) => steps)
     .filter(({ partitions }) => partitions >= max)

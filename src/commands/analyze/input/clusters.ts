@@ -5,7 +5,7 @@ import { fullList } from '../../../model/text/text.ts'
 import type { LogFileFacts, ParsedLogs } from '../parsed-logs.ts'
 import { withoutGz } from './copies.ts'
 
-interface Member {
+interface ClusterFile {
   readonly file: string
   /** The file's lines do not identify the cluster, so it was assigned by its directory. */
   readonly isByDirectory: boolean
@@ -14,7 +14,7 @@ interface Member {
 /** Logs of several clusters. Node ids repeat across clusters, so these logs cannot share a timeline. */
 interface MixedClusters {
   /** `name` is undefined if no line has a cluster id. */
-  readonly clusters: readonly { readonly name: string | undefined; readonly files: readonly Member[] }[]
+  readonly clusters: readonly { readonly name: string | undefined; readonly files: readonly ClusterFile[] }[]
   readonly unassigned: readonly string[]
 }
 

@@ -15,7 +15,7 @@ export interface Input {
   readonly isFound: boolean
 }
 
-export interface Failure {
+export interface FileFailure {
   readonly path: string
   readonly reason: string
 }
@@ -31,7 +31,7 @@ export interface Inputs {
   readonly skipped: readonly string[]
   /** The oldest logs, which are not read because the directories contain too many logs. */
   readonly leftOut: readonly string[]
-  readonly failed: readonly Failure[]
+  readonly failed: readonly FileFailure[]
 }
 
 const maxDirectoryDepth = 6
@@ -93,7 +93,7 @@ export async function findInputs(paths: readonly string[], maxLogs = maxFoundLog
   const found = new Map<string, Input & { readonly mtimeMs: number }>()
   const withoutLogs: string[] = []
   const skipped = new Set<string>()
-  const failed: Failure[] = []
+  const failed: FileFailure[] = []
   let seen = 0
   const visit = async (path: string, depth: number): Promise<void> => {
     if (path === '-') {

@@ -2,9 +2,15 @@
 import { basename, dirname } from 'node:path'
 import { createParser } from '../../../collect/logs/parse/line-parser.ts'
 import { owned, printable } from '../../../collect/logs/parse/owned.ts'
-import type { Coverage, LogParser, ParserOptions, ErrorLine, ReadLine } from '../../../collect/logs/parse/parser.ts'
+import type {
+  ParseCoverage,
+  LogParser,
+  ParserOptions,
+  ErrorLine,
+  ReadLine,
+} from '../../../collect/logs/parse/parser.ts'
 import type { LogComponent, LogEvent, LogLevel } from '../../../model/facts/log-event.ts'
-import { maxSilences, type LogFileFacts, type LogRole, type LogSilence } from '../parsed-logs.ts'
+import { maxLogGaps, type LogFileFacts, type LogRole, type LogGap } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'
 import type { EventStore } from './events.ts'
 import { exporterEvent, type ClusterChoice } from './exporter-log.ts'
@@ -62,7 +68,7 @@ export class LogFileReader {
   }
 
   /** How much of the file was understood. Undefined if the file is empty. */
-  get coverage(): Coverage | undefined {
+  get coverage(): ParseCoverage | undefined {
     return this.#parser?.coverage
   }
 
@@ -275,7 +281,7 @@ class LogPart {
     if (cluster !== undefined) this.owner.clusters.add(cluster)
     const { peer } = event.fields
     if (peer !== undefined && this.#peers.size < maxPeers && isAboutPeer(event)) this.#peers.add(peer)
-    if (event.at !== undefined && startEvents.has(event.event)) this.times.keepSilencesBefore(event.at)
+    if (event.at !== undefined && startEvents.has(event.event)) this.times.keepGapsBefore(event.at)
   }
 
   #roles(): LogRole[] {
@@ -334,8 +340,8 @@ function guessComponent(path: string, text: string): LogComponent {
 }
 
 /** A silence is a gap of at least this length between two lines. */
-const minSilenceMs = 300
-const maxRecentSilences = 256
+const minLogGapMs = 300
+const maxRecentGaps = 256
 /**
  * Of the silences (periods without a log line), normally only the longest are kept. Within this time before a process
  * starts, short silences are kept too.
@@ -348,9 +354,9 @@ class LogTimes {
   lines = 0
   firstAt: number | undefined
   lastAt: number | undefined
-  readonly #longest: LogSilence[] = []
-  readonly #beforeStarts = new Set<LogSilence>()
-  readonly #recent: LogSilence[] = []
+  readonly #longest: LogGap[] = []
+  readonly #beforeStarts = new Set<LogGap>()
+  readonly #recent: LogGap[] = []
   #last: (ReadLine & { readonly at: number }) | undefined
 
   /** The last line with a timestamp, in file order. */
@@ -365,30 +371,29 @@ class LogTimes {
     this.lines++
     this.firstAt = Math.min(at, this.firstAt ?? at)
     this.lastAt = Math.max(at, this.lastAt ?? at)
-    if (last !== undefined && at - last.at >= minSilenceMs) this.#silence(last, at)
+    if (last !== undefined && at - last.at >= minLogGapMs) this.#addGap(last, at)
     this.#last = { ...line, at }
   }
 
   /** Keeps the silences just before a process start at `at`, because the previous process exited during one of them. */
-  keepSilencesBefore(at: number): void {
-    for (const silence of this.#recent)
-      if (silence.to <= at && silence.to > at - beforeStartMs) this.#beforeStarts.add(silence)
-    if (this.#beforeStarts.size > maxSilences)
-      for (const oldest of [...this.#beforeStarts].slice(0, -maxSilences)) this.#beforeStarts.delete(oldest)
+  keepGapsBefore(at: number): void {
+    for (const gap of this.#recent) if (gap.to <= at && gap.to > at - beforeStartMs) this.#beforeStarts.add(gap)
+    if (this.#beforeStarts.size > maxLogGaps)
+      for (const oldest of [...this.#beforeStarts].slice(0, -maxLogGaps)) this.#beforeStarts.delete(oldest)
   }
 
-  silences(): LogSilence[] {
+  silences(): LogGap[] {
     return [...new Set([...this.#longest, ...this.#beforeStarts])]
-      .map((silence) => ({ ...silence, text: withoutSecrets(silence.text) }))
+      .map((gap) => ({ ...gap, text: withoutSecrets(gap.text) }))
       .sort((a, b) => a.from - b.from)
   }
 
-  #silence(last: ReadLine & { readonly at: number }, to: number): void {
-    const silence: LogSilence = { from: last.at, to, line: last.line, text: printable(last.text) }
-    this.#recent.push(silence)
-    if (this.#recent.length > maxRecentSilences) this.#recent.shift()
-    this.#longest.push(silence)
-    if (this.#longest.length <= maxSilences) return
+  #addGap(last: ReadLine & { readonly at: number }, to: number): void {
+    const gap: LogGap = { from: last.at, to, line: last.line, text: printable(last.text) }
+    this.#recent.push(gap)
+    if (this.#recent.length > maxRecentGaps) this.#recent.shift()
+    this.#longest.push(gap)
+    if (this.#longest.length <= maxLogGaps) return
     const shortest = this.#longest.reduce((a, b) => (b.to - b.from <= a.to - a.from ? b : a))
     this.#longest.splice(this.#longest.indexOf(shortest), 1)
   }

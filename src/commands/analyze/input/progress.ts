@@ -9,7 +9,7 @@ const maxNameLength = 40
 const defaultColumns = 80
 const clearRestOfLine = '\u001b[K'
 
-export class Progress {
+export class ProgressBar {
   readonly #err: CommandIo['err']
   readonly #total: number
   readonly #now: () => number

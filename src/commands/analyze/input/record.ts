@@ -6,17 +6,17 @@ import { bootMs } from '../timeline/timing.ts'
 import { copiesOnDisk, withoutCopies } from './copies.ts'
 import { EventStore } from './events.ts'
 import { ClusterChoice } from './exporter-log.ts'
-import type { Failure, Input, Inputs } from './files.ts'
+import type { FileFailure, Input, Inputs } from './files.ts'
 import { linesOf } from './lines.ts'
 import { LogFileReader } from './log-file.ts'
-import { Progress } from './progress.ts'
+import { ProgressBar } from './progress.ts'
 import { inOneTimeZone } from './time-zones.ts'
 import { isQuietFailure } from './quiet-failures.ts'
 import { UnknownErrors, type CountedError } from './unknown-errors.ts'
 import { unpack } from './unpack.ts'
 
 /** A file in which no line has a timestamp. */
-interface Unread extends Failure {
+interface UnreadFile extends FileFailure {
   readonly lines: number
   /** The file was found by searching a directory, and may not be a log at all. */
   readonly isFound: boolean
@@ -29,8 +29,8 @@ interface Tally {
   /** The number of lines in the requested time range, before any time zone correction. */
   linesInWindow: number
   readonly files: LogFileFacts[]
-  readonly failed: Failure[]
-  readonly unread: Unread[]
+  readonly failed: FileFailure[]
+  readonly unread: UnreadFile[]
   /** Files that have timestamps, but no line from Kafka, ZooKeeper or the exporter. */
   readonly unrecognized: { readonly path: string; readonly records: number }[]
   /** Logs with some records that were not understood. */
@@ -44,7 +44,7 @@ interface Tally {
   readonly skipped: string[]
 }
 
-export interface Reading extends Pick<Inputs, 'withoutLogs' | 'leftOut'>, Readonly<Omit<Tally, 'files'>> {
+export interface InputReading extends Pick<Inputs, 'withoutLogs' | 'leftOut'>, Readonly<Omit<Tally, 'files'>> {
   readonly record: ParsedLogs
   /** The errors in the requested range that no rule knows. */
   readonly unknownErrors: readonly CountedError[]
@@ -70,7 +70,7 @@ export async function readRecord(
   options: AnalyzeOptions,
   io: CommandIo,
   maxEvents?: number,
-): Promise<Reading> {
+): Promise<InputReading> {
   const store = new EventStore(options.from, options.to, maxEvents)
   const choice = new ClusterChoice(options.cluster)
   const errors = new UnknownErrors(options)
@@ -91,7 +91,7 @@ export async function readRecord(
   const knownCopies = await copiesOnDisk(inputs.found)
   const toRead = inputs.found.filter(({ path }) => !knownCopies.has(path))
   const totalBytes = toRead.reduce((sum, { size }) => sum + size, 0)
-  const progress = new Progress(io.err, totalBytes)
+  const progress = new ProgressBar(io.err, totalBytes)
   for (const input of toRead) await readInput(input, { options, io, store, choice, errors, progress, tally })
   progress.end()
   const { files, ...counts } = tally
@@ -124,7 +124,7 @@ interface Context {
   readonly store: EventStore
   readonly choice: ClusterChoice
   readonly errors: UnknownErrors
-  readonly progress: Progress
+  readonly progress: ProgressBar
   readonly tally: Tally
 }
 

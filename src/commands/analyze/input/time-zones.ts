@@ -34,7 +34,7 @@ function shifted(facts: LogFileFacts, shiftMs: number): LogFileFacts {
     firstAt: moved(firstAt),
     lastAt: moved(lastAt),
     ...(begins && { begins: { kafka: moved(begins.kafka), zookeeper: moved(begins.zookeeper) } }),
-    silences: silences.map((silence) => ({ ...silence, from: silence.from + shiftMs, to: silence.to + shiftMs })),
+    silences: silences.map((gap) => ({ ...gap, from: gap.from + shiftMs, to: gap.to + shiftMs })),
   }
 }
 
@@ -68,7 +68,7 @@ function commonNameOf({ event, fields }: TimedEvent): string | undefined {
 const removedWithinMs = 500
 
 /** Files that are in the same time zone once their shifts are applied. */
-interface Group {
+interface ZoneGroup {
   readonly shifts: Map<string, number>
   /** For each event that other logs may also record: its key and its time. */
   readonly common: Map<string, number>
@@ -87,7 +87,7 @@ interface Group {
  */
 function timeShiftsOf({ files, events }: ParsedLogs): Map<string, number> {
   const clustersOf = new Map(files.map(({ file, clusters }) => [file, clusters]))
-  const byFile = new Map<string, Group>()
+  const byFile = new Map<string, ZoneGroup>()
   for (const event of events) {
     const { at, file } = event
     const group = byFile.get(file) ?? {
@@ -121,18 +121,18 @@ function timeShiftsOf({ files, events }: ParsedLogs): Map<string, number> {
 }
 
 /** Returns the offset to add to the second group's times, or undefined if there is no evidence. */
-type ShiftFinder = (first: Group, second: Group) => number | undefined
+type ShiftFinder = (first: ZoneGroup, second: ZoneGroup) => number | undefined
 
 /**
  * A way to compare two groups of files. There may be thousands of files, so the groups are indexed by keys, and only
  * groups that share a key are compared.
  */
-interface Evidence {
+interface ZoneEvidence {
   readonly findShift: ShiftFinder
   /** The keys under which a group is indexed, after `shift` is added to its times. */
-  readonly keysOf: (group: Group, shift: number) => Iterable<string>
+  readonly keysOf: (group: ZoneGroup, shift: number) => Iterable<string>
   /** The keys to look up in order to find candidate matches for a group. */
-  readonly soughtBy: (group: Group) => Iterable<string>
+  readonly soughtBy: (group: ZoneGroup) => Iterable<string>
 }
 
 const dayMs = 24 * 60 * 60_000
@@ -146,21 +146,21 @@ function dayKeys(name: string, from: number, until: number): string[] {
   return Array.from({ length }, (_, day) => `${name} ${first + day}`)
 }
 
-const commonEvents: Evidence = {
+const commonEvents: ZoneEvidence = {
   findShift: shiftByEvents,
   keysOf: ({ common }) => common.keys(),
   soughtBy: ({ common }) => common.keys(),
 }
 
-const zookeeperDays = ({ isZooKeeper, from, until }: Group): string[] =>
+const zookeeperDays = ({ isZooKeeper, from, until }: ZoneGroup): string[] =>
   isZooKeeper ? dayKeys('zookeeper', from, until) : []
 
-const commonTimes: Evidence = { findShift: sameTimes, keysOf: zookeeperDays, soughtBy: zookeeperDays }
+const commonTimes: ZoneEvidence = { findShift: sameTimes, keysOf: zookeeperDays, soughtBy: zookeeperDays }
 
 const daysAround = (name: string, times: readonly number[], shift: number, marginMs: number): string[] =>
   times.slice(0, maxRemovals).flatMap((at) => dayKeys(name, at + shift - marginMs, at + shift + marginMs))
 
-const removals: Evidence = {
+const removals: ZoneEvidence = {
   findShift: shiftByRemovals,
   keysOf: ({ expired, removed }, shift) => [
     ...daysAround('expired', expired, shift, 0),
@@ -172,20 +172,20 @@ const removals: Evidence = {
   ],
 }
 
-function joined(groups: readonly Group[], { findShift, keysOf, soughtBy }: Evidence): Group[] {
+function joined(groups: readonly ZoneGroup[], { findShift, keysOf, soughtBy }: ZoneEvidence): ZoneGroup[] {
   /**
    * Each merged group of files, with its position in creation order. A group that matches several of them joins the
    * earliest.
    */
-  const result = new Map<Group, number>()
-  const byKey = new Map<string, Set<Group>>()
+  const result = new Map<ZoneGroup, number>()
+  const byKey = new Map<string, Set<ZoneGroup>>()
   for (const group of groups) {
-    const candidates = new Set<Group>()
+    const candidates = new Set<ZoneGroup>()
     for (const key of soughtBy(group)) for (const candidate of byKey.get(key) ?? []) candidates.add(candidate)
     const inOrder = [...candidates].sort((a, b) => (result.get(a) ?? 0) - (result.get(b) ?? 0))
     const match = firstMatch(inOrder, group, findShift)
     for (const key of keysOf(group, match?.shift ?? 0)) {
-      const known = byKey.get(key) ?? new Set<Group>()
+      const known = byKey.get(key) ?? new Set<ZoneGroup>()
       if (known.size < maxGroupsPerKey) byKey.set(key, known.add(match?.first ?? group))
     }
     if (match === undefined) {
@@ -205,10 +205,10 @@ function joined(groups: readonly Group[], { findShift, keysOf, soughtBy }: Evide
 }
 
 function firstMatch(
-  groups: readonly Group[],
-  group: Group,
+  groups: readonly ZoneGroup[],
+  group: ZoneGroup,
   findShift: ShiftFinder,
-): { readonly first: Group; readonly shift: number } | undefined {
+): { readonly first: ZoneGroup; readonly shift: number } | undefined {
   for (const first of groups) {
     const shift = areOfTwoClusters(first, group) ? undefined : findShift(first, group)
     if (shift !== undefined) return { first, shift }
@@ -220,15 +220,15 @@ function firstMatch(
  * Logs with different cluster ids must not be compared. A re-created cluster repeats the old partition names and
  * epochs, which would look like the same events in another time zone.
  */
-const areOfTwoClusters = (first: Group, second: Group): boolean =>
+const areOfTwoClusters = (first: ZoneGroup, second: ZoneGroup): boolean =>
   first.clusters.size > 0 && second.clusters.size > 0 && ![...second.clusters].some((id) => first.clusters.has(id))
 
-function sameTimes(first: Group, second: Group): number | undefined {
+function sameTimes(first: ZoneGroup, second: ZoneGroup): number | undefined {
   const isOverlapping = first.from <= second.until && second.from <= first.until
   return first.isZooKeeper && second.isZooKeeper && isOverlapping ? 0 : undefined
 }
 
-function shiftByEvents(first: Group, second: Group): number | undefined {
+function shiftByEvents(first: ZoneGroup, second: ZoneGroup): number | undefined {
   const votes: number[] = []
   for (const [name, at] of second.common) {
     const other = first.common.get(name)
@@ -248,7 +248,7 @@ const wholeShift = (ms: number): number => Math.round(ms / halfHourMs) * halfHou
  * Pairs session expiries in ZooKeeper's log with broker removals in the controller's log. The two logs may have no
  * other event in common.
  */
-function shiftByRemovals(first: Group, second: Group): number | undefined {
+function shiftByRemovals(first: ZoneGroup, second: ZoneGroup): number | undefined {
   const isFirstZooKeeper = first.expired.length > 0 && second.removed.length > 0
   const expired = (isFirstZooKeeper ? first : second).expired.slice(0, maxRemovals)
   const removed = (isFirstZooKeeper ? second : first).removed.slice(0, maxRemovals)

@@ -1,5 +1,5 @@
 /** Computes the key durations of a failover, such as the time until new leaders were elected. */
-import type { Failover, PhaseName } from '../timeline/types.ts'
+import type { LoggedFailover, PhaseName } from '../timeline/types.ts'
 import { duration } from '../wording.ts'
 import type { DurationName } from './json-types.ts'
 import { durationLabel } from './labels.ts'
@@ -10,7 +10,7 @@ interface KeyDuration {
 }
 
 /** `fenced after 9.1 s, new leaders after 9.3 s`, or empty. */
-export const keyDurationsText = (failover: Failover): string =>
+export const keyDurationsText = (failover: LoggedFailover): string =>
   keyDurationsOf(failover)
     .map(({ name, ms }) => `${durationLabel(name)} ${duration(ms)}`)
     .join(', ')
@@ -26,7 +26,7 @@ export function keyDurationsOf({
   how,
   scope,
   losses,
-}: Failover): readonly KeyDuration[] {
+}: LoggedFailover): readonly KeyDuration[] {
   const at = (name: PhaseName, last = false): number | undefined => {
     const phase = phases.find((known) => known.name === name)
     return last ? phase?.until : phase?.at

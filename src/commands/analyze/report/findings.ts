@@ -1,25 +1,25 @@
 /** Lists what the reports show besides the incidents. */
 import { count } from '../../../model/text/text.ts'
 import { isOfServer } from '../incidents/grouping.ts'
-import type { Proof } from '../timeline/types.ts'
+import type { ProofLine } from '../timeline/types.ts'
 import { decimalBytesText } from '../wording.ts'
 import { repeatedFailuresOf } from './repeated-failures.ts'
-import { ownerOf, type Report } from './report.ts'
+import { ownerOf, type AnalysisReport } from './report.ts'
 
-export interface Finding {
+export interface LogFinding {
   readonly at: number
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
-export const findingOf = (line: Proof & { readonly meaning: string }): Finding => ({
+export const findingOf = (line: ProofLine & { readonly meaning: string }): LogFinding => ({
   at: line.at,
   text: line.meaning,
   proof: [line],
 })
 
 /** Resource errors, repeated failures and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
-export function otherFindingsOf({ timeline, reading, severeLines }: Report): Finding[] {
+export function otherFindingsOf({ timeline, reading, severeLines }: AnalysisReport): LogFinding[] {
   const sessions = timeline.failovers
     .filter((failover) => !isOfServer(failover))
     .map(({ from, title, losses }) => ({
@@ -33,12 +33,12 @@ export function otherFindingsOf({ timeline, reading, severeLines }: Report): Fin
 }
 
 /** The number of severe lines that `otherFindingsOf` leaves out. */
-export const moreFindingsOf = ({ timeline, severeLines }: Report): number =>
+export const moreFindingsOf = ({ timeline, severeLines }: AnalysisReport): number =>
   timeline.failovers.length > 0 ? 0 : severeLines.more
 
 export const fileColumns = ['file', 'written by', 'version', 'lines', 'from', 'to']
 
-export function fileRowsOf({ timeline, names, clock }: Report): string[][] {
+export function fileRowsOf({ timeline, names, clock }: AnalysisReport): string[][] {
   const timeOf = (at: number | undefined): string => (at === undefined ? '' : clock.full(at))
   return timeline.files.map((file) => [
     names.of(file.file),
@@ -50,10 +50,10 @@ export function fileRowsOf({ timeline, names, clock }: Report): string[][] {
   ])
 }
 
-export const inputText = ({ range, timeline, reading }: Report): string =>
+export const inputText = ({ range, timeline, reading }: AnalysisReport): string =>
   `${range}, from ${count(timeline.files.length, 'log file')}, ${decimalBytesText(reading.bytes)}`
 
-export const reportNotesOf = ({ timeline, names, readingNotes }: Report): string[] => [
+export const reportNotesOf = ({ timeline, names, readingNotes }: AnalysisReport): string[] => [
   ...timeline.notes.map((note) => names.in(note)),
   ...readingNotes,
 ]

@@ -11,7 +11,7 @@ import { timelineSvg } from '../../../outputs/report/timeline.ts'
 import { maxCharts } from '../incidents/incidents.ts'
 import { fileColumns, fileRowsOf, inputText, moreFindingsOf, reportNotesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf, type PeriodList } from './periods.ts'
-import type { Report } from './report.ts'
+import type { AnalysisReport } from './report.ts'
 import { errorSummaryOf, tallyText } from './summary.ts'
 import { textOf } from './text.ts'
 import { errorGroupText, errorListsOf, moreErrorsText, type ErrorList } from './unknown-errors.ts'
@@ -31,11 +31,11 @@ code { overflow-wrap: anywhere }
 `
 
 /** Yields the page in pieces, because a large report may exceed the maximum length of a string. */
-export function* htmlOf(report: Report): Generator<string> {
+export function* htmlOf(report: AnalysisReport): Generator<string> {
   for (const part of pageOf(report)) yield part.toString()
 }
 
-function* pageOf(report: Report): Generator<Html> {
+function* pageOf(report: AnalysisReport): Generator<Html> {
   const { range, incidents, logsEndAt, options } = report
   yield markup`<!doctype html>
 <html lang="en">
@@ -96,7 +96,7 @@ function* card(heading: string, content: readonly Html[]): Generator<Html> {
 }
 
 /** The input that was read, the warnings, the verdict, and a link to each incident if there are several. */
-function* summaryOf(report: Report): Generator<Html> {
+function* summaryOf(report: AnalysisReport): Generator<Html> {
   const { clock, requestedRange, verdict, omissions, warnings, incidents } = report
   yield markup`<p class="ir-quiet">${inputText(report)}${requestedRange !== undefined && markup`<br>${requestedRange}`}</p>\n`
   for (const warning of warnings) yield noteOf(`Warning: ${warning}`)
@@ -113,7 +113,7 @@ function* summaryOf(report: Report): Generator<Html> {
   if (incidents.length > maxCharts) yield noteOf(`Only the worst ${maxCharts} incidents have a chart.`)
 }
 
-function* overviewOf({ overview, options, clock }: Report): Generator<Html> {
+function* overviewOf({ overview, options, clock }: AnalysisReport): Generator<Html> {
   const chart = overview()
   if (chart === undefined) return
   const datedText = clock.hasDate ? (at: number): string => clock.seconds(at) : undefined
@@ -122,7 +122,7 @@ function* overviewOf({ overview, options, clock }: Report): Generator<Html> {
   ])
 }
 
-function periodsOf({ heading, periods, rest }: PeriodList, { cite }: Report): Generator<Html> {
+function periodsOf({ heading, periods, rest }: PeriodList, { cite }: AnalysisReport): Generator<Html> {
   return card(heading, [
     ...foldedItemsOf(periods, ({ text, proof }) => [text, evidenceOf(proof.map(cite))]),
     ...(rest === undefined ? [] : [markup`<p>And ${rest}.</p>\n`]),
@@ -130,14 +130,14 @@ function periodsOf({ heading, periods, rest }: PeriodList, { cite }: Report): Ge
 }
 
 /** An incident's chronology is abridged, and gives neither the reasons for a cause nor the steps of a client's session. */
-function* stepsOf(report: Report): Generator<Html> {
+function* stepsOf(report: AnalysisReport): Generator<Html> {
   yield markup`<section class="ir-card"><h2 class="ir-heading">Each loss, step by step</h2>\n`
   yield markup`<details class="ir-fold"><summary>The report as text, with the reasons for each cause</summary><pre>`
   for (const line of textOf(report)) yield markup`${line.trimEnd()}\n`
   yield markup`</pre></details></section>\n`
 }
 
-function errorsOf(errors: ErrorList, { clock, names }: Report): Generator<Html> {
+function errorsOf(errors: ErrorList, { clock, names }: AnalysisReport): Generator<Html> {
   return card(errors.heading, [
     ...itemsOf(errors.groups, (group) => {
       const { file, line, text } = group.first
@@ -147,7 +147,7 @@ function errorsOf(errors: ErrorList, { clock, names }: Report): Generator<Html> 
   ])
 }
 
-function findingsOf(report: Report): Generator<Html> {
+function findingsOf(report: AnalysisReport): Generator<Html> {
   const { clock, cite } = report
   const more = moreFindingsOf(report)
   return card('Other findings', [
@@ -158,7 +158,7 @@ function findingsOf(report: Report): Generator<Html> {
   ])
 }
 
-function filesOf(report: Report): Generator<Html> {
+function filesOf(report: AnalysisReport): Generator<Html> {
   const { directory } = report.names
   const header = fileColumns.map((name) => markup`<th scope="col">${name}</th>`)
   const rows = fileRowsOf(report).map((cells) => markup`<tr>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`)

@@ -21,7 +21,7 @@ export interface AnalyzeJson {
   readonly verdict: string | null
   readonly incomplete: IncompleteJson | null
   /** One entry for each loss, or for losses that share a cause. */
-  readonly incidents: readonly IncidentJson[]
+  readonly incidents: readonly LogIncidentJson[]
   /** Overlapping losses as one incident, in the form of `/api/v1/incidents`. The newest first. */
   readonly incidentReports: readonly IncidentReportJson[]
   readonly troubles: readonly FindingJson[]
@@ -81,7 +81,7 @@ export type DurationName =
   | 'from its start until back in the ISR'
   | 'until back in the ISR'
 
-export interface IncidentJson {
+export interface LogIncidentJson {
   readonly from: Time
   readonly until: Time | null
   readonly isFromLastLine: boolean
@@ -94,7 +94,7 @@ export interface IncidentJson {
   /** In milliseconds. */
   readonly figures: Readonly<Partial<Record<DurationName, number>>>
   readonly order: OrderJson | null
-  readonly losses: readonly LossJson[]
+  readonly losses: readonly ProcessFailureJson[]
   readonly phases: readonly PhaseJson[]
   readonly notes: readonly string[]
 }
@@ -107,7 +107,7 @@ interface OrderJson {
   readonly proof: readonly ProofJson[]
 }
 
-interface LossJson {
+interface ProcessFailureJson {
   readonly role: RoleJson
   readonly id: number | null
   readonly name: string

@@ -1,14 +1,14 @@
 /** Renders the report as JSON, in the shape that json-types.ts defines. */
 import { incidentJson } from '../../../outputs/report/json.ts'
-import type { Failover, Proof } from '../timeline/types.ts'
+import type { LoggedFailover, ProofLine } from '../timeline/types.ts'
 import type { Omissions } from './omissions.ts'
 import { keyDurationsOf } from './durations.ts'
-import type { Finding } from './findings.ts'
+import type { LogFinding } from './findings.ts'
 import { findingOf } from './findings.ts'
-import type { ErrorsJson, AnalyzeJson, FindingJson, IncidentJson, IncompleteJson, ProofJson } from './json-types.ts'
+import type { ErrorsJson, AnalyzeJson, FindingJson, LogIncidentJson, IncompleteJson, ProofJson } from './json-types.ts'
 import type { ErrorList } from './unknown-errors.ts'
 import { repeatedFailuresOf } from './repeated-failures.ts'
-import type { Report } from './report.ts'
+import type { AnalysisReport } from './report.ts'
 
 /** A list that is serialized item by item, because as one string it may exceed the maximum length of a string. */
 class LongList<T> {
@@ -49,7 +49,7 @@ type StreamedJson = {
 const indented = (value: unknown, by: number): string =>
   JSON.stringify(value, undefined, 2).replaceAll('\n', `\n${' '.repeat(by)}`)
 
-export function* jsonOf(report: Report): Generator<string> {
+export function* jsonOf(report: AnalysisReport): Generator<string> {
   let separator = '{'
   for (const [key, value] of Object.entries(reportJson(report))) {
     yield `${separator}\n  ${JSON.stringify(key)}: `
@@ -62,11 +62,11 @@ export function* jsonOf(report: Report): Generator<string> {
 
 const iso = (at: number): string => new Date(at).toISOString()
 const isoOrNull = (at: number | undefined): string | null => (at === undefined ? null : iso(at))
-const lines = (proof: readonly Proof[]): ProofJson[] =>
+const lines = (proof: readonly ProofLine[]): ProofJson[] =>
   proof.map(({ file, line, at, text }) => ({ file, line, at: iso(at), text }))
-const findingJson = ({ at, text, proof }: Finding): FindingJson => ({ at: iso(at), text, proof: lines(proof) })
+const findingJson = ({ at, text, proof }: LogFinding): FindingJson => ({ at: iso(at), text, proof: lines(proof) })
 
-function reportJson(report: Report): StreamedJson {
+function reportJson(report: AnalysisReport): StreamedJson {
   const { timeline, reading, options, verdict, omissions, warnings, readingNotes } = report
   return {
     shape: 1,
@@ -147,7 +147,7 @@ const incompleteJson = ({ summary, records, droppedEvents, files }: Omissions): 
   })),
 })
 
-const failoverJson = (failover: Failover): IncidentJson => ({
+const failoverJson = (failover: LoggedFailover): LogIncidentJson => ({
   from: iso(failover.from),
   until: isoOrNull(failover.until),
   isFromLastLine: failover.isFromLastLine,
@@ -168,10 +168,10 @@ const failoverJson = (failover: Failover): IncidentJson => ({
           text: failover.order.text,
           proof: lines(failover.order.proof),
         },
-  losses: failover.losses.map(({ actor, how, from, backAt, because }) => ({
-    role: actor.role,
-    id: actor.id ?? null,
-    name: actor.name,
+  losses: failover.losses.map(({ process, how, from, backAt, because }) => ({
+    role: process.role,
+    id: process.id ?? null,
+    name: process.name,
     how,
     from: iso(from),
     backAt: isoOrNull(backAt),

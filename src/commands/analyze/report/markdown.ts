@@ -4,18 +4,18 @@ import { codeBlock, markdownTable, markdownText } from '../../../outputs/report/
 import { incidentMarkdown } from '../../../outputs/report/markdown.ts'
 import { fileColumns, fileRowsOf, inputText, moreFindingsOf, reportNotesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf } from './periods.ts'
-import type { Report } from './report.ts'
+import type { AnalysisReport } from './report.ts'
 import { entryOf, errorSummaryOf, tallyText } from './summary.ts'
 import { errorGroupText, errorListsOf, moreErrorsText, type ErrorList } from './unknown-errors.ts'
 
 const maxListed = 10
 
-export function* markdownOf(report: Report): Generator<string> {
+export function* markdownOf(report: AnalysisReport): Generator<string> {
   yield '# What happened\n'
   for (const block of blocksOf(report)) yield `\n${block.trimEnd()}\n`
 }
 
-function* blocksOf(report: Report): Generator<string> {
+function* blocksOf(report: AnalysisReport): Generator<string> {
   const { requestedRange, warnings, verdict, omissions, incidents, logsEndAt, options, names } = report
   yield markdownText(inputText(report))
   if (requestedRange !== undefined) yield markdownText(requestedRange)
@@ -45,7 +45,7 @@ function* blocksOf(report: Report): Generator<string> {
 
 const bulletsOf = (items: readonly string[]): string => items.map((item) => `- ${markdownText(item)}`).join('\n')
 
-function* errorsOf(errors: ErrorList, { clock, names }: Report): Generator<string> {
+function* errorsOf(errors: ErrorList, { clock, names }: AnalysisReport): Generator<string> {
   yield `## ${errors.heading}`
   for (const group of errors.groups) {
     const { file, line, text } = group.first
@@ -54,7 +54,7 @@ function* errorsOf(errors: ErrorList, { clock, names }: Report): Generator<strin
   yield* moreErrorsText(errors).map(markdownText)
 }
 
-function* findingsOf(report: Report): Generator<string> {
+function* findingsOf(report: AnalysisReport): Generator<string> {
   const { clock, cite } = report
   const findings = otherFindingsOf(report)
   if (findings.length > 0) yield '## Other findings'

@@ -2,7 +2,7 @@
  * Lists the input that was skipped or not understood. If there is any, the report must not claim that no node was lost.
  */
 import { count, fullList } from '../../../model/text/text.ts'
-import type { Reading } from '../input/record.ts'
+import type { InputReading } from '../input/record.ts'
 
 export type OmissionKind = 'skipped' | 'unreadable' | 'unrecognized' | 'mixed' | 'records' | 'trimmed'
 
@@ -34,7 +34,7 @@ export const fileList = (paths: readonly string[]): string =>
   fullList(paths.length <= maxNames ? paths : [...paths.slice(0, maxNames), `${paths.length - maxNames} more`])
 
 /** Undefined if all input was read and understood. */
-export function omissionsOf(reading: Reading): Omissions | undefined {
+export function omissionsOf(reading: InputReading): Omissions | undefined {
   const files = omittedFiles(reading)
   const droppedEvents = reading.dropped
   if (files.length === 0 && reading.completeFrom === undefined) return undefined
@@ -66,7 +66,7 @@ const trimmedReason = 'events were dropped for lack of memory before its time zo
 const mixedReason = (nodes: readonly number[]): string =>
   `contains lines from several nodes (${nodes.slice(0, maxNames).join(', ')}) and does not identify the writer of each line`
 
-function omittedFiles(reading: Reading): Omission[] {
+function omittedFiles(reading: InputReading): Omission[] {
   const { skipped, leftOut, withoutLogs, failed, unread, unrecognized, mixed, partlyRead } = reading
   return [
     ...skipped.map((file): Omission => ({ file, kind: 'skipped', reason: notNamedLikeLog })),
@@ -97,7 +97,7 @@ function omittedFiles(reading: Reading): Omission[] {
   ]
 }
 
-function notesOf(reading: Reading): string[] {
+function notesOf(reading: InputReading): string[] {
   const { skipped, leftOut, withoutLogs, failed, unread, unrecognized, mixed, partlyRead } = reading
   const listed = (paths: readonly string[], text: (list: string) => string): string[] =>
     paths.length === 0 ? [] : [text(fileList(paths))]

@@ -2,13 +2,13 @@
 import { count } from '../../../model/text/text.ts'
 import type { LeaderlessTime, QuorumLoss } from '../timeline/types.ts'
 import { duration, type LogClock } from '../wording.ts'
-import type { Finding } from './findings.ts'
-import { lostFor, withoutZookeeper, type Report } from './report.ts'
+import type { LogFinding } from './findings.ts'
+import { lostFor, withoutZookeeper, type AnalysisReport } from './report.ts'
 
 export interface PeriodList {
   readonly heading: string
   /** Each text states its own times. */
-  readonly periods: readonly Omit<Finding, 'at'>[]
+  readonly periods: readonly Omit<LogFinding, 'at'>[]
   /** What was left out, if anything. */
   readonly rest: string | undefined
 }
@@ -18,7 +18,7 @@ function periodText({ from, until }: QuorumLoss | LeaderlessTime, clock: LogCloc
   return `${clock.time(from)} to ${clock.time(until)} (${duration(until - from)})`
 }
 
-export function quorumPeriodsOf({ timeline, clock }: Report): PeriodList {
+export function quorumPeriodsOf({ timeline, clock }: AnalysisReport): PeriodList {
   const periods = timeline.quorumGaps.map((gap) => {
     const system = gap.system === 'kraft' ? 'KRaft' : 'ZooKeeper'
     const state = gap.kind === 'lost' ? 'without a quorum' : 'electing a leader'
@@ -28,7 +28,7 @@ export function quorumPeriodsOf({ timeline, clock }: Report): PeriodList {
   return { heading: 'Elections and lost quorums', periods, rest: undefined }
 }
 
-export function zookeeperPeriodsOf({ timeline, clock }: Report): PeriodList {
+export function zookeeperPeriodsOf({ timeline, clock }: AnalysisReport): PeriodList {
   const periods = timeline.zookeeperGaps.map((gap) => ({
     text: `${withoutZookeeper(gap)}${lostFor(gap, clock)}`,
     proof: gap.proof,
@@ -37,7 +37,10 @@ export function zookeeperPeriodsOf({ timeline, clock }: Report): PeriodList {
 }
 
 /** The `limit` longest periods, which show the harm, and then the `limit` earliest, which show where it began. */
-export function leaderlessPeriodsOf({ timeline: { leaderless }, clock, logsEndAt }: Report, limit: number): PeriodList {
+export function leaderlessPeriodsOf(
+  { timeline: { leaderless }, clock, logsEndAt }: AnalysisReport,
+  limit: number,
+): PeriodList {
   const lengthOf = ({ from, until = logsEndAt }: LeaderlessTime): number => until - from
   const longest = leaderless.toSorted((a, b) => lengthOf(b) - lengthOf(a)).slice(0, limit)
   const periods = [...new Set([...longest, ...leaderless.slice(0, limit)])].map((period) => ({
@@ -52,7 +55,7 @@ export function leaderlessPeriodsOf({ timeline: { leaderless }, clock, logsEndAt
 /** A cluster may have 100,000 partitions, or a broker that flaps for a week. No one reads that many in a document. */
 const maxInDocument = 200
 
-export function otherChangesOf({ timeline: { otherChanges }, clock }: Report): PeriodList {
+export function otherChangesOf({ timeline: { otherChanges }, clock }: AnalysisReport): PeriodList {
   const periods = otherChanges
     .slice(0, maxInDocument)
     .map(({ at, text, proof }) => ({ text: `${clock.time(at)}  ${text}`, proof }))
@@ -62,7 +65,7 @@ export function otherChangesOf({ timeline: { otherChanges }, clock }: Report): P
 }
 
 /** The lists for the HTML and the Markdown. None is empty. */
-export const periodListsOf = (report: Report): PeriodList[] =>
+export const periodListsOf = (report: AnalysisReport): PeriodList[] =>
   [
     quorumPeriodsOf(report),
     zookeeperPeriodsOf(report),

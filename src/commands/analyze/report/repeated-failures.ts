@@ -1,10 +1,10 @@
 /** Selects and words the repeated failures at INFO (input/quiet-failures.ts) that no rule knows. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { thousands } from '../../../model/text/text.ts'
-import type { Reading } from '../input/record.ts'
-import type { Proof } from '../timeline/types.ts'
+import type { InputReading } from '../input/record.ts'
+import type { ProofLine } from '../timeline/types.ts'
 
-export interface RepeatedFailure extends Proof {
+export interface RepeatedFailure extends ProofLine {
   /** A sentence without its full stop. */
   readonly meaning: string
   readonly count: number
@@ -14,7 +14,7 @@ const minCount = 3
 const maxShown = 3
 
 /** The first line of each kind, the most frequent kind first. */
-export function repeatedFailuresOf({ quietFailures, record }: Reading): readonly RepeatedFailure[] {
+export function repeatedFailuresOf({ quietFailures, record }: InputReading): readonly RepeatedFailure[] {
   const frequent = quietFailures.filter(({ count, isOverflow }) => count >= minCount && !isOverflow)
   if (frequent.length === 0) return []
   const lines = new Set(frequent.map(({ line }) => line))

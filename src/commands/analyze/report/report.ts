@@ -7,10 +7,10 @@ import { incidentsOf, type LogIncident, type TimeRange } from '../incidents/inci
 import { overviewOf, type Overview } from '../incidents/lanes.ts'
 import { withoutSecondProcesses } from '../timeline/second-processes.ts'
 import { between } from '../timeline/by-time.ts'
-import type { Failover, Timeline, ZookeeperLoss } from '../timeline/types.ts'
+import type { LoggedFailover, Timeline, ZookeeperLoss } from '../timeline/types.ts'
 import type { TimedEvent, LogFileFacts } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'
-import type { Reading } from '../input/record.ts'
+import type { InputReading } from '../input/record.ts'
 import { truncateQuoting } from '../../../model/text/quote.ts'
 import { count, capitalize } from '../../../model/text/text.ts'
 import { logClockOf, duration, named, type LogClock } from '../wording.ts'
@@ -20,14 +20,14 @@ import { errorCountText, errorGroupsOf, type ErrorGroups } from './unknown-error
 import { meanings, severities, worstLineOf, type WorstLine } from './worst-line.ts'
 
 /** The timeline, and the input that it was built from. */
-interface Findings {
+interface AnalysisFindings {
   readonly timeline: Timeline
-  readonly reading: Reading
+  readonly reading: InputReading
   readonly options: AnalyzeOptions
 }
 
 /** The findings plus the sentences that all formats share. */
-export interface Report extends Findings {
+export interface AnalysisReport extends AnalysisFindings {
   /** The worst first. */
   readonly incidents: readonly LogIncident[]
   /** The chart of the whole period. A function, because only the HTML needs it. */
@@ -42,7 +42,7 @@ export interface Report extends Findings {
   /** The requested time range and how much of it the logs cover. Undefined without --from and --to. */
   readonly requestedRange: string | undefined
   /** The conclusion when no node is known to have been lost. Otherwise undefined. */
-  readonly verdict: Verdict | undefined
+  readonly verdict: AnalysisVerdict | undefined
   /** Undefined if all input was read and understood. */
   readonly omissions: Omissions | undefined
   readonly severeLines: SevereLines
@@ -53,7 +53,7 @@ export interface Report extends Findings {
 }
 
 /** An incident that overlaps `window` is reported in full, so it is built from the `whole` timeline. */
-export function reportOf(findings: Findings, whole: Timeline, window: TimeRange): Report {
+export function reportOf(findings: AnalysisFindings, whole: Timeline, window: TimeRange): AnalysisReport {
   const { timeline, reading, options } = findings
   const { from, until } = timeline
   const clock = logClockOf(options.zone, from, until)
@@ -105,7 +105,7 @@ export function reportOf(findings: Findings, whole: Timeline, window: TimeRange)
   }
 }
 
-export interface Verdict {
+export interface AnalysisVerdict {
   /** The first part of the verdict. It is bold in HTML and upper case in plain text. */
   readonly head: string
   readonly rest: string
@@ -116,15 +116,15 @@ export interface Verdict {
  * understood, the conclusion always says so, and never just "no loss of a node".
  */
 function verdictOf(
-  findings: Findings,
+  findings: AnalysisFindings,
   {
     incidents,
     severeLines,
     errors,
     omissions,
     clock,
-  }: Pick<Report, 'incidents' | 'severeLines' | 'errors' | 'omissions' | 'clock'>,
-): Verdict | undefined {
+  }: Pick<AnalysisReport, 'incidents' | 'severeLines' | 'errors' | 'omissions' | 'clock'>,
+): AnalysisVerdict | undefined {
   const { timeline, reading } = findings
   if (timeline.failovers.length > 0) return undefined
   const incomplete = omissions && `; the analysis is incomplete: ${omissions.summary}`
@@ -132,10 +132,10 @@ function verdictOf(
     const head = reading.lines === 0 ? 'No log lines were read' : 'No line with a timestamp was read'
     return { head, rest: `: nothing to analyze${incomplete ?? ''}` }
   }
-  const sign = signOfLoss(findings)
-  const noLoss = (what: string): string => {
+  const evidence = evidenceOfFailure(findings)
+  const noFailure = (what: string): string => {
     if (incomplete !== undefined) return incomplete
-    if (sign !== undefined) return `; a node may have been lost${signText(sign, clock)}`
+    if (evidence !== undefined) return `; a node may have been lost${evidenceText(evidence, clock)}`
     return errors.lines > 0
       ? `; these logs also have ${errorCountText(errors)}`
       : `; these logs show no loss of a ${what}`
@@ -143,18 +143,18 @@ function verdictOf(
   const [lost, ...more] = timeline.zookeeperGaps
   if (lost !== undefined) {
     const again = more.length === 0 ? '' : `, and ${count(more.length, 'more time')}`
-    return { head: withoutZookeeper(lost), rest: `${lostFor(lost, clock)}${again}${noLoss('broker')}` }
+    return { head: withoutZookeeper(lost), rest: `${lostFor(lost, clock)}${again}${noFailure('broker')}` }
   }
   const [error] = timeline.resourceErrors
   if (error !== undefined) {
     // Plain text has the head in upper case, which would spoil a path or an exception.
     const [head = ''] = error.text.split(' (', 1)
-    return { head: capitalize(head), rest: `${error.text.slice(head.length)}${noLoss('node')}` }
+    return { head: capitalize(head), rest: `${error.text.slice(head.length)}${noFailure('node')}` }
   }
   const [worst] = incidents
   if (worst !== undefined) return { head: worst.incident.title, rest: incomplete ?? '' }
-  if (sign !== undefined)
-    return { head: 'A node may have been lost', rest: `${signText(sign, clock)}${incomplete ?? ''}` }
+  if (evidence !== undefined)
+    return { head: 'A node may have been lost', rest: `${evidenceText(evidence, clock)}${incomplete ?? ''}` }
   // If a broker crashed before the logs begin, its log recovery is the only sign of that crash.
   if (reading.completeFrom === undefined && severeLines.lines.some(({ event }) => event === 'kafka_unclean_restart')) {
     return {
@@ -166,15 +166,19 @@ function verdictOf(
   const { from = -Infinity, to = Infinity } = findings.options
   const line = worstLineOf(between(reading.record.events, from, to), reading.unknownErrors)
   if (errors.lines === 0)
-    return withWorstLine(verdictWithoutLoss(findings, clock), line ?? repeatedFailuresOf(reading)[0], clock)
-  const doubt = {
+    return withWorstLine(verdictWithoutFailure(findings, clock), line ?? repeatedFailuresOf(reading)[0], clock)
+  const caveat = {
     head: errorCountText(errors),
     rest: ': whether a node was lost or clients were affected is not known',
   }
-  return withWorstLine(doubt, line?.isGrave === true ? line : undefined, clock)
+  return withWorstLine(caveat, line?.isGrave === true ? line : undefined, clock)
 }
 
-function withWorstLine(verdict: Verdict, line: Omit<WorstLine, 'isGrave'> | undefined, clock: LogClock): Verdict {
+function withWorstLine(
+  verdict: AnalysisVerdict,
+  line: Omit<WorstLine, 'isGrave'> | undefined,
+  clock: LogClock,
+): AnalysisVerdict {
   if (line === undefined) return verdict
   const quote = `, at ${clock.time(line.at)}: "${truncateQuoting(line.text, maxQuoteLength)}"`
   return { head: line.meaning, rest: `${quote}. ${verdict.head}${verdict.rest}` }
@@ -184,7 +188,7 @@ function withWorstLine(verdict: Verdict, line: Omit<WorstLine, 'isGrave'> | unde
 const maxQuoteLength = 300
 
 /** Besides fatal errors, the lines that say that a server left the cluster or the quorum. */
-const lossEvents: ReadonlySet<string> = new Set([
+const serverFailureEvents: ReadonlySet<string> = new Set([
   'kafka_broker_failed',
   'kafka_controlled_shutdown_req',
   'kafka_partition_leaderless',
@@ -202,19 +206,22 @@ const lossEvents: ReadonlySet<string> = new Set([
  * The first line in the requested range that suggests a lost server. The timeline may have set it aside, because it
  * names no server or other lines contradict it. Even so, the report must not deny a loss above such a line.
  */
-function signOfLoss({ reading, options: { from = -Infinity, to = Infinity } }: Findings): TimedEvent | undefined {
+function evidenceOfFailure({
+  reading,
+  options: { from = -Infinity, to = Infinity },
+}: AnalysisFindings): TimedEvent | undefined {
   const { files } = reading.record
   const clients = new Set(files.filter(({ roles }) => roles.includes('client')).map(({ file }) => file))
   return between(withoutSecondProcesses(reading.record).events, from, to).find(
-    (event) => (lossEvents.has(event.event) || isFatalEvent(event)) && !clients.has(event.file),
+    (event) => (serverFailureEvents.has(event.event) || isFatalEvent(event)) && !clients.has(event.file),
   )
 }
 
-const signText = ({ at, text }: TimedEvent, clock: LogClock): string =>
+const evidenceText = ({ at, text }: TimedEvent, clock: LogClock): string =>
   `: at ${clock.time(at)} a server logged "${truncateQuoting(text, 120)}"`
 
 /** The verdict when all input was understood and no node was lost. */
-function verdictWithoutLoss({ timeline, reading, options }: Findings, clock: LogClock): Verdict {
+function verdictWithoutFailure({ timeline, reading, options }: AnalysisFindings, clock: LogClock): AnalysisVerdict {
   const requestedRange = windowText(options, clock)
   const { files } = timeline
   if (files.every(({ roles }) => roles.includes('client'))) {
@@ -248,7 +255,7 @@ interface SevereLines {
  * still have had problems. They are selected by severity and not by time, because the earliest lines are usually
  * startup noise.
  */
-function severeLinesOf({ reading, options: { from = -Infinity, to = Infinity } }: Findings): SevereLines {
+function severeLinesOf({ reading, options: { from = -Infinity, to = Infinity } }: AnalysisFindings): SevereLines {
   const severe = reading.record.events.filter(
     ({ severity, class: kind, at }) =>
       (severities.indexOf(severity) <= 2 || kind === 'failover') && at >= from && at <= to,
@@ -261,8 +268,12 @@ function severeLinesOf({ reading, options: { from = -Infinity, to = Infinity } }
   }
 }
 
-function incompleteVerdict({ summary }: Omissions, { timeline, reading, options }: Findings, clock: LogClock): Verdict {
-  const verdict = (finding: string): Verdict => ({ head: 'Incomplete', rest: `: ${summary}. ${finding}` })
+function incompleteVerdict(
+  { summary }: Omissions,
+  { timeline, reading, options }: AnalysisFindings,
+  clock: LogClock,
+): AnalysisVerdict {
+  const verdict = (finding: string): AnalysisVerdict => ({ head: 'Incomplete', rest: `: ${summary}. ${finding}` })
   const { completeFrom } = reading
   const { to = Infinity } = options
   if (completeFrom !== undefined && completeFrom >= Math.min(to, timeline.until ?? to))
@@ -273,7 +284,7 @@ function incompleteVerdict({ summary }: Omissions, { timeline, reading, options 
   )
 }
 
-const hasShiftedFileIn = ({ from = -Infinity, to = Infinity }: AnalyzeOptions, { record }: Reading): boolean =>
+const hasShiftedFileIn = ({ from = -Infinity, to = Infinity }: AnalyzeOptions, { record }: InputReading): boolean =>
   record.files.some(({ shiftMs, firstAt = 0, lastAt = 0 }) => shiftMs !== 0 && firstAt <= to && lastAt >= from)
 
 export const withoutZookeeper = ({ brokers }: ZookeeperLoss): string => `${named('Broker', brokers)} lost ZooKeeper`
@@ -293,7 +304,7 @@ export function lostFor({ from, until, tried, servers, brokers }: ZookeeperLoss,
   return `${span}: none of the ${which} was available`
 }
 
-function requestedRangeText({ timeline, reading, options }: Findings, clock: LogClock): string | undefined {
+function requestedRangeText({ timeline, reading, options }: AnalysisFindings, clock: LogClock): string | undefined {
   const requestedRange = windowText(options, clock)
   const { from, until } = timeline
   if (requestedRange === undefined || from === undefined || until === undefined)
@@ -311,13 +322,13 @@ function windowText({ from, to }: Pick<AnalyzeOptions, 'from' | 'to'>, clock: Lo
   return to === undefined ? undefined : `until ${clock.full(to)}`
 }
 
-function linesText({ lines, linesInWindow, record }: Reading): string {
+function linesText({ lines, linesInWindow, record }: InputReading): string {
   const asWritten = record.files.some(({ shiftMs }) => shiftMs !== 0) ? ', by the timestamps as written' : ''
   return `${count(linesInWindow, 'line')} of ${lines} in that range, ${lines - linesInWindow} outside it${asWritten}`
 }
 
 /** The start time of a failover. It is prefixed with `after` or `before` if the exact time is unknown. */
-export const beginText = ({ from, isFromLastLine, isFromFirstLine }: Failover, clock: LogClock): string =>
+export const beginText = ({ from, isFromLastLine, isFromFirstLine }: LoggedFailover, clock: LogClock): string =>
   `${isFromLastLine ? 'after ' : isFromFirstLine ? 'before ' : ''}${clock.time(from)}`
 
 /** The server that logged a file, such as `broker 1`, `KRaft node 1`, or `broker 1 and ZooKeeper server 1`. */
@@ -332,7 +343,7 @@ export function ownerOf({ roles, node, myid, idFrom }: LogFileFacts): string {
 }
 
 /** Notes on files that were ignored without losing any information. */
-function readingNotesOf({ empty, copies }: Reading): string[] {
+function readingNotesOf({ empty, copies }: InputReading): string[] {
   return [
     ...(empty.length === 0 ? [] : [`empty: ${fileList(empty)}`]),
     ...(copies.length === 0 ? [] : [`ignored as a copy of another log: ${fileList(copies)}`]),
@@ -340,7 +351,7 @@ function readingNotesOf({ empty, copies }: Reading): string[] {
 }
 
 /** How zone abbreviations were interpreted, in `--time-zone` and in the logs. */
-function zoneWarnings({ options, reading }: Findings): string[] {
+function zoneWarnings({ options, reading }: AnalysisFindings): string[] {
   const used = options.timeZone ?? "this machine's zone"
   const inLogs = [...groupBy(reading.ambiguousZones, ({ zone }) => zone)].map(([zone, files]) => {
     const list = fileList(files.map(({ path }) => path))
@@ -357,7 +368,7 @@ const aloneWarnings = ({ exporterAlone }: Timeline, clock: LogClock): readonly s
   })
 
 /** Warnings about input that was dropped because of the limits on files and memory. */
-function readingWarnings({ reading, options }: Findings, clock: LogClock): string[] {
+function readingWarnings({ reading, options }: AnalysisFindings, clock: LogClock): string[] {
   const { dropped, completeFrom, leftOut } = reading
   const oldest = `too many files: skipped the oldest ${count(leftOut.length, 'log')}. Pass only the files that cover the outage`
   const warnings = leftOut.length === 0 ? [] : [oldest]

@@ -6,7 +6,7 @@ import { count } from '../../../model/text/text.ts'
 import { categoryNameOf, lengthText, measuredText, openingOf } from '../../../outputs/report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { decimalBytesText } from '../wording.ts'
-import type { Report } from './report.ts'
+import type { AnalysisReport } from './report.ts'
 import { errorCountText } from './unknown-errors.ts'
 
 const screen = { rows: 24, columns: 120 }
@@ -16,12 +16,12 @@ const rowsOf = (lines: readonly string[]): number =>
   lines.reduce((rows, { length }) => rows + Math.max(1, Math.ceil(length / screen.columns)), 0)
 
 /** `outage: 2, maintenance: 1` */
-export const tallyText = ({ incidents }: Report): string =>
+export const tallyText = ({ incidents }: AnalysisReport): string =>
   [...groupBy(incidents, ({ incident }) => categoryNameOf(incident))]
     .map(([name, { length }]) => `${name.toLowerCase()}: ${length}`)
     .join(', ')
 
-export function headingOf(incident: Incident, { clock, logsEndAt }: Report): string {
+export function headingOf(incident: Incident, { clock, logsEndAt }: AnalysisReport): string {
   const { from, until, title } = incident
   const end = until === undefined ? 'the end of the logs' : clock.seconds(until)
   const length = (until ?? logsEndAt) > from ? ` (${lengthText(incident, incident, logsEndAt)})` : ''
@@ -29,16 +29,16 @@ export function headingOf(incident: Incident, { clock, logsEndAt }: Report): str
 }
 
 /** One line of a list of incidents. */
-export function entryOf(incident: Incident, { clock }: Report): string {
+export function entryOf(incident: Incident, { clock }: AnalysisReport): string {
   const { category, from, title, impactMs, dataLoss } = incident
   const unseen = incident.isLowerBound && category !== 'maintenance' ? ', effect on clients not known' : ''
-  const doubt = dataLoss.isSuspected === true ? ', records may be lost' : ''
+  const caveat = dataLoss.isSuspected === true ? ', records may be lost' : ''
   const impact = impactMs === 0 ? unseen : `, clients affected for ${measuredText(impactMs, incident)}`
-  return `${categoryNameOf(incident)}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : doubt}${impact}: ${title}`
+  return `${categoryNameOf(incident)}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : caveat}${impact}: ${title}`
 }
 
 /** Empty if every error was recognized. */
-export function errorSummaryOf({ errors, clock }: Report): string[] {
+export function errorSummaryOf({ errors, clock }: AnalysisReport): string[] {
   return errors.groups
     .slice(0, 1)
     .map(
@@ -51,10 +51,10 @@ const warningLine = (warning: string): string => `WARNING: ${warning}`
 const shortened = (line: string): string => truncateQuoting(line, 3 * screen.columns - 3)
 
 /** The warnings that the summary does not show in full. */
-export const furtherWarningsOf = ({ warnings }: Report): string[] =>
+export const furtherWarningsOf = ({ warnings }: AnalysisReport): string[] =>
   warnings.map(warningLine).filter((line, index) => index >= maxWarnings || shortened(line) !== line)
 
-export function summaryLinesOf(report: Report): string[] {
+export function summaryLinesOf(report: AnalysisReport): string[] {
   const { timeline, reading, range, requestedRange, warnings, verdict, omissions, incidents } = report
   const incomplete = omissions === undefined ? '' : ` (INCOMPLETE: ${omissions.summary})`
   const top = [
@@ -89,9 +89,9 @@ export function summaryLinesOf(report: Report): string[] {
   ]
 }
 
-function storyLinesOf({ incident, limits }: LogIncident, report: Report): string[] {
+function storyLinesOf({ incident, limits }: LogIncident, report: AnalysisReport): string[] {
   const worst = incident.worst === undefined ? [] : [`Worst moment: ${incident.worst.text}.`]
-  const doubt = incident.dataLoss.isSuspected === true ? [`Possible data loss: ${incident.dataLoss.basis}`] : []
-  const lines = [...openingOf(incident), ...doubt, ...worst, ...limits.slice(0, 1).map((limit) => `Note: ${limit}`)]
+  const caveat = incident.dataLoss.isSuspected === true ? [`Possible data loss: ${incident.dataLoss.basis}`] : []
+  const lines = [...openingOf(incident), ...caveat, ...worst, ...limits.slice(0, 1).map((limit) => `Note: ${limit}`)]
   return [`  ${headingOf(incident, report)}`, ...lines.map((line) => `      ${line}`)]
 }

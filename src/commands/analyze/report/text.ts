@@ -4,7 +4,7 @@ import { measuredText, openingOf, statementsOf, timesOf } from '../../../outputs
 import type { LogIncident } from '../incidents/incidents.ts'
 import { withServerNames } from '../incidents/servers.ts'
 import { reportNotesOf } from './findings.ts'
-import type { Failover, Phase, Proof } from '../timeline/types.ts'
+import type { LoggedFailover, FailoverPhase, ProofLine } from '../timeline/types.ts'
 import { cutQuote } from '../../../model/text/quote.ts'
 import { count, withoutControlCharacters } from '../../../model/text/text.ts'
 import { afterText, isLong, named, spanText, type LogClock } from '../wording.ts'
@@ -12,7 +12,7 @@ import { keyDurationsText } from './durations.ts'
 import { stepLabel } from './labels.ts'
 import { leaderlessPeriodsOf, otherChangesOf, quorumPeriodsOf, zookeeperPeriodsOf, type PeriodList } from './periods.ts'
 import { repeatedFailuresOf } from './repeated-failures.ts'
-import { ownerOf, type Report, beginText } from './report.ts'
+import { ownerOf, type AnalysisReport, beginText } from './report.ts'
 import { furtherWarningsOf, headingOf, summaryLinesOf } from './summary.ts'
 import { errorGroupText, errorListsOf, moreErrorsText, type ErrorList } from './unknown-errors.ts'
 
@@ -23,11 +23,11 @@ const maxOfflinePeriods = 10
 const maxIncidents = 10
 const maxTopics = 5
 
-export function* textOf(report: Report): Generator<string> {
+export function* textOf(report: AnalysisReport): Generator<string> {
   for (const line of linesOf(report)) yield `${withoutControlCharacters(line)}\n`
 }
 
-function* linesOf(report: Report): Generator<string> {
+function* linesOf(report: AnalysisReport): Generator<string> {
   yield* summaryLinesOf(report)
   if (report.options.isSummary) return
   const { timeline, clock, verdict, incidents } = report
@@ -60,8 +60,8 @@ function* linesOf(report: Report): Generator<string> {
 }
 
 /** Calls each KRaft node a broker or a controller, as the incidents do. */
-function withNames(failover: Failover, brokers: readonly number[]): Failover {
-  if (!failover.losses.some(({ actor }) => actor.role === 'node')) return failover
+function withNames(failover: LoggedFailover, brokers: readonly number[]): LoggedFailover {
+  if (!failover.losses.some(({ process }) => process.role === 'node')) return failover
   const renamed = <T extends { readonly text: string }>(item: T): T => ({
     ...item,
     text: withServerNames(item.text, failover, brokers),
@@ -70,11 +70,15 @@ function withNames(failover: Failover, brokers: readonly number[]): Failover {
     ...failover,
     title: withServerNames(failover.title, failover, brokers),
     phases: failover.phases.map(renamed),
-    losses: failover.losses.map((loss) => ({ ...loss, because: loss.because.map(renamed) })),
+    losses: failover.losses.map((failure) => ({ ...failure, because: failure.because.map(renamed) })),
   }
 }
 
-function incidentLines({ incident, rejections, limits }: LogIncident, isInSummary: boolean, report: Report): string[] {
+function incidentLines(
+  { incident, rejections, limits }: LogIncident,
+  isInSummary: boolean,
+  report: AnalysisReport,
+): string[] {
   const { logsEndAt, options } = report
   const { topics, moreTopics } = incident
   const topicLine = ({ topic, unwritableMs, unreadableMs, partitions }: TopicImpact): string => {
@@ -95,7 +99,7 @@ function incidentLines({ incident, rejections, limits }: LogIncident, isInSummar
   return [`  ${headingOf(incident, report)}`, ...details.map((line) => `      ${line}`), '']
 }
 
-function* errorLines(errors: ErrorList, { clock, names }: Report): Generator<string> {
+function* errorLines(errors: ErrorList, { clock, names }: AnalysisReport): Generator<string> {
   yield errors.heading.toUpperCase()
   for (const group of errors.groups) {
     const { file, line, text } = group.first
@@ -104,7 +108,7 @@ function* errorLines(errors: ErrorList, { clock, names }: Report): Generator<str
   yield* [...moreErrorsText(errors).map((text) => `  ${text}`), '']
 }
 
-function* zookeeperEvidenceOf(report: Report): Generator<string> {
+function* zookeeperEvidenceOf(report: AnalysisReport): Generator<string> {
   const gaps = report.timeline.zookeeperGaps
   if (gaps.length === 0) return
   yield 'EVIDENCE'
@@ -115,7 +119,7 @@ function* zookeeperEvidenceOf(report: Report): Generator<string> {
   yield ''
 }
 
-function* filesOf(report: Report): Generator<string> {
+function* filesOf(report: AnalysisReport): Generator<string> {
   const { timeline, clock, names } = report
   const { files } = timeline
   yield names.directory === '' ? 'LOG FILES' : `LOG FILES, in ${names.directory}`
@@ -131,7 +135,7 @@ function* filesOf(report: Report): Generator<string> {
   if (notes.length > 0) yield* ['', 'NOTES', ...notes.map((note) => `  - ${note}`)]
 }
 
-function repeatedFailureLines(report: Report): string[] {
+function repeatedFailureLines(report: AnalysisReport): string[] {
   const lines = repeatedFailuresOf(report.reading).flatMap((failure) => [
     `  ${failure.meaning}`,
     `    ${lineOf(failure, report)}`,
@@ -139,7 +143,7 @@ function repeatedFailureLines(report: Report): string[] {
   return lines.length === 0 ? [] : ['REPEATED FAILURES AT LEVEL INFO', ...lines, '']
 }
 
-function severeLinesText(report: Report): string[] {
+function severeLinesText(report: AnalysisReport): string[] {
   const { clock, severeLines } = report
   const { lines, more } = severeLines
   if (lines.length === 0) return []
@@ -154,7 +158,7 @@ function severeLinesText(report: Report): string[] {
   ]
 }
 
-function summaryOf(failover: Failover, index: number, clock: LogClock): string[] {
+function summaryOf(failover: LoggedFailover, index: number, clock: LogClock): string[] {
   const figures = keyDurationsText(failover)
   const indent = ' '.repeat(clock.width + 8)
   return [
@@ -169,7 +173,7 @@ const periodLines = ({ periods, rest }: PeriodList): string[] => [
   ...(rest === undefined ? [] : [`  and ${rest}`]),
 ]
 
-function detailOf(failover: Failover, index: number, report: Report): string[] {
+function detailOf(failover: LoggedFailover, index: number, report: AnalysisReport): string[] {
   const { clock, names } = report
   const out = [`${index + 1}. ${failover.title}`, '', '   Evidence']
   for (const { because } of failover.losses) {
@@ -193,9 +197,9 @@ function detailOf(failover: Failover, index: number, report: Report): string[] {
 }
 
 /** Shows the first two lines of a step, or the first and the last if the step took a while. */
-const shownOf = ({ at, until, proof }: Phase): readonly Proof[] =>
+const shownOf = ({ at, until, proof }: FailoverPhase): readonly ProofLine[] =>
   isLong({ at, until }) ? [...proof.slice(0, 1), ...proof.slice(1).slice(-1)] : proof.slice(0, 2)
 
-function lineOf({ file, line, at, text }: Proof, { names, clock }: Report): string {
+function lineOf({ file, line, at, text }: ProofLine, { names, clock }: AnalysisReport): string {
   return `${names.of(file)}:${line}  ${clock.time(at)}  ${cutQuote(text, textWidth)}`
 }

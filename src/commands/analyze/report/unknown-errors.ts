@@ -3,7 +3,7 @@ import { isError, quoteText } from '../../../model/facts/log-errors.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, list } from '../../../model/text/text.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
-import type { Proof } from '../timeline/types.ts'
+import type { ProofLine } from '../timeline/types.ts'
 import { spanText, type LogClock } from '../wording.ts'
 
 type ListedError = CountedError & Pick<ErrorGroup, 'level'>
@@ -17,7 +17,7 @@ export interface ErrorGroup {
   /** Those of its files' servers whose id is known, such as `broker 1`. */
   readonly servers: readonly string[]
   readonly until: number
-  readonly first: Proof
+  readonly first: ProofLine
 }
 
 export interface ErrorList {

@@ -1,7 +1,7 @@
 /** Finds the worst line of logs that show no incident, for the report's verdict. */
 import { allRules } from '../../../collect/logs/rules/all.ts'
 import { quoteText } from '../../../model/facts/log-errors.ts'
-import { logLevels, type LogLevel, type Severity } from '../../../model/facts/log-event.ts'
+import { logLevels, type LogLevel, type LogSeverity } from '../../../model/facts/log-event.ts'
 import type { CountedError } from '../input/unknown-errors.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { between } from '../timeline/by-time.ts'
@@ -16,7 +16,7 @@ export interface WorstLine {
 }
 
 export const meanings: ReadonlyMap<string, string> = new Map(allRules.map(({ event, meaning }) => [event, meaning]))
-export const severities: readonly Severity[] = ['critical', 'major', 'minor', 'info', 'noise']
+export const severities: readonly LogSeverity[] = ['critical', 'major', 'minor', 'info', 'noise']
 
 const rankOf = (level: LogLevel | undefined): number => logLevels.indexOf(level ?? 'info')
 /** Servers that start together warn about each other for this long. */

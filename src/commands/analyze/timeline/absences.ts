@@ -6,20 +6,20 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { actorKey, type Actors } from './actors.ts'
+import { loggedProcessKey, type ProcessResolver } from './actors.ts'
 import type { Connectivity } from './connectivity.ts'
 import { between } from './by-time.ts'
 import type { MemberStates } from './member-states.ts'
-import type { Outage } from './exporter.ts'
+import type { ExporterOutage } from './exporter.ts'
 import { withoutFalseAlarms } from './false-alarms.ts'
 import { observationsIn, type Observation, type ObservationKind } from './observations.ts'
-import { runsAt, servesAt, type Downtime, type OwnLog, type OwnLogs } from './own-log.ts'
+import { runsAt, servesAt, type LoggedDowntime, type OwnLog, type OwnLogs } from './own-log.ts'
 import { bootMs, clockSkewMs, expiryDelayMs, openEnd, settleMs, simultaneousMs } from './timing.ts'
-import type { Actor } from './types.ts'
+import type { LoggedProcess } from './types.ts'
 
 /** A period in which a process was down or unreachable, with everything that the logs say about it. */
-export interface Absence {
-  readonly actor: Actor
+export interface ProcessOutage {
+  readonly process: LoggedProcess
   readonly from: number
   readonly backAt: number | undefined
   /** The time of the last related line, including the lines about the process's return. */
@@ -30,7 +30,7 @@ export interface Absence {
   /** The log shows a restart, but no line shows when the previous process exited. */
   readonly isOnlyRestart: boolean
   /** The downtime that the process's own log shows. Undefined if the process kept running or its log is missing. */
-  readonly downtime: Downtime | undefined
+  readonly downtime: LoggedDowntime | undefined
   /** Undefined if no log of the process covers this period. */
   readonly ownLog: OwnLog | undefined
   /**
@@ -39,7 +39,7 @@ export interface Absence {
    */
   readonly connectionErrors: readonly TimedEvent[]
   /** What the exporter logged about this period. */
-  readonly outage?: Outage | undefined
+  readonly exporterOutage?: ExporterOutage | undefined
 }
 
 /** Two consecutive lines about the same failure are at most this far apart. Session expiries have a longer limit. */
@@ -47,7 +47,7 @@ const chainMs = 10_000
 /** The default of `zookeeper.session.timeout.ms`, for lines that do not state the timeout. */
 const defaultSessionTimeoutMs = 18_000
 /** Failed connections further apart than this are separate failures, even if no line shows a recovery in between. */
-const separateLossMs = 30_000
+const separateFailureMs = 30_000
 /**
  * If a broker is fenced a second time within this period, it may just be restarting after the first failure. The period
  * allows a minute for registration (`initial.broker.registration.timeout.ms`), plus time for the operator to start the
@@ -75,8 +75,8 @@ export const isTransient = ({ event, kind }: Observation): boolean =>
   event.event === 'kafka_peer_disconnected' ||
   event.event === 'kafka_fetch_session_error' ||
   (kind === 'timeout' && event.repeats === 0)
-const isConclusive = ({ kind, actor }: Observation): boolean =>
-  conclusiveKinds.has(kind) || (actor.role === 'zookeeper' && !returnKinds.has(kind))
+const isConclusive = ({ kind, process }: Observation): boolean =>
+  conclusiveKinds.has(kind) || (process.role === 'zookeeper' && !returnKinds.has(kind))
 /**
  * The kinds of line that prove that the cluster dropped a process, even though its own log shows that it kept running.
  * A closed connection does not prove that.
@@ -88,38 +88,43 @@ const conclusiveKindsIfRunning: ReadonlySet<ObservationKind> = new Set([
   'leaving',
   'replaced',
 ])
-const isConclusiveIfRunning = ({ kind, actor, isOwn }: Observation): boolean =>
+const isConclusiveIfRunning = ({ kind, process, isOwn }: Observation): boolean =>
   (conclusiveKindsIfRunning.has(kind) && !isOwn) ||
-  (actor.role === 'zookeeper' && (kind === 'timeout' || kind === 'alone'))
+  (process.role === 'zookeeper' && (kind === 'timeout' || kind === 'alone'))
 
-export function absencesOf(
+export function processOutagesOf(
   record: ParsedLogs,
-  actors: Actors,
+  processes: ProcessResolver,
   states: MemberStates,
   ownLogs: OwnLogs,
   connectivity: Connectivity,
-): Absence[] {
+): ProcessOutage[] {
   const endsAt = record.files.reduce((latest, { lastAt = 0 }) => Math.max(latest, lastAt), 0)
-  const observations = withoutFalseAlarms(observationsIn(record.events, actors, states), record.events, actors, ownLogs)
-  const peersOf = peersIn(record, actors)
-  const absences = [...groupBy(observations, ({ actor }) => actorKey(actor)).values()]
-    .flatMap((ofActor) => absencesOfActor(ofActor, ownLogs, connectivity, endsAt))
-    .filter((absence) => hadRunningPeer(absence, peersOf(absence.actor), ownLogs))
-  return mergedByServerId(absences.sort((a, b) => a.from - b.from))
+  const observations = withoutFalseAlarms(
+    observationsIn(record.events, processes, states),
+    record.events,
+    processes,
+    ownLogs,
+  )
+  const peersOf = peersIn(record, processes)
+  const outages = [...groupBy(observations, ({ process }) => loggedProcessKey(process)).values()]
+    .flatMap((ofProcess) => outagesOfProcess(ofProcess, ownLogs, connectivity, endsAt))
+    .filter((outage) => hadRunningPeer(outage, peersOf(outage.process), ownLogs))
+  return mergedByServerId(outages.sort((a, b) => a.from - b.from))
 }
 
 /**
  * Finds a server's peers: the other servers that have the same role and whose logs are in the input. The roles are
  * broker, KRaft controller and ZooKeeper server.
  */
-function peersIn({ files, events }: ParsedLogs, actors: Actors): (actor: Actor) => number[] {
+function peersIn({ files, events }: ParsedLogs, processes: ProcessResolver): (process: LoggedProcess) => number[] {
   const ids = { node: new Set<number>(), myid: new Set<number>(), controller: new Set<number>() }
   for (const { node, myid } of files) {
     if (node !== undefined) ids.node.add(node)
     if (myid !== undefined) ids.myid.add(myid)
   }
   for (const event of events) {
-    const id = event.event === 'kraft_controller_starting' ? actors.writerOf(event) : undefined
+    const id = event.event === 'kraft_controller_starting' ? processes.writerOf(event) : undefined
     if (id !== undefined) ids.controller.add(id)
   }
   return ({ role, id = -1 }) => {
@@ -133,7 +138,7 @@ function peersIn({ files, events }: ParsedLogs, actors: Actors): (actor: Actor) 
  * down, the failure was theirs.
  */
 const hadRunningPeer = (
-  { actor, from, downtime, ownLog }: Absence,
+  { process, from, downtime, ownLog }: ProcessOutage,
   peers: readonly number[],
   ownLogs: OwnLogs,
 ): boolean =>
@@ -141,46 +146,46 @@ const hadRunningPeer = (
   ownLog === undefined ||
   peers.length === 0 ||
   // A ZooKeeper server contacts its peers as soon as it runs. A broker does so only after it has finished starting.
-  peers.some((id) => (actor.role === 'zookeeper' ? runsAt : servesAt)(ownLogs({ ...actor, id }), from))
+  peers.some((id) => (process.role === 'zookeeper' ? runsAt : servesAt)(ownLogs({ ...process, id }), from))
 
 /**
  * Some lines identify a failed ZooKeeper server only by its address. If exactly one server with a known id failed at
  * the same time, this function assumes that the address belongs to that server.
  */
-function mergedByServerId(absences: readonly Absence[]): Absence[] {
-  const isServer = ({ actor }: Absence, hasId: boolean): boolean =>
-    actor.role === 'zookeeper' && (actor.id !== undefined) === hasId
-  const known = absences.filter((absence) => isServer(absence, true))
-  const joined = new Map<Absence, Observation[]>()
-  const remaining = absences.filter((absence) => {
-    if (!isServer(absence, false)) return true
-    const [owner, ...more] = between(known, absence.from - simultaneousMs, absence.from + simultaneousMs)
+function mergedByServerId(outages: readonly ProcessOutage[]): ProcessOutage[] {
+  const isServer = ({ process }: ProcessOutage, hasId: boolean): boolean =>
+    process.role === 'zookeeper' && (process.id !== undefined) === hasId
+  const known = outages.filter((outage) => isServer(outage, true))
+  const joined = new Map<ProcessOutage, Observation[]>()
+  const remaining = outages.filter((outage) => {
+    if (!isServer(outage, false)) return true
+    const [owner, ...more] = between(known, outage.from - simultaneousMs, outage.from + simultaneousMs)
     if (owner !== undefined && more.length === 0)
-      joined.set(owner, [...(joined.get(owner) ?? []), ...absence.observations])
+      joined.set(owner, [...(joined.get(owner) ?? []), ...outage.observations])
     return owner === undefined
   })
-  return remaining.map((absence) => {
-    const more = joined.get(absence)?.map((observation) => ({ ...observation, actor: absence.actor })) ?? []
-    const observations = [...absence.observations, ...more].sort((a, b) => a.at - b.at)
+  return remaining.map((outage) => {
+    const more = joined.get(outage)?.map((observation) => ({ ...observation, process: outage.process })) ?? []
+    const observations = [...outage.observations, ...more].sort((a, b) => a.at - b.at)
     return more.length === 0
-      ? absence
-      : { ...absence, from: Math.min(absence.from, observations[0]?.at ?? 0), observations }
+      ? outage
+      : { ...outage, from: Math.min(outage.from, observations[0]?.at ?? 0), observations }
   })
 }
 
-function absencesOfActor(
+function outagesOfProcess(
   observations: readonly Observation[],
   ownLogs: OwnLogs,
   connectivity: Connectivity,
   endsAt: number,
-): Absence[] {
-  const actor = observations[0]?.actor
-  if (actor === undefined) return []
-  const ownLog = ownLogs(actor)
+): ProcessOutage[] {
+  const process = observations[0]?.process
+  if (process === undefined) return []
+  const ownLog = ownLogs(process)
   const downtimes = ownLog?.downtimes ?? []
-  const byDowntime = new Map<Downtime, Observation[]>(downtimes.map((downtime) => [downtime, []]))
+  const byDowntime = new Map<LoggedDowntime, Observation[]>(downtimes.map((downtime) => [downtime, []]))
   const others: Observation[] = []
-  const hasBegun = (downtime: Downtime | undefined, at: number): downtime is Downtime =>
+  const hasBegun = (downtime: LoggedDowntime | undefined, at: number): downtime is LoggedDowntime =>
     downtime !== undefined && at >= downtime.from - clockSkewMs
   let next = 0
   for (const observation of observations) {
@@ -194,45 +199,51 @@ function absencesOfActor(
   // Do not report a start at the beginning of a log as a restart, because the process may never have run before.
   const isFirstStart = ([first, next]: readonly Observation[]): boolean =>
     first === observations[0] && first?.kind === 'starting' && (next === undefined || returnKinds.has(next.kind))
-  const lossLists = splitByLoss(others, downtimes).filter((list) => !isFirstStart(list))
+  const failureLists = splitByFailure(others, downtimes).filter((list) => !isFirstStart(list))
   return [
-    ...downtimes.map((downtime) => absenceOfDowntime(actor, downtime, byDowntime.get(downtime) ?? [], ownLogs)),
-    ...lossLists.flatMap((list) => absenceSeenByPeers(actor, list, ownLog, connectivity, endsAt) ?? []),
+    ...downtimes.map((downtime) => outageOfDowntime(process, downtime, byDowntime.get(downtime) ?? [], ownLogs)),
+    ...failureLists.flatMap((list) => outageSeenByPeers(process, list, ownLog, connectivity, endsAt) ?? []),
   ]
 }
 
-function isStartupNoise({ by, at, actor, kind }: Observation, ownLogs: OwnLogs): boolean {
+function isStartupNoise({ by, at, process, kind }: Observation, ownLogs: OwnLogs): boolean {
   if (conclusiveKinds.has(kind)) return false
-  const { firstReadyAt, downtimes = [] } = ownLogs({ ...actor, id: by }) ?? {}
+  const { firstReadyAt, downtimes = [] } = ownLogs({ ...process, id: by }) ?? {}
   // Ignore closed connections while a ZooKeeper server starts. The server and its peer each open an election
   // connection, and it is normal for one of the two to be closed.
-  const isStarting = ({ start }: Downtime): boolean => start !== undefined && at >= start.at && at < start.at + bootMs
+  const isStarting = ({ start }: LoggedDowntime): boolean =>
+    start !== undefined && at >= start.at && at < start.at + bootMs
   const isFirstStart = firstReadyAt !== undefined && at < firstReadyAt + bootMs
-  return isFirstStart || (actor.role === 'zookeeper' && kind === 'disconnected' && downtimes.some(isStarting))
+  return isFirstStart || (process.role === 'zookeeper' && kind === 'disconnected' && downtimes.some(isStarting))
 }
 
 /**
- * Builds the `Absence` for a downtime that the process's own log shows. If that log has only a gap and no exit message,
+ * Builds the `ProcessOutage` for a downtime that the process's own log shows. If that log has only a gap and no exit message,
  * the exit time is taken from the peers' logs.
  */
-function absenceOfDowntime(actor: Actor, downtime: Downtime, all: readonly Observation[], ownLogs: OwnLogs): Absence {
+function outageOfDowntime(
+  process: LoggedProcess,
+  downtime: LoggedDowntime,
+  all: readonly Observation[],
+  ownLogs: OwnLogs,
+): ProcessOutage {
   const { until: backAt, exitLines, pause } = downtime
   const latestFrom = pause?.latestFrom
   const isExitLogged = exitLines.length > 0 || (pause !== undefined && latestFrom === undefined)
-  const losses = withoutLatecomers(
+  const failureLines = withoutLatecomers(
     all.filter(({ kind, at, isOwn }) => !returnKinds.has(kind) && !isOwn && at <= (downtime.start?.at ?? openEnd)),
     downtime.from,
     ownLogs,
   )
   const noticedAt =
     pause === undefined
-      ? (closedAt(losses) ?? beginOf(losses))
-      : beginOf(losses.filter(({ at }) => at < (downtime.until ?? openEnd)))
+      ? (closedAt(failureLines) ?? beginOf(failureLines))
+      : beginOf(failureLines.filter(({ at }) => at < (downtime.until ?? openEnd)))
   const endedAt = downtime.lastLine === undefined ? downtime.start?.at : downtime.from
   const from = isExitLogged ? downtime.from : (noticedAt ?? latestFrom ?? endedAt ?? downtime.from)
   const observations = all.filter(({ at }) => at >= from - clockSkewMs)
   return {
-    actor,
+    process,
     from,
     backAt,
     until: Math.max(observations.at(-1)?.at ?? from, backAt ?? from),
@@ -240,7 +251,7 @@ function absenceOfDowntime(actor: Actor, downtime: Downtime, all: readonly Obser
     isConfirmed: true,
     isOnlyRestart: !isExitLogged && pause === undefined && noticedAt === undefined,
     downtime,
-    ownLog: ownLogs(actor),
+    ownLog: ownLogs(process),
     connectionErrors: [],
   }
 }
@@ -250,13 +261,13 @@ function absenceOfDowntime(actor: Actor, downtime: Downtime, all: readonly Obser
  * process's last log line, and failed to reach the process right away. Even the time at which such a peer fences the
  * process is useless, because a new controller first gives every broker a fresh session.
  */
-function withoutLatecomers(losses: readonly Observation[], lastLineAt: number, ownLogs: OwnLogs): Observation[] {
+function withoutLatecomers(failureLines: readonly Observation[], lastLineAt: number, ownLogs: OwnLogs): Observation[] {
   const isLatecomer = new Map<string, boolean>()
-  return losses.filter(({ by, at, actor, event }) => {
+  return failureLines.filter(({ by, at, process, event }) => {
     if (by === undefined) return true
-    const role = event.component === 'zookeeper' ? 'zookeeper' : actor.role
+    const role = event.component === 'zookeeper' ? 'zookeeper' : process.role
     const key = `${role} ${by}`
-    const started = ownLogs({ ...actor, role, id: by })?.downtimes.findLast(
+    const started = ownLogs({ ...process, role, id: by })?.downtimes.findLast(
       ({ start }) => start !== undefined && start.at <= at,
     )
     const startedAt = started?.start?.at
@@ -271,8 +282,8 @@ function withoutLatecomers(losses: readonly Observation[], lastLineAt: number, o
  * Estimates the exit time as the moment at which the most peers lost their connection to the process. An exit closes
  * all connections at once. A peer that lost its connection at another time may have been cut off itself.
  */
-function closedAt(losses: readonly Observation[]): number | undefined {
-  const closed = losses.filter((observation) => observation.kind === 'disconnected' && !isWeak(observation))
+function closedAt(failureLines: readonly Observation[]): number | undefined {
+  const closed = failureLines.filter((observation) => observation.kind === 'disconnected' && !isWeak(observation))
   const writersAt = (at: number): number =>
     new Set(between(closed, at, at + simultaneousMs).map(({ by, event }) => by ?? event.file)).size
   const maxWriters = closed.reduce((max, { at }) => Math.max(max, writersAt(at)), 0)
@@ -283,19 +294,19 @@ function closedAt(losses: readonly Observation[]): number | undefined {
  * The time at which the failure began. Disconnects are weak evidence, so this is the time of the first line that is not
  * a disconnect. If disconnects come shortly before that line, it is the time of the earliest of them.
  */
-function beginOf(losses: readonly Observation[]): number | undefined {
-  const conclusive = losses.findIndex((observation) => !isWeak(observation))
-  return chainStart(losses.slice(0, conclusive < 0 ? undefined : conclusive + 1))
+function beginOf(failureLines: readonly Observation[]): number | undefined {
+  const conclusive = failureLines.findIndex((observation) => !isWeak(observation))
+  return chainStart(failureLines.slice(0, conclusive < 0 ? undefined : conclusive + 1))
 }
 
 /** The start time of the last burst of lines. A burst is a run of lines with only short gaps between them. */
-function chainStart(losses: readonly Observation[]): number | undefined {
-  let index = losses.length - 1
+function chainStart(failureLines: readonly Observation[]): number | undefined {
+  let index = failureLines.length - 1
   for (; index > 0; index--) {
-    const [before, after] = [losses[index - 1], losses[index]]
+    const [before, after] = [failureLines[index - 1], failureLines[index]]
     if (before === undefined || after === undefined || after.at - before.at > maxGapBefore(after)) break
   }
-  return losses[index]?.at
+  return failureLines[index]?.at
 }
 
 /**
@@ -347,7 +358,7 @@ function isAfterLongGap(observation: Observation, open: readonly Observation[], 
   // - offline replicas, which a new controller reports even if they went offline earlier
   if (returnKinds.has(kind) || kind === 'refused' || kind === 'offline') return false
   if (gapMs <= restartMs && isFencedAtStart(observation, open)) return false
-  return gapMs > Math.max(separateLossMs, maxGapBefore(observation))
+  return gapMs > Math.max(separateFailureMs, maxGapBefore(observation))
 }
 
 /**
@@ -361,7 +372,7 @@ const isNewShutdown = ({ kind, at }: Observation, open: readonly Observation[]):
  * Splits the lines about a process into one list per failure. A list ends when the process recovers. It also ends when
  * the process's own log shows a downtime, because the lines of a downtime are handled separately.
  */
-function splitByLoss(observations: readonly Observation[], downtimes: readonly Downtime[]): Observation[][] {
+function splitByFailure(observations: readonly Observation[], downtimes: readonly LoggedDowntime[]): Observation[][] {
   const lists: Observation[][] = []
   let open: Observation[] = []
   let lastSeen = -Infinity
@@ -390,71 +401,76 @@ function splitByLoss(observations: readonly Observation[], downtimes: readonly D
 }
 
 /** The first proof that the process was lost: a conclusive line, or simultaneous timeouts at several peers. */
-function firstConclusive(losses: readonly Observation[], isRunning: boolean): Observation | undefined {
-  const timeouts = losses.filter(({ kind, isOwn }) => kind === 'timeout' && !isOwn)
+function firstConclusive(failureLines: readonly Observation[], isRunning: boolean): Observation | undefined {
+  const timeouts = failureLines.filter(({ kind, isOwn }) => kind === 'timeout' && !isOwn)
   const isShared = ({ by, at }: Observation): boolean =>
     timeouts.some((other) => other.by !== by && Math.abs(other.at - at) <= simultaneousMs)
-  return losses.find(isRunning ? isConclusiveIfRunning : isConclusive) ?? timeouts.find(isShared)
+  return failureLines.find(isRunning ? isConclusiveIfRunning : isConclusive) ?? timeouts.find(isShared)
 }
 
 /**
  * The time at which a running process was cut off. If no line proves that the cluster dropped the process, this is the
  * time of the process's own connection errors. groups.ts then decides whether to report the failure.
  */
-function cutOffAt(losses: readonly Observation[], conclusive: Observation | undefined): number | undefined {
-  const evidence = conclusive ?? losses.find(({ kind }) => kind === 'alone')
+function cutOffAt(failureLines: readonly Observation[], conclusive: Observation | undefined): number | undefined {
+  const evidence = conclusive ?? failureLines.find(({ kind }) => kind === 'alone')
   if (evidence === undefined) return undefined
-  const timeouts = losses.filter(({ kind, at }) => (kind === 'timeout' || kind === 'alone') && at <= evidence.at)
+  const timeouts = failureLines.filter(({ kind, at }) => (kind === 'timeout' || kind === 'alone') && at <= evidence.at)
   return chainStart([...timeouts, evidence])
 }
 
 /**
- * Builds the `Absence` of a process that kept logging during the failure. Returns undefined if the logs show that its
+ * Builds the `ProcessOutage` of a process that kept logging during the failure. Returns undefined if the logs show that its
  * network worked.
  */
-function absenceOfRunning(
-  actor: Actor,
+function outageOfRunning(
+  process: LoggedProcess,
   list: readonly Observation[],
   ownLog: OwnLog,
   connectivity: Connectivity,
-): Absence | undefined {
-  const losses = lossesIn(list)
-  const conclusive = firstConclusive(losses, true)
-  const from = cutOffAt(losses, conclusive)
+): ProcessOutage | undefined {
+  const failureLines = failureLinesIn(list)
+  const conclusive = firstConclusive(failureLines, true)
+  const from = cutOffAt(failureLines, conclusive)
   if (from === undefined) return undefined
-  const absence = absenceFrom(actor, list, from, conclusive)
-  const [earliest, latest] = connectionErrorWindow(conclusive, from, absence.backAt)
+  const outage = outageFrom(process, list, from, conclusive)
+  const [earliest, latest] = connectionErrorWindow(conclusive, from, outage.backAt)
   // Ignore responses just before the recovery, because they do not show that the network worked during the failure.
-  const until = absence.backAt === undefined ? latest : Math.min(latest, absence.backAt - settleMs)
-  const isConnected = actor.id !== undefined && connectivity.gotResponse(actor.id, from, until)
+  const until = outage.backAt === undefined ? latest : Math.min(latest, outage.backAt - settleMs)
+  const isConnected = process.id !== undefined && connectivity.gotResponse(process.id, from, until)
   if (isConnected && (conclusive === undefined || conclusive.kind === 'alone')) return undefined
   const connectionErrors = isConnected ? [] : between(ownLog.connectionErrors, earliest, latest)
   const firstErrorAt = conclusive === undefined ? undefined : connectionErrors[0]?.at
-  return { ...absence, from: Math.min(from, firstErrorAt ?? from), ownLog, connectionErrors }
+  return { ...outage, from: Math.min(from, firstErrorAt ?? from), ownLog, connectionErrors }
 }
 
-/** Builds the `Absence` of a process whose log is missing, or whose log ends during the failure. */
-function absenceOfSilent(actor: Actor, list: readonly Observation[], ownLog: OwnLog | undefined): Absence | undefined {
-  const losses = lossesIn(list)
-  const from = beginOf(losses.filter(({ at }) => ownLog === undefined || at >= ownLog.lastAt - clockSkewMs))
+/** Builds the `ProcessOutage` of a process whose log is missing, or whose log ends during the failure. */
+function outageWithoutOwnLog(
+  process: LoggedProcess,
+  list: readonly Observation[],
+  ownLog: OwnLog | undefined,
+): ProcessOutage | undefined {
+  const failureLines = failureLinesIn(list)
+  const from = beginOf(failureLines.filter(({ at }) => ownLog === undefined || at >= ownLog.lastAt - clockSkewMs))
   if (from === undefined) return undefined
-  const absence = absenceFrom(actor, list, from, firstConclusive(losses, false))
-  const isConfirmedByLogEnd = ownLog !== undefined && !losses.every(isTransient)
-  return { ...absence, isConfirmed: absence.isConfirmed || isConfirmedByLogEnd, ownLog }
+  const outage = outageFrom(process, list, from, firstConclusive(failureLines, false))
+  const isConfirmedByLogEnd = ownLog !== undefined && !failureLines.every(isTransient)
+  return { ...outage, isConfirmed: outage.isConfirmed || isConfirmedByLogEnd, ownLog }
 }
 
-const lossesIn = (list: readonly Observation[]): Observation[] => list.filter(({ kind }) => !returnKinds.has(kind))
+const failureLinesIn = (list: readonly Observation[]): Observation[] =>
+  list.filter(({ kind }) => !returnKinds.has(kind))
 
-function absenceFrom(
-  actor: Actor,
+function outageFrom(
+  process: LoggedProcess,
   list: readonly Observation[],
   from: number,
   conclusive: Observation | undefined,
-): Absence {
+): ProcessOutage {
   const observations = list.filter(({ at }) => at >= from)
   const backAt = observations.find(({ kind, at }) => returnKinds.has(kind) && at >= (conclusive?.at ?? from))?.at
   return {
-    actor,
+    process,
     from,
     backAt,
     until: Math.max(observations.at(-1)?.at ?? from, backAt ?? from),
@@ -472,30 +488,30 @@ export const isElectionClose = ({ event: { event } }: Observation): boolean =>
   event === 'zk_sendworker_left' || event === 'zk_recvworker_interrupts'
 
 function isElectionReconnect(list: readonly Observation[]): boolean {
-  const losses = lossesIn(list)
-  const lastAt = losses.at(-1)?.at ?? openEnd
+  const failureLines = failureLinesIn(list)
+  const lastAt = failureLines.at(-1)?.at ?? openEnd
   const isBackAtOnce = ({ kind, at }: Observation): boolean =>
     returnKinds.has(kind) && at >= lastAt && at < lastAt + simultaneousMs
-  return losses.every(isElectionClose) && list.some(isBackAtOnce)
+  return failureLines.every(isElectionClose) && list.some(isBackAtOnce)
 }
 
 /**
- * Builds the `Absence` for a failure during which the process's own log shows no exit or pause. `endsAt` is the latest
+ * Builds the `ProcessOutage` for a failure during which the process's own log shows no exit or pause. `endsAt` is the latest
  * timestamp in any log.
  */
-function absenceSeenByPeers(
-  actor: Actor,
+function outageSeenByPeers(
+  process: LoggedProcess,
   list: readonly Observation[],
   ownLog: OwnLog | undefined,
   connectivity: Connectivity,
   endsAt: number,
-): Absence | undefined {
-  const losses = lossesIn(list)
-  const [first, last] = [losses[0], losses.at(-1)]
+): ProcessOutage | undefined {
+  const failureLines = failureLinesIn(list)
+  const [first, last] = [failureLines[0], failureLines.at(-1)]
   if (first === undefined || last === undefined) return undefined
   if (isElectionReconnect(list)) return undefined
   const isCovered = ownLog?.logsConnections === true && ownLog.firstAt <= first.at + clockSkewMs
-  if (!isCovered) return absenceOfSilent(actor, list, undefined)
+  if (!isCovered) return outageWithoutOwnLog(process, list, undefined)
   const hasLogEnded = ownLog.lastAt <= last.at && endsAt > ownLog.lastAt + clockSkewMs
-  return hasLogEnded ? absenceOfSilent(actor, list, ownLog) : absenceOfRunning(actor, list, ownLog, connectivity)
+  return hasLogEnded ? outageWithoutOwnLog(process, list, ownLog) : outageOfRunning(process, list, ownLog, connectivity)
 }

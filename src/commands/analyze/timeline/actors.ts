@@ -2,11 +2,11 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs } from '../parsed-logs.ts'
 import { between } from './by-time.ts'
-import type { Actor } from './types.ts'
+import type { LoggedProcess } from './types.ts'
 
-export const actorKey = ({ role, id, name }: Actor): string => `${role} ${id ?? name}`
+export const loggedProcessKey = ({ role, id, name }: LoggedProcess): string => `${role} ${id ?? name}`
 
-export function actorName({ role, id, name, isNamedByFile }: Actor): string {
+export function loggedProcessName({ role, id, name, isNamedByFile }: LoggedProcess): string {
   switch (role) {
     case 'broker':
       return id === undefined ? `the broker that wrote ${name}` : `broker ${id}`
@@ -22,14 +22,14 @@ export function actorName({ role, id, name, isNamedByFile }: Actor): string {
   }
 }
 
-export const broker = (id: number): Actor => ({ role: 'broker', id, name: String(id) })
-export const zookeeper = (id: number): Actor => ({ role: 'zookeeper', id, name: String(id) })
+export const broker = (id: number): LoggedProcess => ({ role: 'broker', id, name: String(id) })
+export const zookeeper = (id: number): LoggedProcess => ({ role: 'zookeeper', id, name: String(id) })
 
 /**
  * Resolves an address, session or file to a node id. Few lines contain these mappings, so they are collected from all
  * logs.
  */
-export interface Actors {
+export interface ProcessResolver {
   readonly kraft: boolean
   /**
    * True if the brokers' logs show their ZooKeeper session ids. Sessions with other ids are then assumed to belong to
@@ -37,16 +37,16 @@ export interface Actors {
    */
   readonly knowsSessions: boolean
   /** The broker or KRaft node with this id. */
-  kafka(id: number): Actor
+  kafka(id: number): LoggedProcess
   /**
    * Resolves an id in a log line to a server. In ZooKeeper's log the id is a ZooKeeper server's. In any other log it is
    * a broker's or KRaft node's.
    */
-  inLine(event: TimedEvent, id: number): Actor
+  inLine(event: TimedEvent, id: number): LoggedProcess
   /** The id of the node that wrote the line. */
   writerOf(event: TimedEvent): number | undefined
   /** The broker that holds the session, or a client if no log links the session to a broker. */
-  holderOf(session: string): Actor
+  holderOf(session: string): LoggedProcess
   /**
    * Sessions that no line links to a broker. Each is assumed to belong to the broker that the controller removed right
    * after the session ended.
@@ -59,7 +59,7 @@ export interface Actors {
   /** Whether a client application, such as Kafka Connect, wrote the line. */
   isByClient(event: TimedEvent): boolean
   /** The log files of the process. */
-  ownFiles(actor: Actor): readonly LogFileFacts[]
+  ownFiles(process: LoggedProcess): readonly LogFileFacts[]
 }
 
 /** Reduces `zk-1/10.0.0.1:3888` or `/10.0.0.1:33266` to the IP address. */
@@ -85,7 +85,7 @@ function inferHolders(
   })
 }
 
-export function actorsOf(record: ParsedLogs): Actors {
+export function processResolverOf(record: ParsedLogs): ProcessResolver {
   const files = new Map(record.files.map((file) => [file.file, file]))
   const kraft =
     record.files.some((file) => file.roles.includes('kraft')) ||
@@ -123,7 +123,7 @@ export function actorsOf(record: ParsedLogs): Actors {
   for (const [session, id] of heldPerExporter) sessions.set(session, id)
   const inferred = inferHolders(record, sessions)
   for (const { session, id } of inferred) sessions.set(session, id)
-  const kafka = (id: number): Actor => ({ role: kraft ? 'node' : 'broker', id, name: String(id) })
+  const kafka = (id: number): LoggedProcess => ({ role: kraft ? 'node' : 'broker', id, name: String(id) })
   return {
     kraft,
     knowsSessions,

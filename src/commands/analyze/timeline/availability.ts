@@ -7,9 +7,16 @@ import type { TimedEvent } from '../parsed-logs.ts'
 import type { BrokerDown, BrokerDowntime } from './broker-downtime.ts'
 import { between, countUntil } from './by-time.ts'
 import { isOf, type ExporterView } from './exporter.ts'
-import { topicOf, type Leadership, type PartitionState } from './leadership.ts'
+import { topicOf, type LoggedLeadership, type PartitionState } from './leadership.ts'
 import { followMs, openEnd } from './timing.ts'
-import type { DirectoryFailure, FetchStall, LeaderlessTime, Proof, SingleReplicaTime, Unavailability } from './types.ts'
+import type {
+  DirectoryFailure,
+  FetchStall,
+  LeaderlessTime,
+  ProofLine,
+  SingleReplicaTime,
+  Unavailability,
+} from './types.ts'
 
 /** A leader handover takes less than this, and clients retry through it without an error. */
 const minUnavailableMs = 1000
@@ -22,7 +29,7 @@ interface Period {
   readonly isOffline: boolean
   readonly isLowerBound: boolean
   /** The first line, and the last if there is one. */
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 interface PartitionFacts {
@@ -38,7 +45,7 @@ interface PartitionFacts {
 
 type Rule = (facts: PartitionFacts) => readonly Period[]
 
-export interface Availability {
+export interface LoggedAvailability {
   readonly unavailable: readonly Unavailability[]
   /** The logged periods without a leader, and those in which no controller was left to log them. In time order. */
   readonly leaderless: readonly LeaderlessTime[]
@@ -55,9 +62,9 @@ export const isRejectedWrite = ({ event }: TimedEvent): boolean => event === 'ka
 
 export function availabilityOf(
   events: readonly TimedEvent[],
-  leadership: Leadership,
+  leadership: LoggedLeadership,
   { downtime, fetchStalls, directoryFailures }: Faults,
-): Availability {
+): LoggedAvailability {
   const stallsByLeader = groupBy(
     fetchStalls.filter(({ hasLeaderLog }) => hasLeaderLog),
     ({ leader }): number | undefined => leader,
@@ -152,7 +159,7 @@ function endingAt(
   until: number,
   next: PartitionState | undefined,
   withinMs: number,
-  begin: readonly Proof[],
+  begin: readonly ProofLine[],
 ): Pick<Period, 'until' | 'proof'> {
   return next !== undefined && next.at <= until + withinMs
     ? { until: next.at, proof: [...begin, next.event] }
@@ -170,7 +177,7 @@ const allBrokersDown: Rule = ({ states, downtime }) =>
   })
 
 /** A stretch of time in which a partition's leader and ISR did not change. */
-interface Stretch {
+interface LeadershipInterval {
   readonly from: number
   readonly leader: number | undefined
   readonly isr: readonly number[]
@@ -178,17 +185,17 @@ interface Stretch {
   readonly next: PartitionState | undefined
 }
 
-function stretchesOf({ states, downtime }: PartitionFacts): Stretch[] {
+function intervalsOf({ states, downtime }: PartitionFacts): LeadershipInterval[] {
   const [first] = states
   const logged = states.map(({ at, leader, isr = [] }, index) => ({ from: at, leader, isr, next: states[index + 1] }))
-  return first === undefined || isCreation(first) ? logged : [stretchBefore(first, downtime), ...logged]
+  return first === undefined || isCreation(first) ? logged : [intervalBefore(first, downtime), ...logged]
 }
 
 /**
  * Logs usually begin long after a partition's last change. But if its first line comes just as the controller removes a
  * broker, that broker was in its ISR, and the line may show that it was the leader.
  */
-function stretchBefore(first: PartitionState, { all }: BrokerDowntime): Stretch {
+function intervalBefore(first: PartitionState, { all }: BrokerDowntime): LeadershipInterval {
   const { event, fields } = first.event
   const removed = all.filter(({ removedAt, until }) => removedAt < until && Math.abs(first.at - removedAt) <= followMs)
   const ids = removed.map(({ id }) => id)
@@ -200,7 +207,7 @@ function stretchBefore(first: PartitionState, { all }: BrokerDowntime): Stretch 
 }
 
 /** The downtimes of a broker that overlap the stretch. */
-function downsIn({ from, next }: Stretch, id: number, { byBroker }: BrokerDowntime): BrokerDown[] {
+function downsIn({ from, next }: LeadershipInterval, id: number, { byBroker }: BrokerDowntime): BrokerDown[] {
   const downs = byBroker.get(id) ?? []
   const overlapping = downs.slice(Math.max(0, countUntil(downs, from) - 1), countUntil(downs, next?.at ?? openEnd))
   return overlapping.filter(({ until }) => until > from)
@@ -211,18 +218,19 @@ const isDownAt = (id: number, at: number, { byBroker }: BrokerDowntime): boolean
 
 /** The leader was down, and no line shows its successor yet. */
 const leaderDown: Rule = (facts) =>
-  stretchesOf(facts).flatMap((stretch) => {
-    const { leader, isr, next } = stretch
+  intervalsOf(facts).flatMap((interval) => {
+    const { leader, isr, next } = interval
     if (leader === undefined) return []
-    return downsIn(stretch, leader, facts.downtime).flatMap((down) => {
+    return downsIn(interval, leader, facts.downtime).flatMap((down) => {
       // A broker takes over its partitions just before it logs that it has started.
-      if (stretch.from > down.removedAt || (stretch.from > down.from && stretch.from > down.until - followMs)) return []
+      if (interval.from > down.removedAt || (interval.from > down.from && interval.from > down.until - followMs))
+        return []
       // If another replica could take over, it did, even if the log that says so is missing.
       const hasSuccessor = isr.length === 0 || isr.some((id) => !isDownAt(id, down.removedAt, facts.downtime))
       const end = hasSuccessor
         ? endingAt(down.removedAt, next, followMs, down.proof)
         : endingAt(down.until, next, followMs, down.proof)
-      const from = Math.max(down.from, stretch.from)
+      const from = Math.max(down.from, interval.from)
       // If no controller replaced a leader that was cut off, it went on leading for the clients that reached it.
       const isOffline = !down.isCutOff || end.until - from <= maxFailoverMs
       return { from, ...end, isOffline, isLowerBound: !down.isExact }
@@ -243,25 +251,25 @@ const leaderStarting: Rule = ({ states, downtime }) =>
   })
 
 /** A restarted broker can fetch before it is registered again. If it left the ISR and is back in it, it is fetching. */
-const hasRejoined = ({ id, from }: BrokerDown, stretch: Stretch, { states }: PartitionFacts): boolean =>
-  between(states, from, stretch.from).some(({ isr }) => isr?.includes(id) === false)
+const hasRejoined = ({ id, from }: BrokerDown, interval: LeadershipInterval, { states }: PartitionFacts): boolean =>
+  between(states, from, interval.from).some(({ isr }) => isr?.includes(id) === false)
 
 /** The leader waits for every replica in the ISR, including one that is down, until it is removed or fetches again. */
 const followerDown: Rule = (facts) =>
-  stretchesOf(facts).flatMap((stretch) =>
-    stretch.isr
-      .filter((id) => id !== stretch.leader)
-      .flatMap((id) => downsIn(stretch, id, facts.downtime))
-      .filter(({ removedAt, from }) => removedAt > Math.max(from, stretch.from))
-      .filter((down) => !hasRejoined(down, stretch, facts))
-      .map((down) => waitFor(down, stretch))
+  intervalsOf(facts).flatMap((interval) =>
+    interval.isr
+      .filter((id) => id !== interval.leader)
+      .flatMap((id) => downsIn(interval, id, facts.downtime))
+      .filter(({ removedAt, from }) => removedAt > Math.max(from, interval.from))
+      .filter((down) => !hasRejoined(down, interval, facts))
+      .map((down) => waitFor(down, interval))
       .filter(({ from, until }) => from < until),
   )
 
-function waitFor(down: BrokerDown, stretch: Stretch): Period {
+function waitFor(down: BrokerDown, interval: LeadershipInterval): Period {
   const { earlyFetch } = down
-  const from = Math.max(down.from, stretch.from)
-  const end = endingAt(down.removedAt, stretch.next, followMs, down.proof)
+  const from = Math.max(down.from, interval.from)
+  const end = endingAt(down.removedAt, interval.next, followMs, down.proof)
   if (earlyFetch === undefined || earlyFetch.at > end.until)
     return { from, ...end, isOffline: false, isLowerBound: !down.isExact }
   // The follower still has to catch up, and no line shows when it has.
@@ -271,13 +279,13 @@ function waitFor(down: BrokerDown, stretch: Stretch): Period {
 
 /** The leader also waits for a replica in the ISR whose fetch request is stuck, until the controller removes either. */
 const followerStalled: Rule = (facts) =>
-  stretchesOf(facts).flatMap((stretch) =>
-    (facts.stallsByLeader.get(stretch.leader) ?? []).flatMap((stall) => {
-      const from = Math.max(stall.from, stretch.from)
-      const end = Math.min(stall.until, stretch.next?.at ?? openEnd)
-      if (from >= end || !stretch.isr.includes(stall.follower)) return []
+  intervalsOf(facts).flatMap((interval) =>
+    (facts.stallsByLeader.get(interval.leader) ?? []).flatMap((stall) => {
+      const from = Math.max(stall.from, interval.from)
+      const end = Math.min(stall.until, interval.next?.at ?? openEnd)
+      if (from >= end || !interval.isr.includes(stall.follower)) return []
       const removals = [stall.leader, stall.follower]
-        .flatMap((id) => downsIn(stretch, id, facts.downtime))
+        .flatMap((id) => downsIn(interval, id, facts.downtime))
         .flatMap(({ removedAt, until }) => (until > from ? removedAt : []))
       const until = Math.min(end, ...removals)
       return from < until ? { from, until, isOffline: false, isLowerBound: false, proof: stall.proof } : []

@@ -1,14 +1,14 @@
 /** Works out when each broker served no clients, how long the cluster waited for it, and when all brokers were down. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import { between } from './by-time.ts'
-import { isCleanStop, type ExplainedAbsence } from './causes.ts'
+import { isCleanStop, type ExplainedOutage } from './causes.ts'
 import { earlyFetchOf, type EarlyFetch } from './early-fetch.ts'
-import type { Leadership } from './leadership.ts'
+import type { LoggedLeadership } from './leadership.ts'
 import type { ObservationKind } from './observations.ts'
 import { openEnd, sameEventMs } from './timing.ts'
-import type { Proof, TotalOutage } from './types.ts'
+import type { ProofLine, TotalOutage } from './types.ts'
 
 /** A period in which a broker served no clients. Its times are `openEnd` if the logs end first. */
 export interface BrokerDown {
@@ -25,7 +25,7 @@ export interface BrokerDown {
   readonly isExact: boolean
   /** The broker kept running without its peers, so clients may still have read from it. */
   readonly isCutOff: boolean
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 export interface BrokerDowntime {
@@ -57,14 +57,18 @@ const showsReplicas = ({ events }: ParsedLogs): boolean =>
   events.some((event) => event.fields.isr !== undefined || leaderFetchedIn(event) !== undefined)
 
 /** The ids of all brokers that wrote a log or are mentioned in one, ascending. */
-export function brokersIn({ files, events }: ParsedLogs, actors: Actors, { states }: Leadership): number[] {
+export function brokersIn(
+  { files, events }: ParsedLogs,
+  processes: ProcessResolver,
+  { states }: LoggedLeadership,
+): number[] {
   const brokers = new Set<number | undefined>()
   const controllers = new Set<number | undefined>()
   for (const event of events) {
     const { event: name, fields, facts } = event
-    if (brokerEvent.test(name)) brokers.add(actors.writerOf(event))
-    if (controllerEvent.test(name)) controllers.add(actors.writerOf(event))
-    if (brokerPeerEvent.test(name) || (!actors.kraft && name.startsWith('kafka_'))) brokers.add(fields.peer)
+    if (brokerEvent.test(name)) brokers.add(processes.writerOf(event))
+    if (controllerEvent.test(name)) controllers.add(processes.writerOf(event))
+    if (brokerPeerEvent.test(name) || (!processes.kraft && name.startsWith('kafka_'))) brokers.add(fields.peer)
     brokers.add(leaderFetchedIn(event))
     for (const id of [...(fields.isr ?? []), ...(fields.isrBefore ?? [])]) brokers.add(id)
     if (name.startsWith('exporter_broker_') && facts?.['broker'] !== undefined) brokers.add(Number(facts['broker']))
@@ -78,42 +82,42 @@ export function brokersIn({ files, events }: ParsedLogs, actors: Actors, { state
 
 interface Context {
   readonly record: ParsedLogs
-  readonly actors: Actors
+  readonly processes: ProcessResolver
   readonly brokers: readonly number[]
 }
 
-export function brokerDowntimeOf(absences: readonly ExplainedAbsence[], context: Context): BrokerDowntime {
+export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: Context): BrokerDowntime {
   const { record, brokers } = context
   const hasAllLogs = brokers.every((id) => record.files.some(({ node }) => node === id))
   const endsAt = record.files.reduce((latest, { lastAt = 0 }) => Math.max(latest, lastAt), 0)
-  const ofBrokers = absences
+  const ofBrokers = outages
     .filter(
-      ({ actor: { role, id } }) => (role === 'broker' || role === 'node') && id !== undefined && brokers.includes(id),
+      ({ process: { role, id } }) => (role === 'broker' || role === 'node') && id !== undefined && brokers.includes(id),
     )
     // Failed connections alone show neither that a broker was down nor for how long.
     .filter(({ isConfirmed, cause }) => isConfirmed || cause.how !== 'unknown')
     .sort((a, b) => a.from - b.from)
   const byBroker = new Map<number, BrokerDown[]>()
-  for (const [id = -1, ofBroker] of groupBy(ofBrokers, ({ actor }) => actor.id)) {
-    const downs = ofBroker.map((absence, index): BrokerDown => {
-      const isEndUnknown = hasOnlyTimedOut(absence)
-      const latestEnd = endOf(absence, ofBroker[index + 1])
-      const until = isEndUnknown ? Math.min(latestEnd, lastTimeoutOf(absence)) : latestEnd
-      const { from, earliestFrom, isExact } = startOf(absence, context)
-      const loggedRemoval = removalOf(absence)
+  for (const [id = -1, ofBroker] of groupBy(ofBrokers, ({ process }) => process.id)) {
+    const downs = ofBroker.map((outage, index): BrokerDown => {
+      const isEndUnknown = hasOnlyTimedOut(outage)
+      const latestEnd = endOf(outage, ofBroker[index + 1])
+      const until = isEndUnknown ? Math.min(latestEnd, lastTimeoutOf(outage)) : latestEnd
+      const { from, earliestFrom, isExact } = startOf(outage, context)
+      const loggedRemoval = removalOf(outage)
       const assumedRemoval = hasAllLogs ? until : Math.max(from, Math.min(earliestFrom + maxSessionTimeoutMs, endsAt))
       // After a controlled shutdown, no partition waits for the broker.
-      const removedAt = Math.min(loggedRemoval ?? assumedRemoval, isCleanStop(absence.cause) ? from : openEnd, until)
+      const removedAt = Math.min(loggedRemoval ?? assumedRemoval, isCleanStop(outage.cause) ? from : openEnd, until)
       return {
         id,
         from,
         until,
         earliestFrom,
         removedAt,
-        earlyFetch: earlyFetchOf(absence, { from, removedAt }, record.events, context.actors),
+        earlyFetch: earlyFetchOf(outage, { from, removedAt }, record.events, context.processes),
         isExact: isExact && !isEndUnknown && (loggedRemoval !== undefined || hasAllLogs),
-        isCutOff: absence.cause.how === 'cut',
-        proof: proofOf(absence),
+        isCutOff: outage.cause.how === 'cut',
+        proof: proofOf(outage),
       }
     })
     byBroker.set(
@@ -137,10 +141,11 @@ const handoverEnds: ReadonlySet<string> = new Set([
 ])
 
 function startOf(
-  { actor, from, backAt = openEnd, cause, downtime, isOnlyRestart, observations }: ExplainedAbsence,
-  { record, actors }: Context,
+  { process, from, backAt = openEnd, cause, downtime, isOnlyRestart, observations }: ExplainedOutage,
+  { record, processes }: Context,
 ): Pick<BrokerDown, 'from' | 'earliestFrom' | 'isExact'> {
-  const isOwn = (event: TimedEvent): boolean => event.component !== 'zookeeper' && actors.writerOf(event) === actor.id
+  const isOwn = (event: TimedEvent): boolean =>
+    event.component !== 'zookeeper' && processes.writerOf(event) === process.id
   const dropped = observations.find(({ kind }) => kind === 'expired' || kind === 'fenced' || kind === 'removed')
   if (cause.how === 'stop') {
     const lines = between(record.events, from, downtime?.start?.at ?? backAt)
@@ -157,13 +162,13 @@ function startOf(
     )
   if (isOnlyRestart && !wasRepeating()) return { from: downtime?.start?.at ?? from, earliestFrom: from, isExact: false }
   // Peers notice a crash at once, unless none is connected. The first sign is then the end of the broker's session.
-  const isCrashUnseen = cause.how === 'crash' && dropped !== undefined && Math.abs(dropped.at - from) <= sameEventMs
-  if (cause.how === 'frozen' || (cause.how === 'crash' && !isCrashUnseen))
+  const isCrashUnlogged = cause.how === 'crash' && dropped !== undefined && Math.abs(dropped.at - from) <= sameEventMs
+  if (cause.how === 'frozen' || (cause.how === 'crash' && !isCrashUnlogged))
     return { from, earliestFrom: from, isExact: true }
   // Only a timeout reveals any other failure, so the first line about it is late.
   const timeoutMs = dropped?.event.fields.durationMs ?? minSessionTimeoutMs
-  const at = dropped === undefined ? from : Math.min(from, dropped.at - Math.round(timeoutMs * silentShare))
-  const lastLineAt = isCrashUnseen ? downtime?.lastLine?.at : undefined
+  const at = dropped === undefined ? from : Math.min(from, dropped.at - Math.round(timeoutMs * missedHeartbeatShare))
+  const lastLineAt = isCrashUnlogged ? downtime?.lastLine?.at : undefined
   const earliestFrom = Math.min(from, lastLineAt ?? at)
   return { from: Math.max(at, earliestFrom), earliestFrom, isExact: false }
 }
@@ -171,7 +176,7 @@ function startOf(
 /** The shortest default session timeout of any Kafka version, for lines that do not state it. */
 const minSessionTimeoutMs = 6000
 /** A broker sends three heartbeats per session timeout, so it had failed for this share of the timeout at its expiry. */
-const silentShare = 2 / 3
+const missedHeartbeatShare = 2 / 3
 
 /** Bounds the search for the first line of a series of repeats. */
 const maxRepeatingMs = 3_600_000
@@ -179,21 +184,21 @@ const maxRepeatingMs = 3_600_000
 const lastRepeatMs = 2000
 
 /** If the broker's own log is missing, so may be its return. It is then known to be down only until the last line. */
-function endOf({ backAt, ownLog, outage, until }: ExplainedAbsence, next: ExplainedAbsence | undefined): number {
+function endOf({ backAt, ownLog, exporterOutage, until }: ExplainedOutage, next: ExplainedOutage | undefined): number {
   if (backAt !== undefined) return backAt
-  return ownLog === undefined && outage === undefined ? until : (next?.from ?? openEnd)
+  return ownLog === undefined && exporterOutage === undefined ? until : (next?.from ?? openEnd)
 }
 
 /** A running broker that timed out, but was never removed, logs no return. It is not known to be down any longer. */
-const hasOnlyTimedOut = (absence: ExplainedAbsence): boolean =>
-  absence.cause.how === 'silent' &&
-  absence.backAt === undefined &&
-  absence.outage === undefined &&
-  absence.ownLog !== undefined &&
-  absence.ownLog.lastAt > lastTimeoutOf(absence) &&
-  removalOf(absence) === undefined
+const hasOnlyTimedOut = (outage: ExplainedOutage): boolean =>
+  outage.cause.how === 'silent' &&
+  outage.backAt === undefined &&
+  outage.exporterOutage === undefined &&
+  outage.ownLog !== undefined &&
+  outage.ownLog.lastAt > lastTimeoutOf(outage) &&
+  removalOf(outage) === undefined
 
-const lastTimeoutOf = ({ from, observations }: ExplainedAbsence): number =>
+const lastTimeoutOf = ({ from, observations }: ExplainedOutage): number =>
   observations.reduce((last, { kind, event }) => (kind === 'timeout' ? Math.max(last, event.lastAt) : last), from)
 
 /** The lines that show the removal, the most direct first. */
@@ -203,14 +208,14 @@ const removalKinds: readonly (readonly ObservationKind[])[] = [
   ['expired', 'closed'],
 ]
 
-function removalOf({ observations, outage, backAt = openEnd }: ExplainedAbsence): number | undefined {
+function removalOf({ observations, exporterOutage, backAt = openEnd }: ExplainedOutage): number | undefined {
   const before = observations.filter(({ at }) => at <= backAt)
   const lines = removalKinds.map((kinds) => before.find(({ kind }) => kinds.includes(kind)))
-  return lines.find((line) => line !== undefined)?.at ?? outage?.clusterNotice?.at
+  return lines.find((line) => line !== undefined)?.at ?? exporterOutage?.clusterNotice?.at
 }
 
 /** The line that is closest to the start of the absence. */
-function proofOf({ from, observations, downtime }: ExplainedAbsence): Proof[] {
+function proofOf({ from, observations, downtime }: ExplainedOutage): ProofLine[] {
   const first = observations.find(({ at }) => at >= from - sameEventMs)?.event
   const lines = [first, downtime?.lastLine].filter((line) => line !== undefined)
   return lines.sort((a, b) => Math.abs(a.at - from) - Math.abs(b.at - from)).slice(0, 1)

@@ -3,85 +3,85 @@
  * end of the file are tried in order. The first match supplies the cause and the lines that prove it.
  */
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
-import { isElectionClose, isTransient, type Absence } from './absences.ts'
-import { actorName } from './actors.ts'
+import { isElectionClose, isTransient, type ProcessOutage } from './absences.ts'
+import { loggedProcessName } from './actors.ts'
 import type { Observation, ObservationKind } from './observations.ts'
-import type { How, Reason } from './types.ts'
+import type { How, ProvenReason } from './types.ts'
 import { openEnd } from './timing.ts'
 
-export interface Cause {
+export interface OutageCause {
   readonly how: How
-  readonly because: readonly Reason[]
+  readonly because: readonly ProvenReason[]
   /** What the lines show, if the usual words for `how` would claim more. It follows the server's name. */
   readonly detail?: string | undefined
   /** A shutdown was requested, but no line shows its end. */
   readonly isUnfinished?: true
 }
 
-export interface ExplainedAbsence extends Absence {
-  readonly cause: Cause
+export interface ExplainedOutage extends ProcessOutage {
+  readonly cause: OutageCause
 }
 
-export const isCleanStop = ({ how, detail }: Pick<Cause, 'how' | 'detail'>): boolean =>
+export const isCleanStop = ({ how, detail }: Pick<OutageCause, 'how' | 'detail'>): boolean =>
   how === 'stop' && detail === undefined
 
 const maxProofLines = 3
 const immediateMs = 1000
 
-export function explain(absence: Absence): ExplainedAbsence {
+export function explain(outage: ProcessOutage): ExplainedOutage {
   for (const rule of rules) {
-    const cause = rule(absence)
-    if (cause !== undefined) return { ...absence, cause }
+    const cause = rule(outage)
+    if (cause !== undefined) return { ...outage, cause }
   }
-  const because = [reason('the logs do not show the cause', absence.observations.slice(0, 1))]
-  return { ...absence, cause: { how: 'unknown', because } }
+  const because = [reason('the logs do not show the cause', outage.observations.slice(0, 1))]
+  return { ...outage, cause: { how: 'unknown', because } }
 }
 
-const byEvents = (text: string, events: readonly TimedEvent[]): Reason => ({
+const byEvents = (text: string, events: readonly TimedEvent[]): ProvenReason => ({
   text,
   proof: events.slice(0, maxProofLines),
 })
 
-const reason = (text: string, observations: readonly Observation[]): Reason =>
+const reason = (text: string, observations: readonly Observation[]): ProvenReason =>
   byEvents(
     text,
     observations.map(({ event }) => event),
   )
 
-const untilBack = ({ observations, backAt = openEnd }: Absence): readonly Observation[] =>
+const untilBack = ({ observations, backAt = openEnd }: ProcessOutage): readonly Observation[] =>
   observations.filter(({ at }) => at <= backAt)
 
-const ofKind = (absence: Absence, ...kinds: ObservationKind[]): readonly Observation[] =>
-  untilBack(absence).filter(({ kind }) => kinds.includes(kind))
+const ofKind = (outage: ProcessOutage, ...kinds: ObservationKind[]): readonly Observation[] =>
+  untilBack(outage).filter(({ kind }) => kinds.includes(kind))
 
 /**
  * The connections that closed right when the process was lost. Ignores those that closed later or after the session
  * expired, because they do not indicate the cause.
  */
-function closedImmediately(absence: Absence): readonly Observation[] {
-  const droppedAt = ofKind(absence, 'expired', 'fenced', 'removed')[0]?.at
-  return ofKind(absence, 'disconnected').filter(
-    ({ at }) => at <= absence.from + immediateMs && (droppedAt === undefined || at < droppedAt),
+function closedImmediately(outage: ProcessOutage): readonly Observation[] {
+  const droppedAt = ofKind(outage, 'expired', 'fenced', 'removed')[0]?.at
+  return ofKind(outage, 'disconnected').filter(
+    ({ at }) => at <= outage.from + immediateMs && (droppedAt === undefined || at < droppedAt),
   )
 }
 
-const timeoutsIn = (absence: Absence): readonly Observation[] =>
-  untilBack(absence).filter(
+const timeoutsIn = (outage: ProcessOutage): readonly Observation[] =>
+  untilBack(outage).filter(
     ({ kind, event, isOwn }) =>
       !isOwn && (kind === 'timeout' || (kind !== 'alone' && isTimeout(event.fields.reason ?? ''))),
   )
 
-type Rule = (absence: Absence) => Cause | undefined
+type Rule = (outage: ProcessOutage) => OutageCause | undefined
 
 /** The lines about a process's exit. Excludes lines after the restart, which come from the next process. */
-export const exitLinesOf = (absence: Absence, ...kinds: ObservationKind[]): readonly Observation[] =>
-  ofKind(absence, ...kinds).filter(({ at }) => at <= (absence.downtime?.start?.at ?? openEnd))
+export const exitLinesOf = (outage: ProcessOutage, ...kinds: ObservationKind[]): readonly Observation[] =>
+  ofKind(outage, ...kinds).filter(({ at }) => at <= (outage.downtime?.start?.at ?? openEnd))
 
-const loggedItsExit: Rule = (absence) => {
-  const name = actorName(absence.actor)
-  const fatal = exitLinesOf(absence, 'fatal')
-  const requests = exitLinesOf(absence, 'signal', 'stopping')
-  const completions = exitLinesOf(absence, 'stopped')
+const loggedItsExit: Rule = (outage) => {
+  const name = loggedProcessName(outage.process)
+  const fatal = exitLinesOf(outage, 'fatal')
+  const requests = exitLinesOf(outage, 'signal', 'stopping')
+  const completions = exitLinesOf(outage, 'stopped')
   // A fatal error also triggers a shutdown. Only a signal or a controlled shutdown shows that the stop came first.
   const requestedAt = requests.find(({ event }) => event.event !== 'kafka_shutting_down')?.at ?? openEnd
   if (fatal.some(({ at }) => at <= requestedAt))
@@ -91,42 +91,42 @@ const loggedItsExit: Rule = (absence) => {
   const requested = requests.length > 0 ? [reason(`${name} logged a shutdown request`, requests)] : []
   const because = [...requested, reason(end, completions)]
   // A separate KRaft controller logs only the signal, so its restart has to stand for the completion.
-  const isControllerBack = absence.downtime?.start !== undefined && requests.every(({ kind }) => kind === 'signal')
-  const isComplete = exitLinesOf(absence, 'stopped', 'closed').length > 0 || isControllerBack
+  const isControllerBack = outage.downtime?.start !== undefined && requests.every(({ kind }) => kind === 'signal')
+  const isComplete = exitLinesOf(outage, 'stopped', 'closed').length > 0 || isControllerBack
   if (!isComplete) return unfinishedStop(because)
-  const hasFailed = exitLinesOf(absence, 'handover_failed').length > 0
+  const hasFailed = exitLinesOf(outage, 'handover_failed').length > 0
   return { how: 'stop', because, detail: hasFailed ? 'stopped after a failed controlled shutdown' : undefined }
 }
 
-const unfinishedStop = (because: readonly Reason[]): Cause => ({
+const unfinishedStop = (because: readonly ProvenReason[]): OutageCause => ({
   how: 'stop',
   because,
   detail: 'began to shut down (no line shows that it finished)',
   isUnfinished: true,
 })
 
-const wasPaused: Rule = ({ actor, downtime }) => {
+const wasPaused: Rule = ({ process, downtime }) => {
   if (downtime?.pause === undefined) return undefined
   const { text, proof } = downtime.pause.reason
-  return { how: 'frozen', because: [{ text: `${actorName(actor)} was paused: ${text}`, proof }] }
+  return { how: 'frozen', because: [{ text: `${loggedProcessName(process)} was paused: ${text}`, proof }] }
 }
 
-const exitedWithoutShutdown: Rule = (absence) => {
-  const { actor, downtime, ownLog, from } = absence
-  const closed = closedImmediately(absence)
+const exitedWithoutShutdown: Rule = (outage) => {
+  const { process, downtime, ownLog, from } = outage
+  const closed = closedImmediately(outage)
   // The end of the log plus a single broken connection does not prove a crash. The log may just have been copied
   // earlier than the other logs.
   const hasEnded =
     ownLog !== undefined &&
     ownLog.lastAt <= from + immediateMs &&
     closed.length > 0 &&
-    untilBack(absence).some((observation) => !isTransient(observation))
-  if (downtime === undefined && (!hasEnded || timeoutsIn(absence).some(({ at }) => at <= (closed[0]?.at ?? 0))))
+    untilBack(outage).some((observation) => !isTransient(observation))
+  if (downtime === undefined && (!hasEnded || timeoutsIn(outage).some(({ at }) => at <= (closed[0]?.at ?? 0))))
     return undefined
-  const name = actorName(actor)
+  const name = loggedProcessName(process)
   const lastLine = downtime === undefined ? ownLog?.lastLine : downtime.lastLine
   const start = downtime?.start
-  const because: Reason[] = [
+  const because: ProvenReason[] = [
     {
       text:
         start === undefined
@@ -136,7 +136,7 @@ const exitedWithoutShutdown: Rule = (absence) => {
     },
   ]
   if (closed.length > 0) because.push(reason('its connections closed immediately', closed))
-  return { how: actor.role === 'zookeeper' ? 'ended' : 'crash', because }
+  return { how: process.role === 'zookeeper' ? 'ended' : 'crash', because }
 }
 
 /**
@@ -144,85 +144,85 @@ const exitedWithoutShutdown: Rule = (absence) => {
  * cluster drops it, because its own timeouts are shorter than the cluster's. A paused process, in contrast, logs
  * nothing during that time.
  */
-const keptRunning: Rule = (absence) => {
-  const { actor, ownLog, connectionErrors } = absence
+const keptRunning: Rule = (outage) => {
+  const { process, ownLog, connectionErrors } = outage
   if (ownLog === undefined) return undefined
-  const name = actorName(actor)
-  const timeouts = timeoutsIn(absence)
+  const name = loggedProcessName(process)
+  const timeouts = timeoutsIn(outage)
   const unanswered =
     timeouts.length === 0 ? [] : [reason('it did not respond, and its connections stayed open', timeouts)]
   if (connectionErrors.length > 0) {
     const text = `${name} kept running, and logged that it could not reach other nodes`
     return { how: 'cut', because: [byEvents(text, connectionErrors), ...unanswered] }
   }
-  const dropped = ofKind(absence, 'expired', 'fenced', 'removed', 'replaced')
+  const dropped = ofKind(outage, 'expired', 'fenced', 'removed', 'replaced')
   if (dropped.length + timeouts.length === 0) return undefined
   // Skip this rule if the process's log also ends here, because the process may have crashed. The peers' errors cannot
   // rule that out: Kafka 3.0 and older do not log whether a connection was closed or timed out.
-  if (timeouts.length === 0 && ownLog.lastAt <= absence.from && ofKind(absence, 'unreachable').length > 0)
+  if (timeouts.length === 0 && ownLog.lastAt <= outage.from && ofKind(outage, 'unreachable').length > 0)
     return undefined
   const text = `the cluster dropped ${name}, and it logged no connection errors`
   return { how: 'silent', because: [reason(text, dropped), ...unanswered] }
 }
 
 /** This rule and the following ones work without the log of the lost process. */
-const requestedControlledShutdown: Rule = (absence) => {
-  const leaving = ofKind(absence, 'leaving')
+const requestedControlledShutdown: Rule = (outage) => {
+  const leaving = ofKind(outage, 'leaving')
   if (leaving.length === 0) return undefined
-  const because = [reason(`${actorName(absence.actor)} requested a controlled shutdown`, leaving)]
+  const because = [reason(`${loggedProcessName(outage.process)} requested a controlled shutdown`, leaving)]
   const hasLeft =
-    ofKind(absence, 'closed', 'removed', 'fenced').length > 0 ||
+    ofKind(outage, 'closed', 'removed', 'fenced').length > 0 ||
     leaving.some(({ event }) => event.event === 'kraft_controlled_shutdown_done')
-  const hasTimedOut = untilBack(absence).some(
+  const hasTimedOut = untilBack(outage).some(
     ({ kind, event }) => kind === 'expired' || event.event === 'kraft_broker_fenced',
   )
   return hasLeft && !hasTimedOut ? { how: 'stop', because } : unfinishedStop(because)
 }
 
-const closedItsSession: Rule = (absence) => {
-  const closed = ofKind(absence, 'closed')
-  if (closed.length === 0 || ofKind(absence, 'expired').length > 0) return undefined
+const closedItsSession: Rule = (outage) => {
+  const closed = ofKind(outage, 'closed')
+  if (closed.length === 0 || ofKind(outage, 'expired').length > 0) return undefined
   return { how: 'stop', because: [reason('it closed its ZooKeeper session instead of letting it expire', closed)] }
 }
 
-const socketsClosed: Rule = (absence) => {
-  const closed = closedImmediately(absence)
+const socketsClosed: Rule = (outage) => {
+  const closed = closedImmediately(outage)
   const [first] = closed
   // A timeout also closes connections. Only a close before the first timeout indicates that the process exited.
-  if (first === undefined || ofKind(absence, 'timeout').some(({ at }) => at <= first.at)) return undefined
-  const isServer = absence.actor.role === 'zookeeper'
-  if (!isServer && ofKind(absence, 'expired', 'fenced', 'removed').length === 0) return undefined
+  if (first === undefined || ofKind(outage, 'timeout').some(({ at }) => at <= first.at)) return undefined
+  const isServer = outage.process.role === 'zookeeper'
+  if (!isServer && ofKind(outage, 'expired', 'fenced', 'removed').length === 0) return undefined
   const because = [reason('its connections closed immediately, as they do when a process exits', closed)]
-  const expired = ofKind(absence, 'expired', 'fenced')
+  const expired = ofKind(outage, 'expired', 'fenced')
   if (expired.length > 0) because.push(reason('its session expired without a controlled shutdown', expired))
-  const detail = absence.observations.every(isElectionClose)
+  const detail = outage.observations.every(isElectionClose)
     ? 'may have exited (an election connection closed)'
     : undefined
   return { how: isServer ? 'ended' : 'crash', because, detail }
 }
 
-const timedOut: Rule = (absence) => {
-  const timeouts = timeoutsIn(absence)
+const timedOut: Rule = (outage) => {
+  const timeouts = timeoutsIn(outage)
   if (timeouts.length === 0) return undefined
   const text = 'it did not respond, and its connections stayed open'
   return { how: 'silent', because: [reason(text, timeouts)] }
 }
 
-const refusedConnections: Rule = (absence) => {
-  const observations = ofKind(absence, 'refused')
+const refusedConnections: Rule = (outage) => {
+  const observations = ofKind(outage, 'refused')
   if (observations.length === 0) return undefined
   const because = [reason('connections to its port were refused', observations)]
   // The server may not have been started yet.
   const detail = 'was down (connection refused)'
-  return { how: absence.actor.role === 'zookeeper' ? 'ended' : 'unknown', because, detail }
+  return { how: outage.process.role === 'zookeeper' ? 'ended' : 'unknown', because, detail }
 }
 
-const droppedWithoutShutdown: Rule = (absence) => {
-  const removed = ofKind(absence, 'removed', 'expired', 'fenced')
+const droppedWithoutShutdown: Rule = (outage) => {
+  const removed = ofKind(outage, 'removed', 'expired', 'fenced')
   if (removed.length === 0) return undefined
   const text =
-    absence.actor.role === 'client'
-      ? `session ${absence.actor.name} expired without being closed`
+    outage.process.role === 'client'
+      ? `session ${outage.process.name} expired without being closed`
       : 'the cluster dropped it without a controlled shutdown'
   return { how: 'unknown', because: [reason(text, removed)] }
 }

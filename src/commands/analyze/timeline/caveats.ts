@@ -1,7 +1,7 @@
 /** Builds the warnings and notes about missing input that affects the whole timeline. */
 import { fullList } from '../../../model/text/text.ts'
 import type { ParsedLogs } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import { clockNotesOf } from './clocks.ts'
 
 /**
@@ -27,7 +27,7 @@ export function warningsOf({ files, events }: ParsedLogs): string[] {
 }
 
 /** Notes on what the given files cannot show. */
-export function caveatsOf(record: ParsedLogs, actors: Actors): string[] {
+export function caveatsOf(record: ParsedLogs, processes: ProcessResolver): string[] {
   const notes: string[] = []
   const unidentified = record.files.filter(
     ({ node, myid, lines, roles }) =>
@@ -47,13 +47,13 @@ export function caveatsOf(record: ParsedLogs, actors: Actors): string[] {
     notes.push(
       "the input has only the exporter's log, which is an outside view. Add the Kafka and ZooKeeper logs to see the causes",
     )
-  else if (!actors.kraft && record.files.length > 0) {
+  else if (!processes.kraft && record.files.length > 0) {
     if (!has('broker'))
       notes.push("the input has no broker log, so Kafka's reaction and the owners of the sessions are unknown")
     if (!has('zookeeper'))
       notes.push("the input has no ZooKeeper log, so sessions and the quorum are known only from the brokers' logs")
   }
-  for (const { session, id } of actors.inferredHolders) {
+  for (const { session, id } of processes.inferredHolders) {
     notes.push(`session ${session} is assumed to belong to broker ${id}, which the controller removed at the same time`)
   }
   const missing = missingNodes(record)

@@ -5,8 +5,8 @@
 import { fullList } from '../../../model/text/text.ts'
 import type { TimedEvent, LogFileFacts } from '../parsed-logs.ts'
 import { duration } from '../wording.ts'
-import type { Absence } from './absences.ts'
-import { actorKey, type Actors } from './actors.ts'
+import type { ProcessOutage } from './absences.ts'
+import { loggedProcessKey, type ProcessResolver } from './actors.ts'
 import type { ExporterView } from './exporter.ts'
 
 /** Events that several logs record at the same moment, for the same session, partition or epoch. */
@@ -61,9 +61,9 @@ function isOutlier(file: LogFileFacts, files: readonly LogFileFacts[]): boolean 
  * Warns about logs that are still in another time zone. The sign is that they record the same events as the other logs,
  * but offset by a multiple of half an hour.
  */
-export function zoneWarningsOf(events: readonly TimedEvent[], actors: Actors): string[] {
+export function zoneWarningsOf(events: readonly TimedEvent[], processes: ProcessResolver): string[] {
   const newest = new Map<string, TimedEvent>()
-  const writerOf = (event: TimedEvent): string => `${event.component} ${actors.writerOf(event) ?? event.file}`
+  const writerOf = (event: TimedEvent): string => `${event.component} ${processes.writerOf(event) ?? event.file}`
   const agreeing = new Set<string>()
   const apart = new Map<string, number>()
   for (const event of events) {
@@ -91,14 +91,14 @@ export function zoneWarningsOf(events: readonly TimedEvent[], actors: Actors): s
  * Warns if the exporter's log and the other logs show the same failures, but offset by a multiple of half an hour. The
  * exporter logs in UTC, so the other logs were read in the wrong zone.
  */
-export function exporterZoneWarnings(absences: readonly Absence[], { outages }: ExporterView): string[] {
-  const shifts = outages.flatMap(([actor, { from, backAt = NaN }]) => {
-    const ofActor = absences.filter((absence) => actorKey(absence.actor) === actorKey(actor))
-    const apart = ofActor.flatMap((absence) => [from - absence.from, backAt - (absence.backAt ?? NaN)])
+export function exporterZoneWarnings(outages: readonly ProcessOutage[], { exporterOutages }: ExporterView): string[] {
+  const shifts = exporterOutages.flatMap(([process, { from, backAt = NaN }]) => {
+    const ofProcess = outages.filter((outage) => loggedProcessKey(outage.process) === loggedProcessKey(process))
+    const apart = ofProcess.flatMap((outage) => [from - outage.from, backAt - (outage.backAt ?? NaN)])
     const whole = apart.filter(
       (ms) => Math.abs(ms - roundToHalfHour(ms)) <= toleranceMs && Math.abs(ms) <= maxZoneOffsetMs,
     )
-    return ofActor.length === 0 ? [] : [whole.map(roundToHalfHour)]
+    return ofProcess.length === 0 ? [] : [whole.map(roundToHalfHour)]
   })
   const [shift = 0] = shifts.flat()
   const same = shifts.filter((all) => all.includes(shift))

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import { between } from './by-time.ts'
 
 export interface Connectivity {
@@ -33,10 +33,10 @@ const connectEvents: ReadonlySet<string> = new Set([
   'zkc_socket_error',
 ])
 
-export function connectivityOf(events: readonly TimedEvent[], actors: Actors): Connectivity {
+export function connectivityOf(events: readonly TimedEvent[], processes: ProcessResolver): Connectivity {
   const responses = groupBy(
-    events.filter((event) => connectEvents.has(event.event) && isResponse(event, actors)),
-    (event) => actors.writerOf(event),
+    events.filter((event) => connectEvents.has(event.event) && isResponse(event, processes)),
+    (event) => processes.writerOf(event),
   )
   const isIn = (list: readonly TimedEvent[], from: number, until: number): boolean =>
     between(list, from - detectionDelayMs, until).length > 0
@@ -47,13 +47,13 @@ export function connectivityOf(events: readonly TimedEvent[], actors: Actors): C
   }
 }
 
-function isResponse(line: TimedEvent, actors: Actors): boolean {
+function isResponse(line: TimedEvent, processes: ProcessResolver): boolean {
   const { event, at, lastAt, repeats, fields } = line
-  const self = actors.writerOf(line)
+  const self = processes.writerOf(line)
   if (self === undefined) return false
   const { peer, address = '', reason } = fields
   if (event === 'kafka_peer_unreachable')
     return peer !== self && repeats >= minRetries && lastAt - at < repeats * maxRefusedRetryMs
   if (reason !== undefined && isTimeout(reason)) return false
-  return event === 'zk_peer_unreachable' || !actors.mayBeAt(address, self)
+  return event === 'zk_peer_unreachable' || !processes.mayBeAt(address, self)
 }

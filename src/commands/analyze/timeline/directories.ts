@@ -2,9 +2,9 @@
 import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import { between } from './by-time.ts'
-import type { ExplainedAbsence } from './causes.ts'
+import type { ExplainedOutage } from './causes.ts'
 import { directoryExceptionIn } from './error-text.ts'
 import { followMs, openEnd, simultaneousMs } from './timing.ts'
 import type { DirectoryFailure } from './types.ts'
@@ -12,23 +12,23 @@ import type { DirectoryFailure } from './types.ts'
 /** In the order of their start. A broker has one failure until it restarts, however many of its directories fail. */
 export function directoryFailuresIn(
   events: readonly TimedEvent[],
-  actors: Actors,
-  absences: readonly ExplainedAbsence[],
+  processes: ProcessResolver,
+  outages: readonly ExplainedOutage[],
 ): DirectoryFailure[] {
   const failures: DirectoryFailure[] = []
   const knownUntil = new Map<number, number>()
   for (const line of events) {
     const { event, at, fields } = line
     if (event !== 'kafka_logdir_failed' && event !== 'kafka_controller_logdir_failed') continue
-    const broker = event === 'kafka_logdir_failed' ? actors.writerOf(line) : fields.peer
+    const broker = event === 'kafka_logdir_failed' ? processes.writerOf(line) : fields.peer
     if (broker === undefined || at <= (knownUntil.get(broker) ?? -Infinity)) continue
-    const exits = absences.filter(
-      ({ actor, cause }) =>
-        actor.id === broker && actor.role !== 'zookeeper' && cause.how !== 'frozen' && cause.how !== 'cut',
+    const exits = outages.filter(
+      ({ process, cause }) =>
+        process.id === broker && process.role !== 'zookeeper' && cause.how !== 'frozen' && cause.how !== 'cut',
     )
     const exit = exits.find(({ from }) => from >= at - simultaneousMs)
     const own = between(events, at - followMs, at + followMs).filter(
-      (other) => other.component === 'kafka' && actors.writerOf(other) === broker,
+      (other) => other.component === 'kafka' && processes.writerOf(other) === broker,
     )
     // The exit of a broker that lost its last directory is a loss, with the disk as its cause.
     if (own.some(isFatalEvent)) continue

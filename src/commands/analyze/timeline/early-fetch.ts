@@ -4,16 +4,16 @@
  * That happens after a quick restart, and after a lost quorum, because a new controller begins all sessions anew.
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import { between } from './by-time.ts'
-import type { ExplainedAbsence } from './causes.ts'
+import type { ExplainedOutage } from './causes.ts'
 import { openEnd } from './timing.ts'
-import type { Proof } from './types.ts'
+import type { ProofLine } from './types.ts'
 
 export interface EarlyFetch {
   /** The broker did not fetch before this time. */
   readonly at: number
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** The lines in which a broker begins to follow, the most direct first. The second is in state-change.log. */
@@ -26,18 +26,18 @@ const minRestartMs = 2000
 const registrationRetryMs = 10_000
 
 export function earlyFetchOf(
-  { actor, cause, downtime, backAt = openEnd }: ExplainedAbsence,
+  { process, cause, downtime, backAt = openEnd }: ExplainedOutage,
   { from, removedAt }: { readonly from: number; readonly removedAt: number },
   events: readonly TimedEvent[],
-  actors: Actors,
+  processes: ProcessResolver,
 ): EarlyFetch | undefined {
   const start = downtime?.start
   const hasExited = start !== undefined || cause.how === 'crash' || cause.how === 'stop'
   const earliest = start?.at ?? from + minRestartMs
-  if (!actors.kraft || !hasExited || earliest >= removedAt) return undefined
+  if (!processes.kraft || !hasExited || earliest >= removedAt) return undefined
   const lines = between(events, earliest, removedAt)
   for (const name of followEvents) {
-    const line = lines.find((event) => event.event === name && actors.writerOf(event) === actor.id)
+    const line = lines.find((event) => event.event === name && processes.writerOf(event) === process.id)
     if (line !== undefined) return { at: line.at, proof: [line] }
   }
   if (start !== undefined || backAt - removedAt > registrationRetryMs) return undefined

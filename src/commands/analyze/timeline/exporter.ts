@@ -5,12 +5,12 @@
 import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
 import type { KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { hostOf, type Actors } from './actors.ts'
-import type { Actor, QuorumLoss } from './types.ts'
+import { hostOf, type ProcessResolver } from './actors.ts'
+import type { LoggedProcess, QuorumLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 
 /** A period in which a server did not respond to the exporter. */
-export interface Outage {
+export interface ExporterOutage {
   readonly kind: 'broker' | 'zookeeper' | 'controller'
   /** The broker id, or `host:port` for other servers. */
   readonly name: string
@@ -38,7 +38,7 @@ export interface Outage {
   /** The exporter process that logged this outage has since been restarted. */
   isFromEarlierProcess: boolean
   /** The simultaneous outage of the broker on the same host. */
-  colocatedBroker: Outage | undefined
+  colocatedBroker: ExporterOutage | undefined
   readonly lines: TimedEvent[]
 }
 
@@ -49,7 +49,7 @@ interface Span {
 }
 
 export interface ExporterView {
-  readonly outages: readonly (readonly [Actor, Outage])[]
+  readonly exporterOutages: readonly (readonly [LoggedProcess, ExporterOutage])[]
   /**
    * Periods in which the exporter reached no broker. They are not reported as broker failures, because the exporter
    * itself may have been cut off.
@@ -77,36 +77,40 @@ export const isOf = ({ event }: TimedEvent, ...kinds: readonly KindName[]): bool
   kinds.some((kind) => event === `exporter_${kind}`)
 
 /** Whether the cluster also noticed the outage. */
-export const isNoticedByCluster = ({ clusterNotice, record, colocatedBroker }: Outage): boolean =>
+export const isNoticedByCluster = ({ clusterNotice, record, colocatedBroker }: ExporterOutage): boolean =>
   clusterNotice !== undefined ||
   record['given_up_at'] !== undefined ||
   (colocatedBroker !== undefined && isProven(colocatedBroker))
 
 /** Whether there is evidence beyond a timeout: a known cause, a refused connection, or confirmation by the cluster. */
-export function isProven(outage: Outage): boolean {
-  const { cause = 'unknown' } = outage.record
+export function isProven(exporterOutage: ExporterOutage): boolean {
+  const { cause = 'unknown' } = exporterOutage.record
   // For a quorum member, the cause `unreachable` is no proof, because the exporter's own network may be at fault.
-  const hasKnownCause = cause !== 'unknown' && (cause !== 'unreachable' || outage.kind === 'broker')
-  return hasKnownCause || outage.hasExited || isNoticedByCluster(outage)
+  const hasKnownCause = cause !== 'unknown' && (cause !== 'unreachable' || exporterOutage.kind === 'broker')
+  return hasKnownCause || exporterOutage.hasExited || isNoticedByCluster(exporterOutage)
 }
 
 /** The exit cause in the failover record, if any. If this release has no text for the cause, returns its name. */
-export function recordedExitCause({ record: { reason } }: Outage): string | undefined {
+export function recordedExitCause({ record: { reason } }: ExporterOutage): string | undefined {
   if (reason === undefined) return undefined
   return Object.hasOwn(exitCauseText, reason)
     ? exitCauseText[reason as keyof typeof exitCauseText]()
     : reason.replaceAll('_', ' ')
 }
 
-export function exporterViewOf({ events, files }: ParsedLogs, actors: Actors): ExporterView {
+export function exporterViewOf({ events, files }: ParsedLogs, processes: ProcessResolver): ExporterView {
   const exporterEvents = events.filter(({ event }) => event.startsWith('exporter_'))
   const all = outagesIn(exporterEvents).filter(
-    (outage) => isProven(outage) || isOngoingAt(outage, outage.from + minOutageMs),
+    (exporterOutage) => isProven(exporterOutage) || isOngoingAt(exporterOutage, exporterOutage.from + minOutageMs),
   )
   const isIn = (from: number, { from: begin, until = openEnd }: Span): boolean =>
     from >= begin - detectionSpreadMs && from <= until
   const alone = spansOf(exporterEvents, ['no_broker_answers'], 'cluster_answers').filter(
-    (span) => !all.some((outage) => (outage.hasExited || isNoticedByCluster(outage)) && isIn(outage.from, span)),
+    (span) =>
+      !all.some(
+        (exporterOutage) =>
+          (exporterOutage.hasExited || isNoticedByCluster(exporterOutage)) && isIn(exporterOutage.from, span),
+      ),
   )
   const isHidden = ({ from }: { readonly from: number }): boolean => alone.some((span) => isIn(from, span))
   const hasServers = files.some(({ roles }) => roles.includes('zookeeper'))
@@ -115,11 +119,11 @@ export function exporterViewOf({ events, files }: ParsedLogs, actors: Actors): E
   const isCombined = exporterEvents.some(
     (event) => isOf(event, 'quorum_leader') && ids.has(event.facts?.['leader'] ?? ''),
   )
-  const actorOf = ({ kind, name, colocatedBroker }: Outage): Actor | undefined => {
-    if (kind === 'broker') return actors.kafka(Number(name))
+  const processOf = ({ kind, name, colocatedBroker }: ExporterOutage): LoggedProcess | undefined => {
+    if (kind === 'broker') return processes.kafka(Number(name))
     // Do not list a controller separately if it failed together with a broker in the same process or on the same host.
     if (kind === 'controller') return colocatedBroker || isCombined ? undefined : { role: 'node', id: undefined, name }
-    const id = actors.serverAt(name) ?? (hasServers ? undefined : colocatedBroker && Number(colocatedBroker.name))
+    const id = processes.serverAt(name) ?? (hasServers ? undefined : colocatedBroker && Number(colocatedBroker.name))
     return { role: 'zookeeper', id, name }
   }
   const lost = spansOf(
@@ -127,14 +131,14 @@ export function exporterViewOf({ events, files }: ParsedLogs, actors: Actors): E
     ['quorum_lost', 'quorum_lost_kafka_serves', 'quorum_lost_not_needed'],
     'quorum_back',
   )
-  for (const outage of all)
-    outage.isWithoutQuorum = lost.some(
-      ({ from, until = openEnd }) => from <= outage.from + logDelayMs && outage.from <= until,
+  for (const exporterOutage of all)
+    exporterOutage.isWithoutQuorum = lost.some(
+      ({ from, until = openEnd }) => from <= exporterOutage.from + logDelayMs && exporterOutage.from <= until,
     )
   return {
-    outages: all.flatMap((outage) => {
-      const actor = isHidden(outage) ? undefined : actorOf(outage)
-      return actor === undefined ? [] : [[actor, outage] as const]
+    exporterOutages: all.flatMap((exporterOutage) => {
+      const process = isHidden(exporterOutage) ? undefined : processOf(exporterOutage)
+      return process === undefined ? [] : [[process, exporterOutage] as const]
     }),
     alone,
     quorumLosses: lost
@@ -182,11 +186,11 @@ function unwritableSpansOf(events: readonly TimedEvent[]): Span[] {
 }
 
 /** Whether the failover record says that the process exited. Undefined if its cause is unknown. */
-const hasExitedPerRecord = ({ cause = 'unknown' }: Outage['record']): boolean | undefined =>
+const hasExitedPerRecord = ({ cause = 'unknown' }: ExporterOutage['record']): boolean | undefined =>
   cause === 'unknown' ? undefined : cause === 'crash' || cause === 'clean_stop'
 
 /** The outages in the exporter's events, in time order. */
-function outagesIn(events: readonly TimedEvent[]): Outage[] {
+function outagesIn(events: readonly TimedEvent[]): ExporterOutage[] {
   const tracker = new OutageTracker(events[0]?.at ?? 0)
   // Right after its start, the exporter logs a broker's address but not its id. So look the id up in later lines.
   const ids = new Map(events.flatMap(({ facts: { address, broker } = {} }) => (broker ? [[address, broker]] : [])))
@@ -202,25 +206,27 @@ function outagesIn(events: readonly TimedEvent[]): Outage[] {
     else if (isOf(event, 'broker_silent')) tracker.stoppedResponding('broker', broker, event)
     else if (isOf(event, 'broker_answers')) tracker.responded('broker', broker, event)
   }
-  linkColocatedBrokers(tracker.outages, events)
-  return tracker.outages
+  linkColocatedBrokers(tracker.exporterOutages, events)
+  return tracker.exporterOutages
 }
 
 /** Links the outage of a quorum member to a simultaneous outage of the only broker on its host. */
-function linkColocatedBrokers(outages: readonly Outage[], events: readonly TimedEvent[]): void {
+function linkColocatedBrokers(exporterOutages: readonly ExporterOutage[], events: readonly TimedEvent[]): void {
   const probes = events.filter((event) => isOf(event, 'broker_answers', 'broker_silent'))
   const brokerHosts = [...new Set(probes.flatMap(({ facts }) => facts?.['address'] ?? []))].map(hostOf)
-  for (const outage of outages) {
-    if (outage.kind === 'broker' || brokerHosts.filter((host) => host === outage.host).length !== 1) continue
-    outage.colocatedBroker = outages.find(
-      ({ kind, host, from }) => kind === 'broker' && host === outage.host && Math.abs(from - outage.from) <= logDelayMs,
+  for (const exporterOutage of exporterOutages) {
+    if (exporterOutage.kind === 'broker' || brokerHosts.filter((host) => host === exporterOutage.host).length !== 1)
+      continue
+    exporterOutage.colocatedBroker = exporterOutages.find(
+      ({ kind, host, from }) =>
+        kind === 'broker' && host === exporterOutage.host && Math.abs(from - exporterOutage.from) <= logDelayMs,
     )
   }
 }
 
 /** Builds outages from the exporter's log lines, which must arrive in time order. */
 class OutageTracker {
-  readonly outages: Outage[] = []
+  readonly exporterOutages: ExporterOutage[] = []
   /** For each broker id, the latest line showing that the cluster noticed the broker's failure. */
   readonly #noticed = new Map<string, TimedEvent>()
   #startedAt: number
@@ -235,66 +241,73 @@ class OutageTracker {
    */
   exporterStarted({ at, file }: TimedEvent): void {
     this.#startedAt = at
-    for (const outage of this.outages) {
-      if (outage.lines[0]?.file !== file) continue
+    for (const exporterOutage of this.exporterOutages) {
+      if (exporterOutage.lines[0]?.file !== file) continue
       // Assume that the server is back. If it is still down, the new process soon logs that, which reopens the outage.
-      if (outage.kind === 'zookeeper') outage.backAt ??= at + logDelayMs
-      outage.isFromEarlierProcess ||= outage.kind === 'controller'
+      if (exporterOutage.kind === 'zookeeper') exporterOutage.backAt ??= at + logDelayMs
+      exporterOutage.isFromEarlierProcess ||= exporterOutage.kind === 'controller'
     }
   }
 
   failoverRecorded(event: TimedEvent): void {
     const { facts = {} } = event
     const lostAt = Date.parse(facts['lost_at'] ?? '')
-    const outage = this.#findOrOpen(facts['kind'] as Outage['kind'], facts['member'] ?? '', lostAt, event)
-    outage.from = Math.min(outage.from, lostAt)
-    outage.record = facts
-    outage.hasExited = hasExitedPerRecord(facts) ?? outage.hasExited
-    if (facts['back_at'] !== undefined) outage.backAt ??= Date.parse(facts['back_at'])
-    outage.lines.push(event)
+    const exporterOutage = this.#findOrOpen(
+      facts['kind'] as ExporterOutage['kind'],
+      facts['member'] ?? '',
+      lostAt,
+      event,
+    )
+    exporterOutage.from = Math.min(exporterOutage.from, lostAt)
+    exporterOutage.record = facts
+    exporterOutage.hasExited = hasExitedPerRecord(facts) ?? exporterOutage.hasExited
+    if (facts['back_at'] !== undefined) exporterOutage.backAt ??= Date.parse(facts['back_at'])
+    exporterOutage.lines.push(event)
   }
 
   clusterNoticed(brokers: readonly string[], event: TimedEvent): void {
     for (const id of brokers) {
       this.#noticed.set(id, event)
-      const outage = this.#newest('broker', id)
-      if (outage !== undefined && isOngoingAt(outage, event.at)) outage.clusterNotice = event
+      const exporterOutage = this.#newest('broker', id)
+      if (exporterOutage !== undefined && isOngoingAt(exporterOutage, event.at)) exporterOutage.clusterNotice = event
     }
   }
 
-  stoppedResponding(kind: Outage['kind'], name: string, event: TimedEvent): void {
-    const outage = this.#findOrOpen(kind, name, event.at, event)
-    outage.hasExited ||= event.facts?.['reason'] === 'refused' && hasExitedPerRecord(outage.record) !== false
-    outage.backAt = undefined
-    if (outage.lines.length === 0) outage.lines.push(event)
+  stoppedResponding(kind: ExporterOutage['kind'], name: string, event: TimedEvent): void {
+    const exporterOutage = this.#findOrOpen(kind, name, event.at, event)
+    exporterOutage.hasExited ||=
+      event.facts?.['reason'] === 'refused' && hasExitedPerRecord(exporterOutage.record) !== false
+    exporterOutage.backAt = undefined
+    if (exporterOutage.lines.length === 0) exporterOutage.lines.push(event)
   }
 
-  responded(kind: Outage['kind'], name: string, event: TimedEvent): void {
-    const outage = this.#newest(kind, name)
-    if (outage === undefined || outage.backAt !== undefined) return
-    outage.backAt = event.at
-    outage.lines.push(event)
+  responded(kind: ExporterOutage['kind'], name: string, event: TimedEvent): void {
+    const exporterOutage = this.#newest(kind, name)
+    if (exporterOutage === undefined || exporterOutage.backAt !== undefined) return
+    exporterOutage.backAt = event.at
+    exporterOutage.lines.push(event)
   }
 
-  #newest(kind: Outage['kind'], name: string): Outage | undefined {
-    return this.outages.findLast(
-      (outage) => outage.kind === kind && outage.name === name && !outage.isFromEarlierProcess,
+  #newest(kind: ExporterOutage['kind'], name: string): ExporterOutage | undefined {
+    return this.exporterOutages.findLast(
+      (exporterOutage) =>
+        exporterOutage.kind === kind && exporterOutage.name === name && !exporterOutage.isFromEarlierProcess,
     )
   }
 
-  #findOrOpen(kind: Outage['kind'], name: string, from: number, event: TimedEvent): Outage {
+  #findOrOpen(kind: ExporterOutage['kind'], name: string, from: number, event: TimedEvent): ExporterOutage {
     const known = this.#newest(kind, name)
     if (known !== undefined && isOngoingAt(known, from)) {
       // If a failover record starts later than the ongoing outage, treat it as a new outage. The server may have
       // recovered in between, which a log at level warn does not show.
       // The exception is a record that starts just after an exporter restart. It continues the ongoing outage, because
       // the new exporter process cannot know when that outage really began.
-      const isNewLoss = isOf(event, 'server_lost') && from - Math.max(known.from, this.#startedAt) > logDelayMs
-      if (!isNewLoss) return known
+      const isNewFailure = isOf(event, 'server_lost') && from - Math.max(known.from, this.#startedAt) > logDelayMs
+      if (!isNewFailure) return known
     }
     const { address = name, reason = 'no response' } = event.facts ?? {}
     const noticed = kind === 'broker' ? this.#noticed.get(name) : undefined
-    const outage: Outage = {
+    const exporterOutage: ExporterOutage = {
       kind,
       name,
       host: hostOf(address),
@@ -310,9 +323,9 @@ class OutageTracker {
       isFromEarlierProcess: false,
       lines: [],
     }
-    this.outages.push(outage)
-    return outage
+    this.exporterOutages.push(exporterOutage)
+    return exporterOutage
   }
 }
 
-const isOngoingAt = ({ backAt = openEnd }: Outage, at: number): boolean => at <= backAt
+const isOngoingAt = ({ backAt = openEnd }: ExporterOutage, at: number): boolean => at <= backAt

@@ -8,31 +8,31 @@
  * - new sessions with which a broker fails to register
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import { actorKey, type Actors } from './actors.ts'
+import { loggedProcessKey, type ProcessResolver } from './actors.ts'
 import { between, countUntil, lastUntil } from './by-time.ts'
 import { connectionEvents, type Observation } from './observations.ts'
-import type { Downtime, OwnLogs } from './own-log.ts'
+import type { LoggedDowntime, OwnLogs } from './own-log.ts'
 import { clockSkewMs, followMs, openEnd, settleMs, simultaneousMs } from './timing.ts'
 
 export function withoutFalseAlarms(
   observations: readonly Observation[],
   events: readonly TimedEvent[],
-  actors: Actors,
+  processes: ProcessResolver,
   ownLogs: OwnLogs,
 ): Observation[] {
   const replayed = replayedWhileCatchingUp(observations)
-  const sessions = sessionsIn(events, actors)
+  const sessions = sessionsIn(events, processes)
   const elections = events.filter(({ event }) => event === 'kraft_raft_leader' || event === 'kraft_controller_active')
-  const voidFencings = observations.filter((observation) => isByDeposedController(observation, elections, actors))
+  const voidFencings = observations.filter((observation) => isByDeposedController(observation, elections, processes))
   const conflicts = events.filter(({ event }) => event === 'kafka_registration_conflict')
   return observations.filter(
     (observation) =>
       !isUnregistered(observation, conflicts) &&
       !isStale(observation, ownLogs) &&
-      !isWithoutController(observation, elections, actors, ownLogs) &&
+      !isWithoutController(observation, elections, processes, ownLogs) &&
       !isPartOf(observation, voidFencings) &&
       !replayed.has(observation) &&
-      !hasSessionSurvived(observation, sessions, actors, ownLogs),
+      !hasSessionSurvived(observation, sessions, processes, ownLogs),
   )
 }
 
@@ -44,31 +44,37 @@ const isUnregistered = ({ kind, at, event }: Observation, conflicts: readonly Ti
 function isWithoutController(
   { event, at }: Observation,
   elections: readonly TimedEvent[],
-  actors: Actors,
+  processes: ProcessResolver,
   ownLogs: OwnLogs,
 ): boolean {
   const election = event.event === 'kraft_heartbeat_lost' ? lastUntil(elections, at) : undefined
-  const leader = election && actors.writerOf(election)
+  const leader = election && processes.writerOf(election)
   if (leader === undefined) return false
   const replacedAt = elections[countUntil(elections, at)]?.at ?? openEnd
-  if (actors.writerOf(event) !== leader && replacedAt - at <= followMs && event.lastAt <= replacedAt) return true
-  const { downtimes = [] } = ownLogs(actors.kafka(leader)) ?? {}
+  if (processes.writerOf(event) !== leader && replacedAt - at <= followMs && event.lastAt <= replacedAt) return true
+  const { downtimes = [] } = ownLogs(processes.kafka(leader)) ?? {}
   return downtimes.some(({ from, until = openEnd }) => from <= at && event.lastAt <= until + settleMs)
 }
 
 /** A controller with a hung disk does not learn of its successor. It fences brokers, but cannot commit that. */
-function isByDeposedController({ event, at }: Observation, elections: readonly TimedEvent[], actors: Actors): boolean {
+function isByDeposedController(
+  { event, at }: Observation,
+  elections: readonly TimedEvent[],
+  processes: ProcessResolver,
+): boolean {
   if (event.event !== 'kraft_broker_fenced') return false
-  const writer = actors.writerOf(event)
+  const writer = processes.writerOf(event)
   // Its own election is dated by the same clock as the fencing. Only the successor's may be skewed.
-  const own = elections.findLastIndex((line) => line.at <= at && actors.writerOf(line) === writer)
+  const own = elections.findLastIndex((line) => line.at <= at && processes.writerOf(line) === writer)
   return own >= 0 && own < countUntil(elections, at - clockSkewMs) - 1
 }
 
 /** A controller logs its decision, and replays the record before it is committed. */
-const isPartOf = ({ kind, by, actor, at }: Observation, fencings: readonly Observation[]): boolean =>
+const isPartOf = ({ kind, by, process, at }: Observation, fencings: readonly Observation[]): boolean =>
   kind === 'fenced' &&
-  fencings.some((other) => other.by === by && other.actor.id === actor.id && Math.abs(at - other.at) <= simultaneousMs)
+  fencings.some(
+    (other) => other.by === by && other.process.id === process.id && Math.abs(at - other.at) <= simultaneousMs,
+  )
 
 /** Events that a timeout triggers. A process that resumes after a pause logs them even though its peers are healthy. */
 const timeoutEvents: ReadonlySet<string> = new Set([
@@ -85,14 +91,14 @@ const isMetadataRecord = ({ event }: TimedEvent): boolean => event.startsWith('k
  * old metadata records. A process that resumes after a pause finds that all its connections and sessions have timed
  * out.
  */
-function isStale({ event, by, at, actor, isOwn }: Observation, ownLogs: OwnLogs): boolean {
+function isStale({ event, by, at, process, isOwn }: Observation, ownLogs: OwnLogs): boolean {
   // A ZooKeeper election vote may have waited in a queue, so it is weak evidence that its sender is back. Use it only
   // if the sender's own log is missing.
-  if (event.event === 'zk_notification') return ownLogs(actor) !== undefined
+  if (event.event === 'zk_notification') return ownLogs(process) !== undefined
   const isMetadata = isMetadataRecord(event)
   if (isOwn || (!isMetadata && !timeoutEvents.has(event.event))) return isMetadata
-  const role = event.component === 'zookeeper' ? 'zookeeper' : actor.role
-  const { firstReadyAt, downtimes = [] } = ownLogs({ ...actor, role, id: by }) ?? {}
+  const role = event.component === 'zookeeper' ? 'zookeeper' : process.role
+  const { firstReadyAt, downtimes = [] } = ownLogs({ ...process, role, id: by }) ?? {}
   if (isMetadata) {
     const isFirstStart = firstReadyAt !== undefined && at < firstReadyAt + settleMs
     return isFirstStart || downtimes.some((downtime) => isCatchingUp(downtime, at))
@@ -109,12 +115,12 @@ function isStale({ event, by, at, actor, isOwn }: Observation, ownLogs: OwnLogs)
  * Whether the process may have an outdated view of the cluster: it is starting, is paused, or has only just recovered.
  * False during a shutdown, because its view is still current then.
  */
-function isCatchingUp({ from, until, start, pause }: Downtime, at: number): boolean {
+function isCatchingUp({ from, until, start, pause }: LoggedDowntime, at: number): boolean {
   const since = pause === undefined ? start?.at : (pause.latestFrom ?? from) - clockSkewMs
   return since !== undefined && since <= at && (until === undefined || at <= until + settleMs)
 }
 
-const isShuttingDown = ({ from, start }: Downtime, at: number): boolean =>
+const isShuttingDown = ({ from, start }: LoggedDowntime, at: number): boolean =>
   from <= at && (start === undefined || at < start.at)
 
 /**
@@ -125,9 +131,9 @@ function replayedWhileCatchingUp(observations: readonly Observation[]): Set<Obse
   const replayed = new Set<Observation>()
   const newest = new Map<string, Observation>()
   for (const observation of observations) {
-    const { event, actor, by, at, kind } = observation
+    const { event, process, by, at, kind } = observation
     if (!isMetadataRecord(event)) continue
-    const key = `${by ?? event.file} ${actorKey(actor)}`
+    const key = `${by ?? event.file} ${loggedProcessKey(process)}`
     const previous = newest.get(key)
     const hasFlipped = previous !== undefined && (previous.kind === 'back') !== (kind === 'back')
     if (hasFlipped && at - previous.at < simultaneousMs) replayed.add(previous).add(observation)
@@ -144,20 +150,20 @@ const expiryNoticedWithinMs = 60_000
  * example, a leader that is cut off from the majority expires sessions that the majority keeps alive.
  */
 function hasSessionSurvived(
-  { at, by, actor, event: { event, fields } }: Observation,
+  { at, by, process, event: { event, fields } }: Observation,
   sessions: ReadonlyMap<string, Session>,
-  actors: Actors,
+  processes: ProcessResolver,
   ownLogs: OwnLogs,
 ): boolean {
   const session = sessions.get(fields.session ?? '')
-  if (session === undefined || actor.role !== 'broker') return false
+  if (session === undefined || process.role !== 'broker') return false
   const { connectedAt, address, lostAt, endedAt } = session
   const isUsedLater = connectedAt > at
   // Ignore a closed connection if the broker had moved to another ZooKeeper server or used the session later. A server
   // that resumes after a pause closes such outdated connections.
-  if (event === 'zk_cnxn_eof') return isUsedLater || !actors.mayBeAt(address, by)
+  if (event === 'zk_cnxn_eof') return isUsedLater || !processes.mayBeAt(address, by)
   if (!event.startsWith('zk_session_')) return false
-  const { lastAt = 0, downtimes = [] } = ownLogs(actor) ?? {}
+  const { lastAt = 0, downtimes = [] } = ownLogs(process) ?? {}
   const wasRunning = (begin: number, end: number): boolean =>
     lastAt > end && !downtimes.some(({ from, until }) => from < end && (until === undefined || until > begin))
   // A new ZooKeeper leader may expire an old session after the broker has already opened a new one.
@@ -179,7 +185,7 @@ interface Session {
   endedAt: number | undefined
 }
 
-function sessionsIn(events: readonly TimedEvent[], actors: Actors): Map<string, Session> {
+function sessionsIn(events: readonly TimedEvent[], processes: ProcessResolver): Map<string, Session> {
   const sessions = new Map<string, Session>()
   const currentByBroker = new Map<number, Session>()
   const end = (session: Session, at: number): void => {
@@ -187,7 +193,7 @@ function sessionsIn(events: readonly TimedEvent[], actors: Actors): Map<string, 
     session.endedAt ??= at
   }
   for (const event of events) {
-    const broker = actors.writerOf(event)
+    const broker = processes.writerOf(event)
     if (broker === undefined || !event.event.startsWith('zkc_session_')) continue
     const previous = currentByBroker.get(broker)
     if (event.event === 'zkc_session_established') {

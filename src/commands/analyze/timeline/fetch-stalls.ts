@@ -3,7 +3,7 @@
  * leaves only one trace: when the follower cancels its fetch request, it logs how long ago it sent it.
  */
 import { unansweredFetchOf, type ParsedLogs } from '../parsed-logs.ts'
-import type { Failover, FetchStall } from './types.ts'
+import type { LoggedFailover, FetchStall } from './types.ts'
 import { openEnd } from './timing.ts'
 
 /** The default of `replica.fetch.wait.max.ms`. A healthy leader holds a fetch request for this long. */
@@ -23,7 +23,7 @@ export function fetchStallsIn({ events, files }: ParsedLogs): FetchStall[] {
 }
 
 /** Whether one of the two brokers was already known to be lost when the stall began. */
-export const isExplainedBy = ({ follower, leader, from }: FetchStall, failovers: readonly Failover[]): boolean =>
+export const isExplainedBy = ({ follower, leader, from }: FetchStall, failovers: readonly LoggedFailover[]): boolean =>
   failovers.some(
     ({ from: lostAt, until = openEnd, nodes, scope }) =>
       lostAt <= from && from <= until && scope !== 'zookeeper' && nodes.some((id) => id === follower || id === leader),

@@ -5,14 +5,14 @@
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { hostOf, isSession, type Actors } from './actors.ts'
-import type { ExplainedAbsence } from './causes.ts'
+import { hostOf, isSession, type ProcessResolver } from './actors.ts'
+import type { ExplainedOutage } from './causes.ts'
 import { electionMs, type MemberStates } from './member-states.ts'
 import { between } from './by-time.ts'
 import type { QuorumLoss, ZookeeperLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 
-interface Change {
+interface MemberChange {
   readonly at: number
   readonly member: number
   readonly serves: boolean
@@ -20,7 +20,7 @@ interface Change {
 }
 
 /** Whether a leader logged that it lost its majority. Such a line proves a quorum loss without any other log. */
-const isProofOfLoss = (event: TimedEvent): boolean =>
+const isProofOfQuorumLoss = (event: TimedEvent): boolean =>
   event.event === 'kraft_leader_no_quorum' ||
   (event.event === 'zk_leader_shutdown' && /not sufficient|waiting for a quorum/i.test(event.fields.reason ?? ''))
 
@@ -31,16 +31,16 @@ const isProofOfLoss = (event: TimedEvent): boolean =>
 export function quorumLossesOf(
   record: ParsedLogs,
   states: MemberStates,
-  absences: readonly ExplainedAbsence[],
+  outages: readonly ExplainedOutage[],
 ): QuorumLoss[] {
   const system = record.files.some(({ roles }) => roles.includes('kraft')) ? 'kraft' : 'zookeeper'
   const onlyMember = states.members.length === 1 ? states.members[0] : undefined
   const changes =
     onlyMember === undefined
-      ? [...loggedChanges(states, true), ...changesByAbsence(absences, states), ...changesByDecision(record)]
+      ? [...loggedChanges(states, true), ...changesByOutage(outages, states), ...changesByDecision(record)]
       : // Ignore the starts of the only known member, because they do not show whether the others had a leader.
         loggedChanges(states, false)
-  const proofs = record.events.filter(isProofOfLoss)
+  const proofs = record.events.filter(isProofOfQuorumLoss)
   const losses = gapsIn(changes).flatMap(({ from, until, proof }): QuorumLoss[] => {
     const proven = between(proofs, from - electionMs, until ?? openEnd).slice(0, 1)
     const isLong = until === undefined || until - from > electionMs
@@ -54,7 +54,7 @@ export function quorumLossesOf(
   return joined(losses, joinedQuorumLoss)
 }
 
-const loggedChanges = (states: MemberStates, includeStarts: boolean): Change[] =>
+const loggedChanges = (states: MemberStates, includeStarts: boolean): MemberChange[] =>
   states.members.flatMap((member) =>
     states
       .of(member)
@@ -63,7 +63,7 @@ const loggedChanges = (states: MemberStates, includeStarts: boolean): Change[] =
   )
 
 /** A leader that no other voter replaced during its pause logs no election. Only its decisions show that it is back. */
-const changesByDecision = ({ events }: ParsedLogs): Change[] =>
+const changesByDecision = ({ events }: ParsedLogs): MemberChange[] =>
   events.flatMap((proof) => {
     const { event, at, fields } = proof
     return event === 'kraft_broker_unfenced' && fields.self !== undefined
@@ -72,8 +72,8 @@ const changesByDecision = ({ events }: ParsedLogs): Change[] =>
   })
 
 /** Marks members that crashed or were paused as not serving, because they cannot log that themselves. */
-function changesByAbsence(absences: readonly ExplainedAbsence[], states: MemberStates): Change[] {
-  return absences.flatMap(({ actor: { id, role }, from, cause, observations, downtime }) => {
+function changesByOutage(outages: readonly ExplainedOutage[], states: MemberStates): MemberChange[] {
+  return outages.flatMap(({ process: { id, role }, from, cause, observations, downtime }) => {
     if (id === undefined || (role !== 'zookeeper' && role !== 'node')) return []
     // Skip a cut-off member, because its own log already shows when it had no leader. Do not skip it if the majority
     // carried on without it: a leader that is isolated like this notices only late.
@@ -94,7 +94,7 @@ interface Gap {
   readonly proof: TimedEvent[]
 }
 
-function gapsIn(changes: readonly Change[]): Gap[] {
+function gapsIn(changes: readonly MemberChange[]): Gap[] {
   const serving = new Set<number>()
   const gaps: Gap[] = []
   let open: Gap | undefined
@@ -103,7 +103,7 @@ function gapsIn(changes: readonly Change[]): Gap[] {
     if (serves) serving.add(member)
     else serving.delete(member)
     const lines = proof === undefined ? [] : [proof]
-    if (open === undefined && serving.size === 0 && (wasServing || lines.some(isProofOfLoss))) {
+    if (open === undefined && serving.size === 0 && (wasServing || lines.some(isProofOfQuorumLoss))) {
       open = { from: at, until: undefined, proof: lines }
       gaps.push(open)
     } else if (open !== undefined && serving.size > 0) {
@@ -159,9 +159,9 @@ const relevantEvents: ReadonlySet<string> = new Set([
 ])
 
 /** The periods in which a broker with a session could not reach any ZooKeeper server, according to the broker's log. */
-export function zookeeperLossesOf({ events }: ParsedLogs, actors: Actors): ZookeeperLoss[] {
+export function zookeeperLossesOf({ events }: ParsedLogs, processes: ProcessResolver): ZookeeperLoss[] {
   const relevant = events.filter(({ event, component }) => component !== 'zookeeper' && relevantEvents.has(event))
-  const losses = [...groupBy(relevant, (event) => actors.writerOf(event))].flatMap(([id, ofBroker]) =>
+  const losses = [...groupBy(relevant, (event) => processes.writerOf(event))].flatMap(([id, ofBroker]) =>
     id === undefined ? [] : lossesOfBroker(id, ofBroker),
   )
   return joined(

@@ -6,7 +6,7 @@
 import { isTimeout } from '../parsed-logs.ts'
 import type { Connectivity } from './connectivity.ts'
 import { between, countUntil, lastUntil } from './by-time.ts'
-import type { ExplainedAbsence } from './causes.ts'
+import type { ExplainedOutage } from './causes.ts'
 import { electionMs, type MemberStates } from './member-states.ts'
 import { expiryDelayMs, openEnd } from './timing.ts'
 import type { How, ZookeeperLoss } from './types.ts'
@@ -30,48 +30,52 @@ const minAttempts = 2
 const isCut = (how: How): boolean => how === 'cut' || how === 'silent' || how === 'frozen'
 
 /** Process failures that have the same cause. */
-export interface Group {
-  readonly absences: ExplainedAbsence[]
+export interface OutageGroup {
+  readonly outages: ExplainedOutage[]
   from: number
   until: number | undefined
 }
 
 /** Returns the groups in time order. */
 export function groupsOf(
-  absences: readonly ExplainedAbsence[],
+  outages: readonly ExplainedOutage[],
   states: MemberStates,
   zookeeperLosses: readonly ZookeeperLoss[],
   connectivity: Connectivity,
-): Group[] {
-  const groups: Group[] = []
-  const unconfirmed: ExplainedAbsence[] = []
-  const sessions: ExplainedAbsence[] = []
-  for (const absence of [...absences].sort((a, b) => a.from - b.from)) {
-    if (absence.actor.role === 'client') sessions.push(absence)
-    else if (!absence.isConfirmed && !lostItsQuorum(absence, states)) unconfirmed.push(absence)
-    else place(absence, groups)
+): OutageGroup[] {
+  const groups: OutageGroup[] = []
+  const unconfirmed: ExplainedOutage[] = []
+  const sessions: ExplainedOutage[] = []
+  for (const outage of [...outages].sort((a, b) => a.from - b.from)) {
+    if (outage.process.role === 'client') sessions.push(outage)
+    else if (!outage.isConfirmed && !lostItsQuorum(outage, states)) unconfirmed.push(outage)
+    else place(outage, groups)
   }
   // Failed connections alone do not prove that a process was lost. Report it only with more evidence, such as another
   // process on its host being cut off.
-  for (const absence of unconfirmed) {
-    const group = groupsNear(absence, groups).find(
+  for (const outage of unconfirmed) {
+    const group = groupsNear(outage, groups).find(
       (group) =>
-        isCut(absence.cause.how) &&
-        group.absences.some(({ actor, cause }) => actor.id === absence.actor.id && cause.how === 'cut') &&
-        belongs(absence, group),
+        isCut(outage.cause.how) &&
+        group.outages.some(({ process, cause }) => process.id === outage.process.id && cause.how === 'cut') &&
+        belongs(outage, group),
     )
-    if (group !== undefined) add(absence, group, groups)
-    else if (isNetworkPartition(absence, unconfirmed, states)) place(absence, groups)
-    else if (wasCutOff(absence, zookeeperLosses, connectivity)) place(absence, groups)
+    if (group !== undefined) add(outage, group, groups)
+    else if (isNetworkPartition(outage, unconfirmed, states)) place(outage, groups)
+    else if (wasCutOff(outage, zookeeperLosses, connectivity)) place(outage, groups)
     // The logs show only that this process was unreachable, so it is not grouped with other absences.
-    else if (wasGoneForController(absence) || wasUnreachable(absence, zookeeperLosses, connectivity) || absence.outage)
-      addGroup(absence, groups)
+    else if (
+      wasGoneForController(outage) ||
+      wasUnreachable(outage, zookeeperLosses, connectivity) ||
+      outage.exporterOutage
+    )
+      addGroup(outage, groups)
   }
-  const sessionGroups: Group[] = []
+  const sessionGroups: OutageGroup[] = []
   // If a session's owner is unknown, first try the processes that were only seen to be unreachable. They are more
   // likely to own the session than a process whose failure the logs confirm.
-  const unreached = groups.filter(({ absences }) => absences[0]?.isConfirmed === false)
-  for (const absence of sessions) addSession(absence, [sessionGroups, unreached, groups], sessionGroups)
+  const unreached = groups.filter(({ outages }) => outages[0]?.isConfirmed === false)
+  for (const outage of sessions) addSession(outage, [sessionGroups, unreached, groups], sessionGroups)
   return [...groups, ...sessionGroups].sort((a, b) => a.from - b.from)
 }
 
@@ -79,34 +83,34 @@ export function groupsOf(
  * Detects a network partition: two nodes kept running but failed to elect a leader, so they could not reach each other.
  */
 const isNetworkPartition = (
-  { actor, from, cause }: ExplainedAbsence,
-  others: readonly ExplainedAbsence[],
+  { process, from, cause }: ExplainedOutage,
+  others: readonly ExplainedOutage[],
   states: MemberStates,
 ): boolean =>
   cause.how === 'cut' &&
   others.some(
-    (other) => other.cause.how === 'cut' && other.actor.id !== actor.id && Math.abs(other.from - from) <= oneLinkMs,
+    (other) => other.cause.how === 'cut' && other.process.id !== process.id && Math.abs(other.from - from) <= oneLinkMs,
   ) &&
   states.members.length > 1 &&
   states.isWithoutLeader(from + electionMs)
 
 /** A KRaft quorum member found no leader, and the other members could not reach it. */
 const lostItsQuorum = (
-  { actor, observations, backAt = openEnd, cause, from }: ExplainedAbsence,
+  { process, observations, backAt = openEnd, cause, from }: ExplainedOutage,
   states: MemberStates,
 ): boolean =>
-  actor.role === 'node' &&
-  actor.id !== undefined &&
+  process.role === 'node' &&
+  process.id !== undefined &&
   cause.how === 'cut' &&
-  states.isServing(actor.id, from + electionMs) === false &&
-  (observations.some(({ isOwn, at }) => !isOwn && at <= backAt) || states.isOnlyLogAndAlone(actor.id, from))
+  states.isServing(process.id, from + electionMs) === false &&
+  (observations.some(({ isOwn, at }) => !isOwn && at <= backAt) || states.isOnlyLogAndAlone(process.id, from))
 
 /**
  * Whether the controller's log shows that a broker was down: the controller took its replicas offline, and the broker
  * later registered again. Used if the broker's own log is missing.
  */
-const wasGoneForController = ({ actor, observations, backAt, ownLog }: ExplainedAbsence): boolean =>
-  actor.role === 'broker' &&
+const wasGoneForController = ({ process, observations, backAt, ownLog }: ExplainedOutage): boolean =>
+  process.role === 'broker' &&
   ownLog === undefined &&
   observations.some(({ kind }) => kind === 'offline') &&
   observations.some(({ kind, at, event }) => kind === 'back' && at === backAt && event.event === 'kafka_broker_started')
@@ -116,17 +120,17 @@ const wasGoneForController = ({ actor, observations, backAt, ownLog }: Explained
  * machine, which shows that its own network worked. Used if the node's own log is missing.
  */
 function wasUnreachable(
-  { actor, observations, from, backAt = openEnd, ownLog }: ExplainedAbsence,
+  { process, observations, from, backAt = openEnd, ownLog }: ExplainedOutage,
   zookeeperLosses: readonly ZookeeperLoss[],
   connectivity: Connectivity,
 ): boolean {
-  if (actor.role === 'zookeeper' || ownLog !== undefined) return false
+  if (process.role === 'zookeeper' || ownLog !== undefined) return false
   const attempts = observations.filter(({ kind, at }) => (kind === 'unreachable' || kind === 'timeout') && at <= backAt)
   const last = attempts.reduce((latest, { event }) => Math.max(latest, event.lastAt), 0)
   // Add the repeats, because repeated lines were merged into one event.
   const count = attempts.reduce((sum, { event }) => sum + 1 + event.repeats, 0)
   const hadZookeeper = (id: number): boolean =>
-    actor.role === 'broker' && !lossesWithin(zookeeperLosses, from, last).some(({ brokers }) => brokers.includes(id))
+    process.role === 'broker' && !lossesWithin(zookeeperLosses, from, last).some(({ brokers }) => brokers.includes(id))
   return (
     count >= minAttempts &&
     last - from >= minFailingMs &&
@@ -142,7 +146,7 @@ const lossesWithin = (losses: readonly ZookeeperLoss[], from: number, to: number
  * or had a working network.
  */
 const wasCutOff = (
-  { actor: { role, id = -1 }, from, backAt = openEnd, connectionErrors, cause }: ExplainedAbsence,
+  { process: { role, id = -1 }, from, backAt = openEnd, connectionErrors, cause }: ExplainedOutage,
   zookeeperLosses: readonly ZookeeperLoss[],
   connectivity: Connectivity,
 ): boolean =>
@@ -153,41 +157,43 @@ const wasCutOff = (
   (connectivity.otherGotResponse(id, from, backAt) ||
     lossesWithin(zookeeperLosses, from, backAt).every(({ brokers }) => brokers.every((other) => other === id)))
 
-const groupsNear = ({ from }: ExplainedAbsence, groups: readonly Group[]): Group[] =>
+const groupsNear = ({ from }: ExplainedOutage, groups: readonly OutageGroup[]): OutageGroup[] =>
   between(groups, from - sameHostCutMs, from + sameHostCutMs)
 
-function place(absence: ExplainedAbsence, groups: Group[]): void {
-  const group = groupsNear(absence, groups).find((group) => belongs(absence, group))
-  if (group === undefined) addGroup(absence, groups)
-  else add(absence, group, groups)
+function place(outage: ExplainedOutage, groups: OutageGroup[]): void {
+  const group = groupsNear(outage, groups).find((group) => belongs(outage, group))
+  if (group === undefined) addGroup(outage, groups)
+  else add(outage, group, groups)
 }
 
-const insert = (group: Group, groups: Group[]): void => void groups.splice(countUntil(groups, group.from), 0, group)
+const insert = (group: OutageGroup, groups: OutageGroup[]): void =>
+  void groups.splice(countUntil(groups, group.from), 0, group)
 
-const addGroup = (absence: ExplainedAbsence, groups: Group[]): void =>
-  insert({ absences: [absence], from: absence.from, until: absence.backAt }, groups)
+const addGroup = (outage: ExplainedOutage, groups: OutageGroup[]): void =>
+  insert({ outages: [outage], from: outage.from, until: outage.backAt }, groups)
 
-function add(absence: ExplainedAbsence, group: Group, groups: Group[]): void {
-  const { backAt } = absence
+function add(outage: ExplainedOutage, group: OutageGroup, groups: OutageGroup[]): void {
+  const { backAt } = outage
   group.until = group.until === undefined || backAt === undefined ? undefined : Math.max(group.until, backAt)
-  group.absences.push(absence)
-  if (absence.from >= group.from) return
+  group.outages.push(outage)
+  if (outage.from >= group.from) return
   groups.splice(groups.indexOf(group), 1)
-  group.from = absence.from
+  group.from = outage.from
   insert(group, groups)
 }
 
-function belongs({ actor, from, backAt = openEnd, cause }: ExplainedAbsence, group: Group): boolean {
-  if (group.absences.some((other) => other.actor.role === actor.role && other.actor.id === actor.id)) return false
+function belongs({ process, from, backAt = openEnd, cause }: ExplainedOutage, group: OutageGroup): boolean {
+  if (group.outages.some((other) => other.process.role === process.role && other.process.id === process.id))
+    return false
   const apart = Math.abs(from - group.from)
-  const isGroupCut = group.absences.some(({ cause }) => isCut(cause.how))
+  const isGroupCut = group.outages.some(({ cause }) => isCut(cause.how))
   const bothCut = isCut(cause.how) && isGroupCut
-  const sameNode = actor.id !== undefined && group.absences.some((other) => other.actor.id === actor.id)
+  const sameNode = process.id !== undefined && group.outages.some((other) => other.process.id === process.id)
   if (sameNode)
     return bothCut
       ? apart <= sameHostCutMs && (group.until === undefined || from < group.until) && backAt > group.from
       : !isCut(cause.how) && !isGroupCut && apart <= sameHostFailureMs
-  return bothCut && actor.role !== 'broker' && apart <= oneLinkMs
+  return bothCut && process.role !== 'broker' && apart <= oneLinkMs
 }
 
 /**
@@ -195,19 +201,23 @@ function belongs({ actor, from, backAt = openEnd, cause }: ExplainedAbsence, gro
  * timeout before the session ended. `lists` are searched in order, and the latest such failover in a list is used. If
  * there is no such failover, the session becomes a separate failover.
  */
-function addSession(absence: ExplainedAbsence, lists: readonly (readonly Group[])[], sessionGroups: Group[]): void {
-  const timeoutMs = Math.max(0, ...absence.observations.map(({ event }) => event.fields.durationMs ?? 0))
-  const earliest = absence.from - timeoutMs - expiryDelayMs
-  const latest = lists.map((groups) => lastUntil(groups, absence.from))
+function addSession(
+  outage: ExplainedOutage,
+  lists: readonly (readonly OutageGroup[])[],
+  sessionGroups: OutageGroup[],
+): void {
+  const timeoutMs = Math.max(0, ...outage.observations.map(({ event }) => event.fields.durationMs ?? 0))
+  const earliest = outage.from - timeoutMs - expiryDelayMs
+  const latest = lists.map((groups) => lastUntil(groups, outage.from))
   // Client sessions form one failover only if they ended at about the same time and in the same way.
-  const isTogether = (candidate: Group): boolean =>
-    absence.from - candidate.from <= expiryDelayMs && candidate.absences[0]?.cause.how === absence.cause.how
+  const isTogether = (candidate: OutageGroup): boolean =>
+    outage.from - candidate.from <= expiryDelayMs && candidate.outages[0]?.cause.how === outage.cause.how
   const group = latest.find(
     (candidate, index) =>
       candidate !== undefined &&
       candidate.from >= earliest &&
       (lists[index] !== sessionGroups || isTogether(candidate)),
   )
-  if (group === undefined) sessionGroups.push({ absences: [absence], from: absence.from, until: undefined })
-  else group.absences.push(absence)
+  if (group === undefined) sessionGroups.push({ outages: [outage], from: outage.from, until: undefined })
+  else group.outages.push(outage)
 }

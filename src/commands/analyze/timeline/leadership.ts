@@ -3,11 +3,11 @@
  * (leaderless).
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { ProcessResolver } from './actors.ts'
 import type { LeaderlessTime } from './types.ts'
 
 /** A partition got a new leader. */
-export interface LeaderChange {
+export interface LoggedLeaderChange {
   readonly at: number
   readonly partition: string
   /** The previous leader. Undefined if the logs do not go back that far. */
@@ -17,7 +17,7 @@ export interface LeaderChange {
 }
 
 /** Brokers left or joined a partition's ISR. */
-export interface IsrChange {
+export interface LoggedIsrChange {
   readonly at: number
   readonly partition: string
   readonly left: readonly number[]
@@ -35,9 +35,9 @@ export interface PartitionState {
   readonly event: TimedEvent
 }
 
-export interface Leadership {
-  readonly leaders: readonly LeaderChange[]
-  readonly isrs: readonly IsrChange[]
+export interface LoggedLeadership {
+  readonly leaders: readonly LoggedLeaderChange[]
+  readonly isrs: readonly LoggedIsrChange[]
   readonly leaderless: readonly LeaderlessTime[]
   /** By partition, in time order. A deleted partition ends with a state that has neither leader nor ISR. */
   readonly states: ReadonlyMap<string, readonly PartitionState[]>
@@ -53,7 +53,7 @@ const deletionMs = 60_000
  * Collects the leader and ISR changes. The controller and the brokers all log the same change, so only the earliest
  * line about each change is used.
  */
-export function leadershipIn(events: readonly TimedEvent[], actors: Actors): Leadership {
+export function leadershipIn(events: readonly TimedEvent[], processes: ProcessResolver): LoggedLeadership {
   const leaders = new LeaderTracker()
   const isrs = new IsrTracker()
   const states = new Map<string, PartitionState[]>()
@@ -67,7 +67,7 @@ export function leadershipIn(events: readonly TimedEvent[], actors: Actors): Lea
     leaders.add(partition, event)
     isrs.add(partition, event)
     const ofPartition = states.get(partition) ?? []
-    const state = stateAfter(event, ofPartition.at(-1), actors)
+    const state = stateAfter(event, ofPartition.at(-1), processes)
     if (state === undefined) continue
     ofPartition.push(state)
     states.set(partition, ofPartition)
@@ -95,11 +95,15 @@ function unconfirmedShrinksIn(events: readonly TimedEvent[]): ReadonlySet<TimedE
 }
 
 /** Undefined if the line says nothing about the leader or the ISR. */
-function stateAfter(event: TimedEvent, before: PartitionState | undefined, actors: Actors): PartitionState | undefined {
+function stateAfter(
+  event: TimedEvent,
+  before: PartitionState | undefined,
+  processes: ProcessResolver,
+): PartitionState | undefined {
   const { at, fields } = event
   if (event.event === 'kafka_partition_deleted') {
     // A reassignment also deletes replicas, but never the leader's.
-    const isGone = before !== undefined && (before.leader === undefined || actors.writerOf(event) === before.leader)
+    const isGone = before !== undefined && (before.leader === undefined || processes.writerOf(event) === before.leader)
     return isGone ? { at, leader: undefined, isr: undefined, event } : undefined
   }
   const isr = isrEvents.has(event.event) ? fields.isr : undefined
@@ -125,7 +129,7 @@ function announcedLeader({ event, fields }: TimedEvent): number | undefined {
 }
 
 class LeaderTracker {
-  readonly changes: LeaderChange[] = []
+  readonly changes: LoggedLeaderChange[] = []
   readonly #current = new Map<string, { readonly leader: number; readonly epoch: number | undefined }>()
   /** For each partition that is offline, the line that first reported it. */
   readonly #offline = new Map<string, TimedEvent>()
@@ -176,7 +180,7 @@ class LeaderTracker {
 }
 
 class IsrTracker {
-  readonly changes: IsrChange[] = []
+  readonly changes: LoggedIsrChange[] = []
   readonly #current = new Map<string, { readonly isr: readonly number[]; readonly at: number }>()
   /** When a broker left an ISR, by `broker partition`. */
   readonly #leftAt = new Map<string, number>()

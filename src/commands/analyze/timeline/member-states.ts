@@ -1,10 +1,10 @@
 /** Tracks for each ZooKeeper server or KRaft node whether it was leading, following or looking for a leader. */
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { zookeeper, type Actors } from './actors.ts'
+import { zookeeper, type ProcessResolver } from './actors.ts'
 import type { Connectivity } from './connectivity.ts'
 import { countUntil, lastUntil } from './by-time.ts'
 import { runsAt, type OwnLogs } from './own-log.ts'
-import type { Actor } from './types.ts'
+import type { LoggedProcess } from './types.ts'
 
 /** A normal election takes at most this long. A member that has no leader for longer is considered isolated. */
 export const electionMs = 6000
@@ -100,7 +100,7 @@ const isSameStart = ({ event }: TimedEvent, states: readonly MemberState[]): boo
 
 export function memberStatesOf(
   record: ParsedLogs,
-  actors: Actors,
+  processes: ProcessResolver,
   ownLogs: OwnLogs,
   connectivity: Connectivity,
 ): MemberStates {
@@ -110,9 +110,9 @@ export function memberStatesOf(
   const leaders: { at: number; leader: number | undefined }[] = []
   // The members are the ZooKeeper servers in ZooKeeper mode, and the Kafka nodes in KRaft mode.
   for (const event of record.events) {
-    if (!Object.hasOwn(servesAfter, event.event) || (event.component === 'zookeeper') === actors.kraft) continue
+    if (!Object.hasOwn(servesAfter, event.event) || (event.component === 'zookeeper') === processes.kraft) continue
     const serves = servesAfter[event.event]
-    const self = actors.writerOf(event) ?? unknownId(event.file)
+    const self = processes.writerOf(event) ?? unknownId(event.file)
     const leads = leaderEvents.has(event.event)
     const leader = leads ? self : event.fields.leader
     const states = members.get(self) ?? []
@@ -126,7 +126,7 @@ export function memberStatesOf(
   }
   for (const states of members.values()) correctFailedFollowing(states)
   const withLeader = new Set([...members.values()].flat().flatMap(({ serves, event }) => (serves ? event : [])))
-  const actorOf = (member: number): Actor => (actors.kraft ? actors.kafka(member) : zookeeper(member))
+  const processOf = (member: number): LoggedProcess => (processes.kraft ? processes.kafka(member) : zookeeper(member))
   const serves = (member: number, at: number): boolean | undefined => lastUntil(members.get(member) ?? [], at)?.serves
   const leader = (at: number): number | undefined => leaders[countUntil(leaders, at - 1) - 1]?.leader
   return {
@@ -141,9 +141,9 @@ export function memberStatesOf(
       const others = [...members.keys()].filter((other) => other !== member)
       const isAlone = (when: number): boolean =>
         serves(member, when) === false &&
-        runsAt(ownLogs(actorOf(member)), when) &&
+        runsAt(ownLogs(processOf(member)), when) &&
         // Require that the other serving members form a majority, because a paused leader also appears to be serving.
-        2 * others.filter((other) => serves(other, when) === true && runsAt(ownLogs(actorOf(other)), when)).length >=
+        2 * others.filter((other) => serves(other, when) === true && runsAt(ownLogs(processOf(other)), when)).length >=
           members.size
       return isAlone(at + electionMs) || (isAlone(at) && serves(member, at - electionMs) === false)
     },

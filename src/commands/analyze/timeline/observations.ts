@@ -5,11 +5,11 @@
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
-import { hostOf, isSession, type Actors } from './actors.ts'
+import { hostOf, isSession, type ProcessResolver } from './actors.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { sameEventMs } from './timing.ts'
 import { electionMs, type MemberStates } from './member-states.ts'
-import type { Actor } from './types.ts'
+import type { LoggedProcess } from './types.ts'
 
 /** What a log line says about a process. */
 export type ObservationKind =
@@ -53,7 +53,7 @@ export type ObservationKind =
   | 'back'
 
 export interface Observation {
-  readonly actor: Actor
+  readonly process: LoggedProcess
   readonly kind: ObservationKind
   readonly at: number
   readonly event: TimedEvent
@@ -73,13 +73,13 @@ const isClosedByWriter = (reason: string): boolean => /client was shutdown|inter
  * The process that a line is about, and what happened to it. The process may be given as a number. That number is a
  * ZooKeeper server id if the line is from ZooKeeper, and otherwise a Kafka node id.
  */
-type Finding = readonly [subject: Actor | number | undefined, kind: ObservationKind]
+type Finding = readonly [subject: LoggedProcess | number | undefined, kind: ObservationKind]
 
 type Rule = (
   event: TimedEvent,
   context: {
     readonly self: number | undefined
-    readonly actors: Actors
+    readonly processes: ProcessResolver
     readonly states: MemberStates
     /** The error that the ZooKeeper leader logged just before this line, when it lost a follower or observer. */
     readonly learnerError: string | undefined
@@ -96,7 +96,7 @@ const peer =
   ({ fields }) => [[fields.peer, kind]]
 const aboutSessionHolder =
   (kind: ObservationKind): Rule =>
-  ({ fields: { session } }, { actors }) => [[isSession(session) ? actors.holderOf(session) : undefined, kind]]
+  ({ fields: { session } }, { processes }) => [[isSession(session) ? processes.holderOf(session) : undefined, kind]]
 
 const serves: Rule = (event, { self, states }) => [[states.gotLeader(event) ? self : undefined, 'serving']]
 const leads: Rule = (event, context) => {
@@ -107,9 +107,9 @@ const leads: Rule = (event, context) => {
 }
 
 /** Unless a client logged it, a fatal error comes from a server, even if the logs do not show its id. */
-const fatalError: Rule = (event, { self, actors }) => {
-  if (!isFatalEvent(event) || actors.isByClient(event)) return []
-  const role = event.component === 'zookeeper' ? 'zookeeper' : actors.kraft ? 'node' : 'broker'
+const fatalError: Rule = (event, { self, processes }) => {
+  if (!isFatalEvent(event) || processes.isByClient(event)) return []
+  const role = event.component === 'zookeeper' ? 'zookeeper' : processes.kraft ? 'node' : 'broker'
   return [[self ?? { role, id: undefined, name: event.file, isNamedByFile: true }, 'fatal']]
 }
 
@@ -189,10 +189,10 @@ const rules: Readonly<Record<string, Rule>> = {
   zk_peer_unreachable: ({ fields: { peer: id, reason = '' } }) => [
     [id, isTimeout(reason) ? 'timeout' : /refused/i.test(reason) ? 'refused' : 'unreachable'],
   ],
-  zk_learner_goodbye: ({ fields: { peer: id, address = '' } }, { actors, learnerError }) => {
+  zk_learner_goodbye: ({ fields: { peer: id, address = '' } }, { processes, learnerError }) => {
     const kind = learnerError === undefined ? 'unreachable' : isTimeout(learnerError) ? 'timeout' : 'disconnected'
-    const unknown: Actor = { role: 'zookeeper', id: undefined, name: hostOf(address) }
-    return [[id ?? actors.serverAt(address) ?? (address === '' ? undefined : unknown), kind]]
+    const unknown: LoggedProcess = { role: 'zookeeper', id: undefined, name: hostOf(address) }
+    return [[id ?? processes.serverAt(address) ?? (address === '' ? undefined : unknown), kind]]
   },
   // If the leader resigns while the other servers have a leader, it was cut off.
   zk_leader_shutdown: ({ at }, { self, states }) => {
@@ -224,13 +224,17 @@ const sessionEnds: ReadonlySet<string> = new Set(['zk_session_expired', 'zk_sess
 const endsAgainMs = 5000
 
 /** Finds the lines in which a cut-off ZooKeeper leader expired sessions that in fact stayed alive. */
-function voidExpiriesIn(events: readonly TimedEvent[], actors: Actors, states: MemberStates): ReadonlySet<TimedEvent> {
+function voidExpiriesIn(
+  events: readonly TimedEvent[],
+  processes: ProcessResolver,
+  states: MemberStates,
+): ReadonlySet<TimedEvent> {
   const ends = groupBy(
     events.filter(({ event }) => sessionEnds.has(event)),
     ({ fields }) => fields.session,
   )
   const isByReplacedLeader = (event: TimedEvent): boolean => {
-    const [leader, writer] = [states.leaderAt(event.at), actors.writerOf(event)]
+    const [leader, writer] = [states.leaderAt(event.at), processes.writerOf(event)]
     return leader !== undefined && writer !== undefined && leader !== writer
   }
   const found = new Set<TimedEvent>()
@@ -262,7 +266,7 @@ const connectionKinds: ReadonlySet<ObservationKind> = new Set(['disconnected', '
  */
 function formerControllersIn(
   events: readonly TimedEvent[],
-  actors: Actors,
+  processes: ProcessResolver,
 ): ReadonlyMap<TimedEvent, readonly number[]> {
   const gone = new Map<TimedEvent, number[]>()
   const former = new Set<number>()
@@ -270,12 +274,12 @@ function formerControllersIn(
   let known = new Set<number>()
   for (const event of events) {
     const { peer } = event.fields
-    const self = actors.writerOf(event)
+    const self = processes.writerOf(event)
     if (event.event === 'kafka_controller_elected' && self !== undefined) {
       elected = event
       known = new Set([self])
       former.add(self)
-    } else if (elected !== undefined && peer !== undefined && self === actors.writerOf(elected)) {
+    } else if (elected !== undefined && peer !== undefined && self === processes.writerOf(elected)) {
       if (event.event !== 'kafka_broker_started' && event.event !== 'kafka_broker_failed') continue
       if (event.event === 'kafka_broker_started' && former.has(peer) && !known.has(peer))
         gone.set(elected, [...(gone.get(elected) ?? []), peer])
@@ -286,14 +290,18 @@ function formerControllersIn(
 }
 
 /** Returns the observations in time order. Ignores a cut-off quorum member's errors about reaching its peers. */
-export function observationsIn(events: readonly TimedEvent[], actors: Actors, states: MemberStates): Observation[] {
+export function observationsIn(
+  events: readonly TimedEvent[],
+  processes: ProcessResolver,
+  states: MemberStates,
+): Observation[] {
   const observations: Observation[] = []
-  const gone = formerControllersIn(events, actors)
+  const gone = formerControllersIn(events, processes)
   const exporterSessions = new Set(events.filter(isExporterSession).map(({ fields }) => fields.session))
-  const voidExpiries = voidExpiriesIn(events, actors, states)
+  const voidExpiries = voidExpiriesIn(events, processes, states)
   const learnerErrors = new Map<string, { readonly at: number; readonly reason: string }>()
   for (const event of events) {
-    const self = actors.writerOf(event)
+    const self = processes.writerOf(event)
     if (event.event === 'zk_learner_handler_error') {
       learnerErrors.set(event.file, { at: event.at, reason: event.fields.reason ?? '' })
     }
@@ -304,15 +312,15 @@ export function observationsIn(events: readonly TimedEvent[], actors: Actors, st
     if (voidExpiries.has(event)) continue
     const findings = rule(event, {
       self,
-      actors,
+      processes,
       states,
       formerControllers: gone.get(event) ?? [],
       learnerError: error !== undefined && event.at - error.at <= sameEventMs ? error.reason : undefined,
     })
     for (const [subject, kind] of findings) {
       if (subject === undefined) continue
-      const actor = typeof subject === 'number' ? actors.inLine(event, subject) : subject
-      const observation = { actor, kind, at: event.at, event, by: self, isOwn: isWriter(actor, event, self) }
+      const process = typeof subject === 'number' ? processes.inLine(event, subject) : subject
+      const observation = { process, kind, at: event.at, event, by: self, isOwn: isWriter(process, event, self) }
       if (isCredible(observation, states)) observations.push(observation)
     }
   }
@@ -336,7 +344,7 @@ export const connectionEvents: ReadonlySet<string> = new Set([
   'zk_recvworker_interrupts',
 ])
 
-const isWriter = ({ role, id }: Actor, event: TimedEvent, writer: number | undefined): boolean =>
+const isWriter = ({ role, id }: LoggedProcess, event: TimedEvent, writer: number | undefined): boolean =>
   id !== undefined && id === writer && (role === 'zookeeper') === (event.component === 'zookeeper')
 
 function isCredible({ kind, event, at, by, isOwn }: Observation, states: MemberStates): boolean {

@@ -4,10 +4,10 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { IsrChange } from './leadership.ts'
+import type { LoggedIsrChange } from './leadership.ts'
 import { controllerText, isControllerElection, partitionsText } from './phases.ts'
 import { followMs } from './timing.ts'
-import type { Change, Failover, PhaseName } from './types.ts'
+import type { LoggedChange, LoggedFailover, PhaseName } from './types.ts'
 
 const maxProofLines = 2
 
@@ -19,17 +19,17 @@ const directions = [
 /** In time order, from the first failover on. Before it, the cluster's start would fill the list. */
 export function otherChangesIn(
   events: readonly TimedEvent[],
-  isrs: readonly IsrChange[],
-  failovers: readonly Failover[],
-): Change[] {
+  isrs: readonly LoggedIsrChange[],
+  failovers: readonly LoggedFailover[],
+): LoggedChange[] {
   const since = failovers[0]?.from
   if (since === undefined) return []
-  const stepsOf = (step: PhaseName, some: readonly Failover[]): Failover['phases'] =>
+  const stepsOf = (step: PhaseName, some: readonly LoggedFailover[]): LoggedFailover['phases'] =>
     some.flatMap(({ phases }) => phases.filter(({ name }) => name === step))
   const listed = new Set(stepsOf('controller elected', failovers).map(({ at }) => at))
   const changes = events
     .filter((event) => isControllerElection(event) && event.at >= since && !listed.has(event.at))
-    .map((event): Change => ({ at: event.at, text: controllerText(event), proof: [event] }))
+    .map((event): LoggedChange => ({ at: event.at, text: controllerText(event), proof: [event] }))
   for (const { side, step, verb } of directions) {
     const moves = isrs.flatMap((change) => (change.at < since ? [] : change[side].map((id) => ({ id, change }))))
     for (const [id, ofBroker] of groupBy(moves, (move) => move.id)) {
@@ -50,8 +50,8 @@ export function otherChangesIn(
 }
 
 /** Joins changes that follow each other closely, because one cause changes many partitions. */
-function runsOf(changes: readonly IsrChange[]): { at: number; run: IsrChange[] }[] {
-  const runs: { at: number; run: IsrChange[] }[] = []
+function runsOf(changes: readonly LoggedIsrChange[]): { at: number; run: LoggedIsrChange[] }[] {
+  const runs: { at: number; run: LoggedIsrChange[] }[] = []
   for (const change of changes) {
     const run = runs.at(-1)?.run ?? []
     if (change.at - (run.at(-1)?.at ?? -Infinity) <= followMs) run.push(change)

@@ -1,13 +1,20 @@
 /** Merges the server failures in the exporter's log (outages) with those in Kafka's and ZooKeeper's logs (absences). */
 import { pageTextOfLogLine, type KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import { actorKey } from './actors.ts'
-import type { ExplainedAbsence } from './causes.ts'
-import { isNoticedByCluster, isOf, isProven, recordedExitCause, type Outage, type ExporterView } from './exporter.ts'
+import { loggedProcessKey } from './actors.ts'
+import type { ExplainedOutage } from './causes.ts'
+import {
+  isNoticedByCluster,
+  isOf,
+  isProven,
+  recordedExitCause,
+  type ExporterOutage,
+  type ExporterView,
+} from './exporter.ts'
 import type { OwnLogs } from './own-log.ts'
 import type { FailoverFacts } from './phases.ts'
 import { openEnd, sameEventMs } from './timing.ts'
-import type { Actor, How, PhaseName } from './types.ts'
+import type { LoggedProcess, How, PhaseName } from './types.ts'
 
 /** Two periods this close together are treated as overlapping, to allow for clock skew. */
 const overlapToleranceMs = 1_000
@@ -20,84 +27,84 @@ const noticedMs = 30_000
  * - If the server's own log covers that time and shows no failure, the exporter's report is ignored.
  * - Otherwise the failure is added as a new one.
  */
-export function withOutages(
-  absences: readonly ExplainedAbsence[],
-  { outages }: ExporterView,
+export function withExporterOutages(
+  outages: readonly ExplainedOutage[],
+  { exporterOutages }: ExporterView,
   ownLogs: OwnLogs,
-): ExplainedAbsence[] {
-  const all = [...absences]
-  for (const [actor, outage] of outages) {
-    const seen = absenceOf(actor, outage)
+): ExplainedOutage[] {
+  const all = [...outages]
+  for (const [process, exporterOutage] of exporterOutages) {
+    const seen = toProcessOutage(process, exporterOutage)
     const { from, backAt = openEnd } = seen
-    const overlaps = (absence: ExplainedAbsence, ms: number): boolean =>
-      absence.from <= backAt + ms &&
-      from <= (absence.backAt ?? openEnd) + ms &&
+    const overlaps = (outage: ExplainedOutage, ms: number): boolean =>
+      outage.from <= backAt + ms &&
+      from <= (outage.backAt ?? openEnd) + ms &&
       // If the id of the server at this address is unknown, match any server of the same role.
-      (actor.id === undefined && absence.outage === undefined
-        ? absence.actor.role === actor.role
-        : actorKey(absence.actor) === actorKey(actor))
+      (process.id === undefined && outage.exporterOutage === undefined
+        ? outage.process.role === process.role
+        : loggedProcessKey(outage.process) === loggedProcessKey(process))
     // Do not merge with a much earlier failure. It may look ongoing only because no log recorded the recovery.
-    const isLater = (absence: ExplainedAbsence): boolean =>
-      outage.hadResponded &&
-      absence.ownLog === undefined &&
-      absence.backAt === undefined &&
-      from - absence.from > noticedMs
+    const isLater = (outage: ExplainedOutage): boolean =>
+      exporterOutage.hadResponded &&
+      outage.ownLog === undefined &&
+      outage.backAt === undefined &&
+      from - outage.from > noticedMs
     const index = all.findIndex(
-      (absence) => absence.outage === undefined && overlaps(absence, overlapToleranceMs) && !isLater(absence),
+      (outage) => outage.exporterOutage === undefined && overlaps(outage, overlapToleranceMs) && !isLater(outage),
     )
     const logged = all[index]
     if (logged === undefined) {
-      const ownLog = ownLogs(actor)
+      const ownLog = ownLogs(process)
       const isCoveredByOwnLog = ownLog !== undefined && from >= ownLog.firstAt && from <= ownLog.lastAt
-      const isDuplicate = all.some((absence) => absence.backAt !== undefined && overlaps(absence, 0))
+      const isDuplicate = all.some((outage) => outage.backAt !== undefined && overlaps(outage, 0))
       if (!isCoveredByOwnLog && !isDuplicate) all.push(seen)
-    } else if (actor.id !== undefined && (seen.isConfirmed || logged.ownLog === undefined))
+    } else if (process.id !== undefined && (seen.isConfirmed || logged.ownLog === undefined))
       all[index] = merged(logged, seen)
   }
   return all
 }
 
-function merged(logged: ExplainedAbsence, seen: ExplainedAbsence): ExplainedAbsence {
+function merged(logged: ExplainedOutage, seen: ExplainedOutage): ExplainedOutage {
   const observations = [...logged.observations, ...seen.observations].sort((a, b) => a.at - b.at)
   if (logged.cause.how === 'unknown' && seen.cause.how !== 'unknown') return { ...seen, observations }
-  const { outage, from, isConfirmed } = seen
+  const { exporterOutage, from, isConfirmed } = seen
   // Prefer the exporter's time for a crash, because the process's own log shows only when it last wrote a line.
-  const isSeen = logged.isOnlyRestart && isConfirmed && outage?.hadResponded === true && from >= logged.from
+  const isSeen = logged.isOnlyRestart && isConfirmed && exporterOutage?.hadResponded === true && from >= logged.from
   const begin = isSeen ? { from, isOnlyRestart: false } : { from: Math.min(logged.from, from) }
-  const known = { ...logged, ...begin, observations, outage }
+  const known = { ...logged, ...begin, observations, exporterOutage }
   return { ...known, isConfirmed: logged.isConfirmed || isConfirmed, backAt: logged.backAt ?? seen.backAt }
 }
 
-function absenceOf(actor: Actor, outage: Outage): ExplainedAbsence {
-  const { from, backAt, lines } = outage
-  const [how, text] = causeOf(outage, actor.role === 'zookeeper')
+function toProcessOutage(process: LoggedProcess, exporterOutage: ExporterOutage): ExplainedOutage {
+  const { from, backAt, lines } = exporterOutage
+  const [how, text] = causeOf(exporterOutage, process.role === 'zookeeper')
   const [event] = lines
-  const kind = outage.hasExited ? 'refused' : 'timeout'
+  const kind = exporterOutage.hasExited ? 'refused' : 'timeout'
   return {
-    actor,
+    process,
     from,
     backAt,
     until: backAt ?? lines.at(-1)?.at ?? from,
-    observations: event === undefined ? [] : [{ actor, kind, at: from, event, by: undefined, isOwn: false }],
-    isConfirmed: isProven(outage),
+    observations: event === undefined ? [] : [{ process, kind, at: from, event, by: undefined, isOwn: false }],
+    isConfirmed: isProven(exporterOutage),
     isOnlyRestart: false,
     downtime: undefined,
     ownLog: undefined,
     connectionErrors: [],
-    outage,
+    exporterOutage,
     cause: { how, because: [{ text, proof: lines.slice(0, 3) }] },
   }
 }
 
 /** ZooKeeper logs nothing at shutdown, so a stop and a crash of a ZooKeeper server look the same. */
-function causeOf(outage: Outage, isServer: boolean): readonly [How, string] {
-  const { record, hasExited, clusterNotice, reason, isWithoutQuorum } = outage
-  if (!isProven(outage))
+function causeOf(exporterOutage: ExporterOutage, isServer: boolean): readonly [How, string] {
+  const { record, hasExited, clusterNotice, reason, isWithoutQuorum } = exporterOutage
+  if (!isProven(exporterOutage))
     return [
       'unknown',
       `only the exporter saw it stop responding (${reason}): the fault may have been in the network between them`,
     ]
-  const others = isNoticedByCluster(outage) ? ', and the cluster lost contact with it too' : ''
+  const others = isNoticedByCluster(exporterOutage) ? ', and the cluster lost contact with it too' : ''
   if (!hasExited) return ['silent', `it did not respond to the exporter (${reason})${others}`]
   if (isServer) return ['ended', "its host refused the exporter's connections"]
   if (
@@ -107,7 +114,7 @@ function causeOf(outage: Outage, isServer: boolean): readonly [How, string] {
     return ['stop', 'it left the cluster no later than it closed its port']
   if (isWithoutQuorum)
     return ['unknown', 'it exited while there was no quorum, so a controlled shutdown was impossible']
-  const exitCause = recordedExitCause(outage)
+  const exitCause = recordedExitCause(exporterOutage)
   const why = exitCause === undefined ? '' : `: ${exitCause}`
   if (record['cause'] === 'crash' || (clusterNotice && isOf(clusterNotice, 'session_expired')))
     return ['crash', `its port closed without a controlled shutdown${why}`]
@@ -126,24 +133,24 @@ const steps: Partial<Record<KindName, PhaseName>> = {
   partitions_available: 'partitions available',
 }
 
-type Step = readonly [name: PhaseName, text: string, lines: readonly TimedEvent[]]
+type PhaseLines = readonly [name: PhaseName, text: string, lines: readonly TimedEvent[]]
 
 /** The steps of a failover that come from the exporter's log, including the impact on partitions. */
-export function stepsOf({ group: { absences }, isNewestAt, exporterView }: FailoverFacts): readonly Step[] {
+export function stepsOf({ group: { outages }, isNewestAt, exporterView }: FailoverFacts): readonly PhaseLines[] {
   const impact = exporterView.unavailable
     .filter(({ from }) => isNewestAt(from + sameEventMs))
     .flatMap(({ proof }) => proof)
   const lines = [
-    ...absences.flatMap(({ outage }) => [
-      ...(outage?.lines ?? []),
-      ...(outage?.clusterNotice ? [outage.clusterNotice] : []),
+    ...outages.flatMap(({ exporterOutage }) => [
+      ...(exporterOutage?.lines ?? []),
+      ...(exporterOutage?.clusterNotice ? [exporterOutage.clusterNotice] : []),
     ]),
     // Skip a line that lacks its fields, which happens if the last line of a file is truncated.
     ...impact.filter((event) => isOf(event, 'partitions_available') || event.facts?.['topics'] !== undefined),
   ]
   const partitions = ({ facts = {} }: TimedEvent): number =>
     Number(facts['leaderless']) + Number(facts['unreachable_leader'])
-  return Object.entries(steps).flatMap(([kind, name]): Step[] => {
+  return Object.entries(steps).flatMap(([kind, name]): PhaseLines[] => {
     const ofKind = lines.filter((event) => isOf(event, kind as KindName))
     const worst = ofKind.toSorted((a, b) => partitions(b) - partitions(a))[0]
     return worst === undefined ? [] : [[name, pageTextOfLogLine(kind as KindName, worst.facts ?? {}), ofKind]]

@@ -1,14 +1,14 @@
 /** Reads a process's life cycle from its own log: when it was stopped, crashed, restarted or was paused. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { TimedEvent, LogFileFacts, ParsedLogs, LogSilence } from '../parsed-logs.ts'
-import type { Actors } from './actors.ts'
+import type { TimedEvent, LogFileFacts, ParsedLogs, LogGap } from '../parsed-logs.ts'
+import type { ProcessResolver } from './actors.ts'
 import { firstLineEvents, isFailedStartLine, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { minPauseMs, pausesIn, type Pause, type Pauses } from './pauses.ts'
-import type { Actor, Proof } from './types.ts'
+import type { LoggedProcess, ProofLine } from './types.ts'
 
 /** A period in which a process was down or paused, according to its own log. */
-export interface Downtime {
+export interface LoggedDowntime {
   /** The time of the shutdown request, or of the last line before a restart. */
   readonly from: number
   /** The time at which the process was serving again. Undefined if no line shows that. */
@@ -17,7 +17,7 @@ export interface Downtime {
   readonly exitLines: readonly TimedEvent[]
   /** The last fatal error or signal that ended a start in this period. */
   readonly failedStart?: TimedEvent | undefined
-  readonly lastLine: Proof | undefined
+  readonly lastLine: ProofLine | undefined
   readonly start: TimedEvent | undefined
   /** Set if the process was paused and did not exit. */
   readonly pause: Pause | undefined
@@ -26,13 +26,13 @@ export interface Downtime {
 export interface OwnLog {
   readonly firstAt: number
   readonly lastAt: number
-  readonly lastLine: Proof | undefined
+  readonly lastLine: ProofLine | undefined
   /**
    * If the log begins with a process start: the time at which that startup finished, or Infinity if it never did. No
    * failure is reported before this time.
    */
   readonly firstReadyAt: number | undefined
-  readonly downtimes: readonly Downtime[]
+  readonly downtimes: readonly LoggedDowntime[]
   /**
    * Whether the input has a file in which this process would log connection errors. If false, draw no conclusion when
    * the log ends or has no connection errors.
@@ -42,7 +42,7 @@ export interface OwnLog {
   readonly connectionErrors: readonly TimedEvent[]
 }
 
-const lifeCycleEvents: ReadonlySet<string> = new Set([
+const lifecycleEvents: ReadonlySet<string> = new Set([
   ...shutdownEvents,
   ...startEvents,
   'kafka_started',
@@ -90,15 +90,15 @@ const startupMs = 5000
 const firstStartMs = 15_000
 
 /** Looks up the log that a process wrote itself. Undefined if the input does not include it. */
-export type OwnLogs = (actor: Actor) => OwnLog | undefined
+export type OwnLogs = (process: LoggedProcess) => OwnLog | undefined
 
-export function ownLogsOf({ events }: ParsedLogs, actors: Actors): OwnLogs {
-  const byWriter = groupBy(events, (event) => `${event.component === 'zookeeper'} ${actors.writerOf(event) ?? ''}`)
+export function ownLogsOf({ events }: ParsedLogs, processes: ProcessResolver): OwnLogs {
+  const byWriter = groupBy(events, (event) => `${event.component === 'zookeeper'} ${processes.writerOf(event) ?? ''}`)
   const known = new Map<string, OwnLog | undefined>()
-  return (actor) => {
-    const key = `${actor.role === 'zookeeper'} ${actor.id ?? ''}`
-    if (actor.id === undefined || actor.role === 'client') return undefined
-    if (!known.has(key)) known.set(key, ownLogOf(actors.ownFiles(actor), byWriter.get(key) ?? [], actor))
+  return (process) => {
+    const key = `${process.role === 'zookeeper'} ${process.id ?? ''}`
+    if (process.id === undefined || process.role === 'client') return undefined
+    if (!known.has(key)) known.set(key, ownLogOf(processes.ownFiles(process), byWriter.get(key) ?? [], process))
     return known.get(key)
   }
 }
@@ -106,7 +106,7 @@ export function ownLogsOf({ events }: ParsedLogs, actors: Actors): OwnLogs {
 function ownLogOf(
   allFiles: readonly LogFileFacts[],
   events: readonly TimedEvent[],
-  { role }: Actor,
+  { role }: LoggedProcess,
 ): OwnLog | undefined {
   const files = allFiles.filter(({ lastAt }) => lastAt !== undefined)
   const [first] = files
@@ -120,7 +120,7 @@ function ownLogOf(
     firstAt,
     lastAt: last.lastAt ?? 0,
     lastLine: last.lastLine && { file: last.file, at: last.lastAt ?? 0, ...last.lastLine },
-    ...lifeCycleOf(files, firstAt, events, pauses),
+    ...loggedLifecycleOf(files, firstAt, events, pauses),
     logsConnections: files.some((file) => file.logsConnections),
     connectionErrors: events.filter(
       ({ event, at }) =>
@@ -133,7 +133,7 @@ function ownLogOf(
 /** Whether the process is running, even if it is still starting up. True if its log is missing. */
 export function runsAt(ownLog: OwnLog | undefined, at: number): boolean {
   if (ownLog === undefined) return true
-  const isDown = ({ from, start, until }: Downtime): boolean => isWithin(at, from, start?.at ?? until)
+  const isDown = ({ from, start, until }: LoggedDowntime): boolean => isWithin(at, from, start?.at ?? until)
   return at <= ownLog.lastAt && !ownLog.downtimes.some(isDown)
 }
 
@@ -144,27 +144,27 @@ export const servesAt = (ownLog: OwnLog | undefined, at: number): boolean =>
 const isWithin = (at: number, from: number, until: number | undefined): boolean =>
   from <= at && (until === undefined || at <= until)
 
-function lifeCycleOf(
+function loggedLifecycleOf(
   files: readonly LogFileFacts[],
   firstAt: number,
   events: readonly TimedEvent[],
   pauses: Pauses,
 ): Pick<OwnLog, 'firstReadyAt' | 'downtimes'> {
   const first = events.find(
-    (event) => lifeCycleEvents.has(event.event) || electionEvents.has(event.event) || isFatalEvent(event),
+    (event) => lifecycleEvents.has(event.event) || electionEvents.has(event.event) || isFatalEvent(event),
   )
   const initialStart = first !== undefined && first.at - firstAt < firstStartMs ? first : undefined
-  const tracker = new LifeCycleTracker(files, initialStart, beginsWithinStart(firstAt, events))
+  const tracker = new LifecycleTracker(files, initialStart, beginsWithinStart(firstAt, events))
   for (const [index, event] of events.entries()) tracker.add(event, pauses.get(event), events[index - 1])
   return { firstReadyAt: tracker.firstReadyAt, downtimes: tracker.downtimes }
 }
 
-type MutableDowntime = { -readonly [K in Exclude<keyof Downtime, 'exitLines'>]: Downtime[K] } & {
+type MutableDowntime = { -readonly [K in Exclude<keyof LoggedDowntime, 'exitLines'>]: LoggedDowntime[K] } & {
   exitLines: TimedEvent[]
 }
 
 /** Builds the downtimes of one process from its events, which must arrive in time order. */
-class LifeCycleTracker {
+class LifecycleTracker {
   readonly downtimes: MutableDowntime[] = []
   firstReadyAt: number | undefined
   readonly #files: readonly LogFileFacts[]
@@ -276,7 +276,7 @@ class LifeCycleTracker {
     this.firstReadyAt = Infinity
   }
 
-  #begin(from: number, lastLine?: Proof): MutableDowntime {
+  #begin(from: number, lastLine?: ProofLine): MutableDowntime {
     const downtime: MutableDowntime = {
       from,
       until: undefined,
@@ -298,7 +298,7 @@ class LifeCycleTracker {
 
 /** Whether the log begins while the process is starting up, which can happen after a log rotation. */
 function beginsWithinStart(firstAt: number, events: readonly TimedEvent[]): boolean {
-  const index = events.findIndex(({ event }) => lifeCycleEvents.has(event))
+  const index = events.findIndex(({ event }) => lifecycleEvents.has(event))
   const first = events[index]
   if (first === undefined || first.at - firstAt > firstStartMs) return false
   // In combined mode the controller starts before the broker.
@@ -311,16 +311,16 @@ function beginsWithinStart(firstAt: number, events: readonly TimedEvent[]): bool
  * that ends at `start`. If several gaps end at about that time, the longest gap is used. Returns the latest such line
  * across all files.
  */
-function lastLineBefore(files: readonly LogFileFacts[], { at: start, event }: TimedEvent): Proof | undefined {
+function lastLineBefore(files: readonly LogFileFacts[], { at: start, event }: TimedEvent): ProofLine | undefined {
   const bootMs = firstLineEvents.has(event) ? 0 : startupMs
-  let found: Proof | undefined
+  let found: ProofLine | undefined
   for (const { file, silences, lastAt = 0, lastLine } of files) {
-    const silence = silences
+    const gap = silences
       .filter(({ from, to }) => from < start && to >= start - bootMs)
-      .reduce<LogSilence | undefined>((a, b) => (a === undefined || b.to - b.from > a.to - a.from ? b : a), undefined)
+      .reduce<LogGap | undefined>((a, b) => (a === undefined || b.to - b.from > a.to - a.from ? b : a), undefined)
     const proof =
-      silence !== undefined
-        ? { file, line: silence.line, at: silence.from, text: silence.text }
+      gap !== undefined
+        ? { file, line: gap.line, at: gap.from, text: gap.text }
         : lastAt < start && lastLine !== undefined
           ? { file, at: lastAt, ...lastLine }
           : undefined

@@ -2,11 +2,11 @@
  * Detects from a process's own log that it was paused (SIGSTOP, swapping, a long GC, a suspended machine): a timeout
  * fired far too late, or the log fell silent while the process should have been logging retries.
  */
-import { isTimeout, maxSilences, type TimedEvent, type LogFileFacts, type LogSilence } from '../parsed-logs.ts'
+import { isTimeout, maxLogGaps, type TimedEvent, type LogFileFacts, type LogGap } from '../parsed-logs.ts'
 import { between, countUntil } from './by-time.ts'
 import { startEvents } from './life-cycle-events.ts'
 import { sameEventMs } from './timing.ts'
-import type { Reason } from './types.ts'
+import type { ProvenReason } from './types.ts'
 
 export interface Pause {
   readonly from: number
@@ -15,13 +15,13 @@ export interface Pause {
    * last line before the pause.
    */
   readonly latestFrom?: number
-  readonly reason: Reason
+  readonly reason: ProvenReason
 }
 
 /** Maps the first event after a pause to that pause. */
 export type Pauses = ReadonlyMap<TimedEvent, Pause>
 
-type Period = Pick<LogSilence, 'from' | 'to'>
+type Period = Pick<LogGap, 'from' | 'to'>
 
 /** A pause shorter than this is not reported as a failure. */
 export const minPauseMs = 6000
@@ -30,7 +30,7 @@ export const minPauseMs = 6000
 export const retryMs = 2000
 
 export function pausesIn(files: readonly LogFileFacts[], events: readonly TimedEvent[]): Pauses {
-  return new Map([...pausesBySilence(files, events), ...pausesByLateTimeout(events)])
+  return new Map([...pausesByLogGaps(files, events), ...pausesByLateTimeout(events)])
 }
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
@@ -81,7 +81,7 @@ const successEvents: ReadonlySet<string> = new Set([
 const retryKey = ({ event, fields }: TimedEvent): string => `${event} ${fields.peer ?? ''}`
 
 /** What a process was doing before it stopped logging. */
-class Activity {
+class ProcessActivity {
   /**
    * The timeout of the latest ZooKeeper session. Undefined until the process first gets a session or joins a quorum.
    * Infinity if that line states no timeout.
@@ -109,22 +109,20 @@ class Activity {
  * Finds pauses from gaps in the log. This needs INFO lines. In a log with only warnings, a gap may just mean that a
  * retry succeeded.
  */
-function pausesBySilence(files: readonly LogFileFacts[], events: readonly TimedEvent[]): Pauses {
+function pausesByLogGaps(files: readonly LogFileFacts[], events: readonly TimedEvent[]): Pauses {
   const pauses = new Map<TimedEvent, Pause>()
   if (!files.some(({ hasInfo }) => hasInfo)) return pauses
-  const activity = new Activity()
+  const activity = new ProcessActivity()
   let next = 0
-  for (const silence of silencesOfProcess(files)) {
-    for (let event = events[next]; event !== undefined && event.at <= silence.from; event = events[++next])
+  for (const gap of gapsOfProcess(files)) {
+    for (let event = events[next]; event !== undefined && event.at <= gap.from; event = events[++next])
       activity.add(event)
-    const resumed = events[countUntil(events, silence.from)]
+    const resumed = events[countUntil(events, gap.from)]
     if (resumed === undefined || startEvents.has(resumed.event)) continue
-    const loggedToAnotherFile = resumed.at < silence.to - sameEventMs
+    const loggedToAnotherFile = resumed.at < gap.to - sameEventMs
     if (loggedToAnotherFile) continue
     const pause =
-      interruptedRetries(silence, activity, events) ??
-      massExpiry(silence, events) ??
-      interruptedSearch(silence, activity, resumed)
+      interruptedRetries(gap, activity, events) ?? massExpiry(gap, events) ?? interruptedSearch(gap, activity, resumed)
     if (pause !== undefined) pauses.set(resumed, pause)
   }
   return pauses
@@ -133,7 +131,7 @@ function pausesBySilence(files: readonly LogFileFacts[], events: readonly TimedE
 /** Detects a pause if the process retried a peer every second both before and after a gap in its log. */
 function interruptedRetries(
   { from, to }: Period,
-  activity: Activity,
+  activity: ProcessActivity,
   events: readonly TimedEvent[],
 ): Pause | undefined {
   const retry = between(events, to, to + retryMs).find((event) => {
@@ -171,7 +169,7 @@ const isPeerDropped = ({ event, fields }: TimedEvent): boolean =>
 /**
  * Detects a pause if the process was looking for a leader or a ZooKeeper server, and its next attempt came too late.
  */
-function interruptedSearch({ from, to }: Period, activity: Activity, resumed: TimedEvent): Pause | undefined {
+function interruptedSearch({ from, to }: Period, activity: ProcessActivity, resumed: TimedEvent): Pause | undefined {
   const { search, sessionTimeoutMs } = activity
   if (search === undefined || sessionTimeoutMs === undefined) return undefined
   const isElection = search.event === 'zk_election_waiting'
@@ -182,9 +180,9 @@ function interruptedSearch({ from, to }: Period, activity: Activity, resumed: Ti
 }
 
 /** The long periods in which the process wrote to none of its files, in time order. */
-function silencesOfProcess(files: readonly LogFileFacts[]): Period[] {
-  const silences = [...concurrentFiles(files)].flatMap(([file, concurrent]) => sharedSilences(file, concurrent))
-  const distinct = new Map(silences.map((silence) => [`${silence.from} ${silence.to}`, silence]))
+function gapsOfProcess(files: readonly LogFileFacts[]): Period[] {
+  const gaps = [...concurrentFiles(files)].flatMap(([file, concurrent]) => sharedGaps(file, concurrent))
+  const distinct = new Map(gaps.map((gap) => [`${gap.from} ${gap.to}`, gap]))
   return [...distinct.values()].sort((a, b) => a.from - b.from)
 }
 
@@ -214,19 +212,19 @@ function concurrentFiles(files: readonly LogFileFacts[]): Map<LogFileFacts, LogF
 const isLong = ({ from, to }: Period): boolean => to - from >= minPauseMs
 
 /** The gaps in one log file during which the process wrote nothing to its other files either. */
-function sharedSilences(file: LogFileFacts, concurrent: readonly LogFileFacts[]): readonly Period[] {
+function sharedGaps(file: LogFileFacts, concurrent: readonly LogFileFacts[]): readonly Period[] {
   let common: readonly Period[] = file.silences.filter(isLong)
   for (const { silences, firstAt, lastAt } of concurrent) {
     if (firstAt === undefined || lastAt === undefined) continue
     const long = silences.filter(isLong)
-    common = common.flatMap((silence) => {
-      if (firstAt > silence.from || lastAt < silence.to) return silence
+    common = common.flatMap((gap) => {
+      if (firstAt > gap.from || lastAt < gap.to) return gap
       const shared = long
-        .map(({ from, to }) => ({ from: Math.max(from, silence.from), to: Math.min(to, silence.to) }))
+        .map(({ from, to }) => ({ from: Math.max(from, gap.from), to: Math.min(to, gap.to) }))
         .filter(isLong)
-      // Only a file's `maxSilences` longest gaps are stored. If the other file has reached that limit, this gap may
+      // Only a file's `maxLogGaps` longest gaps are stored. If the other file has reached that limit, this gap may
       // have been discarded, so assume that the other file had it too.
-      return shared.length === 0 && long.length >= maxSilences ? silence : shared
+      return shared.length === 0 && long.length >= maxLogGaps ? gap : shared
     })
   }
   return common

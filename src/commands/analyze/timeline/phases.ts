@@ -6,12 +6,12 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, fullList } from '../../../model/text/text.ts'
 import { named } from '../wording.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { Absence } from './absences.ts'
-import { type Actors, actorKey, actorName } from './actors.ts'
+import type { ProcessOutage } from './absences.ts'
+import { type ProcessResolver, loggedProcessKey, loggedProcessName } from './actors.ts'
 import type { ExporterView } from './exporter.ts'
-import type { Group } from './groups.ts'
-import type { Leadership, IsrChange } from './leadership.ts'
-import { type PhaseName, type QuorumLoss, phaseNames, type Phase, type Proof } from './types.ts'
+import type { OutageGroup } from './groups.ts'
+import type { LoggedLeadership, LoggedIsrChange } from './leadership.ts'
+import { type PhaseName, type QuorumLoss, phaseNames, type FailoverPhase, type ProofLine } from './types.ts'
 import { electionMs } from './member-states.ts'
 import { stepsOf } from './outages.ts'
 import type { Observation, ObservationKind } from './observations.ts'
@@ -20,17 +20,17 @@ import { followMs, openEnd } from './timing.ts'
 
 /** The input from which the steps of one failover are built. */
 export interface FailoverFacts {
-  readonly group: Group
+  readonly group: OutageGroup
   readonly ids: ReadonlySet<number>
   /** The start time of the next failover on the same nodes. */
   readonly until: number
-  readonly actors: Actors
+  readonly processes: ProcessResolver
   readonly exporterView: ExporterView
-  readonly leadership: Leadership
+  readonly leadership: LoggedLeadership
   /** Quorum losses that began during the failover and before the next one. */
   readonly gaps: readonly QuorumLoss[]
   /** Partitions that lost their leader since the failover began, and before `until`. */
-  readonly leaderless: Leadership['leaderless']
+  readonly leaderless: LoggedLeadership['leaderless']
   readonly events: readonly TimedEvent[]
   /**
    * Whether this failover was the most recent one at time `at`. An event that mentions no node is assigned to the most
@@ -40,12 +40,12 @@ export interface FailoverFacts {
 }
 
 /** Adds a step, unless `lines` is empty. The lines must be in time order. */
-type AddPhase = (name: PhaseName, text: string, lines: readonly Proof[]) => void
+type AddPhase = (name: PhaseName, text: string, lines: readonly ProofLine[]) => void
 
-const firstReturn = ({ absences }: Group): number =>
-  absences.reduce((first, { backAt = openEnd }) => Math.min(first, backAt), openEnd)
+const firstReturn = ({ outages }: OutageGroup): number =>
+  outages.reduce((first, { backAt = openEnd }) => Math.min(first, backAt), openEnd)
 
-const isAmong = ({ file, line }: TimedEvent, proof: readonly Proof[]): boolean =>
+const isAmong = ({ file, line }: TimedEvent, proof: readonly ProofLine[]): boolean =>
   proof.some((other) => other.line === line && other.file === file)
 
 const controllerEvents: ReadonlySet<string> = new Set(['kafka_controller_elected', 'kraft_controller_active'])
@@ -57,9 +57,9 @@ const maxProofLines = 4
 const eventsOf = (matching: readonly { readonly event: TimedEvent }[]): TimedEvent[] =>
   matching.map(({ event }) => event)
 
-export function phasesOf(facts: FailoverFacts): Phase[] {
+export function phasesOf(facts: FailoverFacts): FailoverPhase[] {
   const { from } = facts.group
-  const phases: Phase[] = []
+  const phases: FailoverPhase[] = []
   const add: AddPhase = (name, text, lines) => {
     const [first] = lines
     const last = lines.at(-1)
@@ -105,7 +105,7 @@ export function controllerText({ fields: { self: id, epoch } }: TimedEvent): str
 }
 
 /** The kinds of line in which another process reports that a server was lost. */
-const losses: readonly ObservationKind[] = [
+const failureKinds: readonly ObservationKind[] = [
   'disconnected',
   'timeout',
   'unreachable',
@@ -118,14 +118,14 @@ const losses: readonly ObservationKind[] = [
 ]
 
 /** Neither an announced stop nor a closed session shows that contact was lost. */
-function noticeText(kind: ObservationKind | undefined, actor: string): string {
-  if (kind === 'leaving') return `learned that ${actor} was shutting down`
-  return kind === 'closed' ? `closed the session of ${actor}` : `lost contact with ${actor}`
+function noticeText(kind: ObservationKind | undefined, process: string): string {
+  if (kind === 'leaving') return `learned that ${process} was shutting down`
+  return kind === 'closed' ? `closed the session of ${process}` : `lost contact with ${process}`
 }
 
 /** Adds the steps that are about the failed processes themselves, from the shutdown request until they are back. */
-function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): void {
-  const observations = group.absences.flatMap((absence) => absence.observations).sort((a, b) => a.at - b.at)
+function addObservations({ group, ids, processes }: FailoverFacts, add: AddPhase): void {
+  const observations = group.outages.flatMap((outage) => outage.observations).sort((a, b) => a.at - b.at)
   const backAt = firstReturn(group)
   const first = (
     kinds: readonly ObservationKind[],
@@ -135,11 +135,11 @@ function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): 
   const addFirst = (
     name: PhaseName,
     observation: Observation | undefined,
-    text: (actor: string, by: string) => string,
+    text: (process: string, by: string) => string,
   ): void => {
     if (observation === undefined) return
-    const { actor, event } = observation
-    add(name, text(actorName(actor), writerName(observation, actors)), [event])
+    const { process, event } = observation
+    add(name, text(loggedProcessName(process), writerName(observation, processes)), [event])
   }
   /** Adds one step for all lost processes together, with the first matching line of each. */
   const addForAll = (
@@ -149,11 +149,11 @@ function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): 
     accept: (observation: Observation) => boolean = () => true,
   ): void => {
     const matching = observations.filter((observation) => kinds.includes(observation.kind) && accept(observation))
-    const firsts = [...groupBy(matching, ({ actor }) => actorKey(actor)).values()].flatMap(
+    const firsts = [...groupBy(matching, ({ process }) => loggedProcessKey(process)).values()].flatMap(
       ([observation]) => observation ?? [],
     )
-    const actorNames = firsts.map(({ actor }) => actorName(actor)).sort()
-    const text = `${fullList(actorNames)} ${actorNames.length > 1 ? 'were' : 'was'} ${what}`
+    const processNames = firsts.map(({ process }) => loggedProcessName(process)).sort()
+    const text = `${fullList(processNames)} ${processNames.length > 1 ? 'were' : 'was'} ${what}`
     add(name, text, eventsOf(firsts))
   }
   // Accept only lines that other nodes logged. If several nodes failed, that includes what one failed node logged about
@@ -165,63 +165,67 @@ function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): 
   const byServer = ({ event }: Observation): boolean => event.event.startsWith('zk_')
   const byKafka = ({ event }: Observation): boolean => event.event.startsWith('ka')
   const addNotice = (name: PhaseName, isOfSystem: (observation: Observation) => boolean): void => {
-    const notice = first(losses, (observation) => isOfSystem(observation) && byOthers(observation))
-    addFirst(name, notice, (actor, by) => `${by} ${noticeText(notice?.kind, actor)}`)
+    const notice = first(failureKinds, (observation) => isOfSystem(observation) && byOthers(observation))
+    addFirst(name, notice, (process, by) => `${by} ${noticeText(notice?.kind, process)}`)
   }
-  addFirst('asked to stop', first(['signal', 'stopping']), (actor) => `${actor} began to shut down`)
+  addFirst('asked to stop', first(['signal', 'stopping']), (process) => `${process} began to shut down`)
   addNotice('noticed by ZooKeeper', byServer)
   addNotice('noticed by Kafka', byKafka)
   const leaving = first(['leaving'])
-  addFirst('controlled shutdown', leaving, (actor, by) =>
+  addFirst('controlled shutdown', leaving, (process, by) =>
     leaving?.isOwn === true
-      ? `${actor}, itself the controller, handed over its partition leaderships`
-      : `${actor} requested a controlled shutdown from the controller, ${by}`,
+      ? `${process}, itself the controller, handed over its partition leaderships`
+      : `${process} requested a controlled shutdown from the controller, ${by}`,
   )
   const expired =
     first(['expired'], (observation) => byServer(observation) && byOthers(observation)) ?? first(['expired'], byServer)
   addFirst('session expired', expired, (_, by) => `${by} expired ${sessionOf(expired)}${timeoutOf(expired)}`)
   const learned = expired === undefined ? first(['expired']) : undefined
-  addFirst('learned of expiry', learned, (actor) => `${actor} learned that its session had expired`)
+  addFirst('learned of expiry', learned, (process) => `${process} learned that its session had expired`)
   const closed = expired === undefined && learned === undefined ? first(['closed']) : undefined
   addFirst('session closed', closed, () => `${sessionOf(closed)} was closed`)
   const fenced = first(['fenced'])
   // Name a heartbeat timeout as the cause only if the controller itself logged the fencing. A replayed metadata record
   // gives no cause, and the broker may have been fenced by a controlled shutdown.
   const fencingCause = fenced?.event.event === 'kraft_broker_fenced' ? ': heartbeat timeout' : ''
-  addFirst('fenced', fenced, (actor, by) => `${by}, the controller, fenced ${actor}${fencingCause}`)
-  addFirst('removed by the controller', first(['removed']), (actor, by) => `${by}, the controller, removed ${actor}`)
+  addFirst('fenced', fenced, (process, by) => `${by}, the controller, fenced ${process}${fencingCause}`)
+  addFirst(
+    'removed by the controller',
+    first(['removed']),
+    (process, by) => `${by}, the controller, removed ${process}`,
+  )
   const ended = first(['stopped']) ?? first(['fatal'])
-  addFirst('process ended', ended, (actor) =>
-    ended?.kind === 'fatal' ? `${actor} logged a fatal error` : `${actor} completed its shutdown`,
+  addFirst('process ended', ended, (process) =>
+    ended?.kind === 'fatal' ? `${process} logged a fatal error` : `${process} completed its shutdown`,
   )
   addForAll('started again', ['starting', 'started'], 'started again')
   addForAll(
     'in ZooKeeper again',
     ['back', 'serving'],
     'in the ensemble again',
-    ({ actor }) => actor.role === 'zookeeper',
+    ({ process }) => process.role === 'zookeeper',
   )
   // Do not mistake an ISR expansion for the broker's registration. Both have the kind `back`, but rejoining the ISR is
   // a later step.
-  const isRegistration = ({ actor, at, event }: Observation): boolean =>
-    actor.role === 'broker' && at >= group.from && event.event !== 'kafka_isr_expand'
+  const isRegistration = ({ process, at, event }: Observation): boolean =>
+    process.role === 'broker' && at >= group.from && event.event !== 'kafka_isr_expand'
   addForAll('registered again', ['registered', 'back'], 'registered again', isRegistration)
   const unfenced = observations.find(({ event }) => event.event === 'kraft_broker_unfenced')
-  addFirst('unfenced', unfenced, (actor, by) => `${by}, the controller, unfenced ${actor}`)
+  addFirst('unfenced', unfenced, (process, by) => `${by}, the controller, unfenced ${process}`)
 }
 
 const sessionOf = (observation: Observation | undefined): string =>
-  observation === undefined || observation.actor.role === 'client'
-    ? `session ${observation?.actor.name ?? ''} (owner unknown)`
-    : `the session of ${actorName(observation.actor)}`
+  observation === undefined || observation.process.role === 'client'
+    ? `session ${observation?.process.name ?? ''} (owner unknown)`
+    : `the session of ${loggedProcessName(observation.process)}`
 
 const timeoutOf = (observation: Observation | undefined): string => {
   const ms = observation?.event.fields.durationMs
   return ms === undefined ? '' : ` (timeout ${ms} ms)`
 }
 
-const writerName = ({ by, event }: Observation, actors: Actors): string =>
-  by === undefined ? `the process that wrote ${event.file}` : actorName(actors.inLine(event, by))
+const writerName = ({ by, event }: Observation, processes: ProcessResolver): string =>
+  by === undefined ? `the process that wrote ${event.file}` : loggedProcessName(processes.inLine(event, by))
 
 /**
  * If no line shows when a broker left an ISR, its rejoining belongs to the failover only within this time after its
@@ -240,7 +244,7 @@ const brokersText = (ids: readonly number[]): string => (ids.length === 0 ? 'bro
 
 /** Adds the steps for new partition leaders, offline partitions and replica fetchers that switched. */
 function addLeaders(facts: FailoverFacts, add: AddPhase): void {
-  const { group, ids, until, leadership, events, isNewestAt, actors } = facts
+  const { group, ids, until, leadership, events, isNewestAt, processes } = facts
   const backAt = group.until ?? openEnd
   const moved = between(leadership.leaders, group.from, until).filter(
     ({ at, before, leader }) =>
@@ -265,9 +269,9 @@ function addLeaders(facts: FailoverFacts, add: AddPhase): void {
       fetcherEvents.has(event.event) &&
       event.at >= first.at - 1000 &&
       event.at <= last.at + followMs &&
-      !ids.has(actors.writerOf(event) ?? -1),
+      !ids.has(processes.writerOf(event) ?? -1),
   )
-  const brokers = [...new Set(moves.flatMap((event) => actors.writerOf(event) ?? []))].sort((a, b) => a - b)
+  const brokers = [...new Set(moves.flatMap((event) => processes.writerOf(event) ?? []))].sort((a, b) => a - b)
   add('fetchers moved', `replica fetchers changed on ${brokersText(brokers)}`, moves)
 }
 
@@ -286,19 +290,19 @@ export function lacksRejoin(facts: FailoverFacts): boolean {
 
 function isrChangesOf({ group, until, leadership }: FailoverFacts) {
   // A ZooKeeper server may have the id of a broker that was never lost.
-  const brokers = group.absences.filter(({ actor }) => actor.role === 'broker' || actor.role === 'node')
+  const brokers = group.outages.filter(({ process }) => process.role === 'broker' || process.role === 'node')
   const isrs = between(leadership.isrs, group.from, until)
   const left = isrs.filter((change) =>
     brokers.some(
-      ({ actor: { id = -1 }, backAt = openEnd }) => change.left.includes(id) && change.at <= backAt + followMs,
+      ({ process: { id = -1 }, backAt = openEnd }) => change.left.includes(id) && change.at <= backAt + followMs,
     ),
   )
-  const joined = brokers.flatMap((absence) => rejoinsOf(absence, isrs)).sort((a, b) => a.at - b.at)
+  const joined = brokers.flatMap((outage) => rejoinsOf(outage, isrs)).sort((a, b) => a.at - b.at)
   return { left, joined }
 }
 
 /** The changes in which a broker rejoined the ISRs that it had left in this absence, and not in a later one. */
-function rejoinsOf({ actor: { id }, backAt }: Absence, isrs: readonly IsrChange[]): IsrChange[] {
+function rejoinsOf({ process: { id }, backAt }: ProcessOutage, isrs: readonly LoggedIsrChange[]): LoggedIsrChange[] {
   if (id === undefined || backAt === undefined) return []
   const joins = isrs.filter(({ at, joined }) => joined.includes(id) && at >= backAt - followMs)
   return [...groupBy(joins, ({ partition }) => partition).values()]

@@ -2,9 +2,9 @@
 import { abandonedWorkText } from '../../../model/text/abandoned-work.ts'
 import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import { actorName, type Actors } from './actors.ts'
+import { loggedProcessName, type ProcessResolver } from './actors.ts'
 import { describeExitCause } from './error-text.ts'
-import type { Failover, ResourceError } from './types.ts'
+import type { LoggedFailover, ResourceError } from './types.ts'
 
 /** The same error from the same process within this time is reported only once. */
 const repeatMs = 3_600_000
@@ -23,16 +23,16 @@ function errorIn(event: TimedEvent): { kind: string; text: string; isExitCause: 
 
 export function resourceErrorsIn(
   events: readonly TimedEvent[],
-  actors: Actors,
-  failovers: readonly Failover[],
+  processes: ProcessResolver,
+  failovers: readonly LoggedFailover[],
 ): ResourceError[] {
   const newest = new Map<string, number>()
   const errors: ResourceError[] = []
   for (const event of events) {
     const error = errorIn(event)
     if (error === undefined || errors.length === maxErrors) continue
-    const id = actors.writerOf(event)
-    const writer = id === undefined ? event.file : actorName(actors.inLine(event, id))
+    const id = processes.writerOf(event)
+    const writer = id === undefined ? event.file : loggedProcessName(processes.inLine(event, id))
     const { at } = event
     const key = `${writer} ${error.kind}`
     const before = newest.get(key)

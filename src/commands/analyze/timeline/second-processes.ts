@@ -6,7 +6,7 @@ import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import { actorsOf } from './actors.ts'
+import { processResolverOf } from './actors.ts'
 import { between } from './by-time.ts'
 import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
 import type { ResourceError } from './types.ts'
@@ -34,7 +34,7 @@ const removalMs = 20_000
 const maxListed = 20
 
 /** The events from the first line of one process to that of the next. */
-interface Attempt {
+interface LoggedStartAttempt {
   readonly events: readonly TimedEvent[]
   /** Set if the start failed. For a quick retry, `error` is that of the attempt before it. */
   readonly failure: { readonly at: number; readonly error: TimedEvent } | undefined
@@ -52,15 +52,15 @@ export function withoutSecondProcesses(record: ParsedLogs): {
 } {
   const { events } = record
   if (!events.some(isFatalEvent)) return { events, failedStarts: [] }
-  const actors = actorsOf(record)
+  const processes = processResolverOf(record)
   const removals = events.filter(({ event }) => removalEvents.has(event))
   const wasRemoved = (error: TimedEvent): boolean =>
     error.component !== 'zookeeper' &&
     between(removals, error.at - maxStartMs, error.at + removalMs).some(
-      ({ fields }) => fields.peer === actors.writerOf(error),
+      ({ fields }) => fields.peer === processes.writerOf(error),
     )
   // A new process may rotate the log, so the first one's lines can be in another file.
-  const byServer = groupBy(events, (e) => `${e.component === 'zookeeper'} ${actors.writerOf(e) ?? e.file}`)
+  const byServer = groupBy(events, (e) => `${e.component === 'zookeeper'} ${processes.writerOf(e) ?? e.file}`)
   const found = [...byServer.values()].flatMap((own) => secondProcessesIn(attemptsIn(own), wasRemoved))
   const dropped = new Set(found.flatMap(({ lines }) => lines))
   const failedStarts = found.filter(({ lines, error }) => lines.includes(error))
@@ -77,7 +77,10 @@ function findingOf({ error, isCertain }: SecondProcess): ResourceError {
   return { at: error.at, text: `${what} (${error.file}: ${messageOf(error)})`, proof: [error] }
 }
 
-function secondProcessesIn(attempts: readonly Attempt[], wasRemoved: (error: TimedEvent) => boolean): SecondProcess[] {
+function secondProcessesIn(
+  attempts: readonly LoggedStartAttempt[],
+  wasRemoved: (error: TimedEvent) => boolean,
+): SecondProcess[] {
   const found: SecondProcess[] = []
   const outlived = outlivedAmong(attempts)
   let mayBeRunning = false
@@ -103,8 +106,8 @@ const isReady = ({ event }: TimedEvent): boolean => readyEvents.has(event)
 const isExit = (event: TimedEvent): boolean => isFatalEvent(event) || shutdownEvents.has(event.event)
 
 /** The failed starts after which the server worked on, although no start had succeeded. */
-function outlivedAmong(attempts: readonly Attempt[]): ReadonlySet<Attempt> {
-  const outlived = new Set<Attempt>()
+function outlivedAmong(attempts: readonly LoggedStartAttempt[]): ReadonlySet<LoggedStartAttempt> {
+  const outlived = new Set<LoggedStartAttempt>()
   let worksOn = false
   for (const attempt of attempts.toReversed()) {
     const { events, failure } = attempt
@@ -127,18 +130,18 @@ function linesOfSecondProcess(events: readonly TimedEvent[], failedAt: number): 
   )
 }
 
-function attemptsIn(events: readonly TimedEvent[]): readonly Attempt[] {
+function attemptsIn(events: readonly TimedEvent[]): readonly LoggedStartAttempt[] {
   const lists: TimedEvent[][] = []
   for (const event of events) {
     if (lists.length === 0 || firstLineEvents.has(event.event)) lists.push([])
     lists.at(-1)?.push(event)
   }
-  const attempts: Attempt[] = []
+  const attempts: LoggedStartAttempt[] = []
   for (const list of lists) attempts.push({ events: list, failure: failureIn(list, attempts.at(-1)?.failure?.error) })
   return attempts
 }
 
-function failureIn(events: readonly TimedEvent[], lastError: TimedEvent | undefined): Attempt['failure'] {
+function failureIn(events: readonly TimedEvent[], lastError: TimedEvent | undefined): LoggedStartAttempt['failure'] {
   const locked = events.find((event) => isFatalEvent(event) && says(event, lockIsHeld))
   if (locked !== undefined) return { at: locked.at, error: locked }
   const from = events[0]?.at ?? 0

@@ -9,25 +9,25 @@
  * 6. Work out which partitions were unavailable (broker-downtime.ts, early-fetch.ts, fetch-stalls.ts, availability.ts).
  */
 import type { LogFileFacts, ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import { actorsOf, type Actors } from './actors.ts'
+import { processResolverOf, type ProcessResolver } from './actors.ts'
 import { connectivityOf } from './connectivity.ts'
 import { between, lastUntil } from './by-time.ts'
 import { exporterZoneWarnings, zoneWarningsOf } from './clocks.ts'
-import { absencesOf } from './absences.ts'
+import { processOutagesOf } from './absences.ts'
 import { availabilityOf, unavailabilityPerExporter } from './availability.ts'
 import { brokerDowntimeOf, brokersIn } from './broker-downtime.ts'
-import { explain, type ExplainedAbsence } from './causes.ts'
+import { explain, type ExplainedOutage } from './causes.ts'
 import { directoryFailuresIn } from './directories.ts'
 import { exporterViewOf } from './exporter.ts'
 import { fetchStallsIn, isExplainedBy } from './fetch-stalls.ts'
 import { quorumLossesOf, zookeeperLossesOf } from './gaps.ts'
-import { groupsOf, type Group } from './groups.ts'
+import { groupsOf, type OutageGroup } from './groups.ts'
 import { leadershipIn } from './leadership.ts'
 import { isFailedStartLine } from './life-cycle-events.ts'
 import { electionMs, memberStatesOf, type MemberStates } from './member-states.ts'
 import { connectionEvents } from './observations.ts'
 import { otherChangesIn } from './other-changes.ts'
-import { withOutages } from './outages.ts'
+import { withExporterOutages } from './outages.ts'
 import { ownLogsOf } from './own-log.ts'
 import { retryMs } from './pauses.ts'
 import { lacksRejoin, phasesOf, type FailoverFacts } from './phases.ts'
@@ -35,7 +35,7 @@ import { caveatsOf, warningsOf } from './caveats.ts'
 import { causeTextOf, exitTextOf, orderOf, howOf, scopeOf, titleOf } from './titles.ts'
 import { resourceErrorsIn } from './resource-errors.ts'
 import { withoutSecondProcesses } from './second-processes.ts'
-import type { Failover, Loss, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
+import type { LoggedFailover, ProcessFailure, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 
 /** To find a failover's steps, search the events from `beforeMs` before its first line to `afterMs` after its end. */
@@ -46,28 +46,28 @@ const afterMs = 180_000
 export function timelineOf(parsed: ParsedLogs): Timeline {
   const { events, failedStarts } = withoutSecondProcesses(parsed)
   const record = { ...parsed, events }
-  const actors = actorsOf(record)
-  const ownLogs = ownLogsOf(record, actors)
-  const connectivity = connectivityOf(record.events, actors)
-  const states = memberStatesOf(record, actors, ownLogs, connectivity)
-  const absences = absencesOf(record, actors, states, ownLogs, connectivity)
+  const processes = processResolverOf(record)
+  const ownLogs = ownLogsOf(record, processes)
+  const connectivity = connectivityOf(record.events, processes)
+  const states = memberStatesOf(record, processes, ownLogs, connectivity)
+  const outages = processOutagesOf(record, processes, states, ownLogs, connectivity)
     .map(explain)
-    .filter((absence) => !isOrdinaryClose(absence, actors))
-  const exporterView = exporterViewOf(record, actors)
-  const zookeeperGaps = zookeeperLossesOf(record, actors)
-  const groups = groupsOf(withOutages(absences, exporterView, ownLogs), states, zookeeperGaps, connectivity)
-  const quorumGaps = states.members.length > 0 ? quorumLossesOf(record, states, absences) : exporterView.quorumLosses
-  const leadership = leadershipIn(record.events, actors)
-  const brokers = brokersIn(record, actors, leadership)
+    .filter((outage) => !isOrdinaryClose(outage, processes))
+  const exporterView = exporterViewOf(record, processes)
+  const zookeeperGaps = zookeeperLossesOf(record, processes)
+  const groups = groupsOf(withExporterOutages(outages, exporterView, ownLogs), states, zookeeperGaps, connectivity)
+  const quorumGaps = states.members.length > 0 ? quorumLossesOf(record, states, outages) : exporterView.quorumLosses
+  const leadership = leadershipIn(record.events, processes)
+  const brokers = brokersIn(record, processes, leadership)
   const downtime = brokerDowntimeOf(
-    groups.flatMap((group) => group.absences),
-    { record, actors, brokers },
+    groups.flatMap((group) => group.outages),
+    { record, processes, brokers },
   )
   const fetchStalls = fetchStallsIn(record)
   const directoryFailures = directoryFailuresIn(
     record.events,
-    actors,
-    groups.flatMap((group) => group.absences),
+    processes,
+    groups.flatMap((group) => group.outages),
   )
   const { unavailable, leaderless, singleReplicas, isTruncated } = availabilityOf(record.events, leadership, {
     downtime,
@@ -85,7 +85,7 @@ export function timelineOf(parsed: ParsedLogs): Timeline {
       group,
       ids,
       until,
-      actors,
+      processes,
       exporterView,
       leadership,
       gaps: between(quorumGaps, group.from, next),
@@ -106,7 +106,7 @@ export function timelineOf(parsed: ParsedLogs): Timeline {
     until: lasts.length === 0 ? undefined : Math.max(...lasts),
     files: record.files,
     failovers,
-    resourceErrors: [...resourceErrorsIn(record.events, actors, failovers), ...failedStarts].sort(
+    resourceErrors: [...resourceErrorsIn(record.events, processes, failovers), ...failedStarts].sort(
       (a, b) => a.at - b.at,
     ),
     otherChanges: otherChangesIn(record.events, leadership.isrs, failovers),
@@ -123,17 +123,17 @@ export function timelineOf(parsed: ParsedLogs): Timeline {
     exporterAlone: exporterView.alone,
     warnings: [
       ...warningsOf(record),
-      ...zoneWarningsOf(record.events, actors),
-      ...exporterZoneWarnings(absences, exporterView),
+      ...zoneWarningsOf(record.events, processes),
+      ...exporterZoneWarnings(outages, exporterView),
       ...(isTruncated
         ? ['too many partitions were unavailable too often, so topics are missing. Use --from and --to']
         : []),
     ],
-    notes: caveatsOf(record, actors),
+    notes: caveatsOf(record, processes),
   }
 }
 
-const idsOf = ({ absences }: Group): Set<number> => new Set(absences.flatMap(({ actor }) => actor.id ?? []))
+const idsOf = ({ outages }: OutageGroup): Set<number> => new Set(outages.flatMap(({ process }) => process.id ?? []))
 
 /**
  * Whether to omit a period in which brokers could not reach ZooKeeper, because ZooKeeper's own logs cover it. True if
@@ -150,7 +150,7 @@ function isKnownFromServers(
 }
 
 /** For each failover, the start of the next failover that involves one of the same nodes, if any. */
-function nextBeginOfSameNodes(groups: readonly Group[]): (number | undefined)[] {
+function nextBeginOfSameNodes(groups: readonly OutageGroup[]): (number | undefined)[] {
   const beginOf = new Map<number, number>()
   return groups
     .toReversed()
@@ -168,27 +168,27 @@ function nextBeginOfSameNodes(groups: readonly Group[]): (number | undefined)[] 
  * treated as ongoing, and ends at its last line. That saves time: there may be thousands of such failovers, and each
  * would otherwise scan all later events.
  */
-function lastTimeOf({ until, absences }: Group): number {
-  if (until !== undefined || absences.some(({ actor }) => actor.role !== 'client')) return until ?? openEnd
-  return absences.reduce((latest, absence) => Math.max(latest, absence.until), -Infinity)
+function lastTimeOf({ until, outages }: OutageGroup): number {
+  if (until !== undefined || outages.some(({ process }) => process.role !== 'client')) return until ?? openEnd
+  return outages.reduce((latest, outage) => Math.max(latest, outage.until), -Infinity)
 }
 
 /**
  * Whether a tool or client just closed its ZooKeeper session, which is routine and not a failure. If no broker log is
  * available, a close that ZooKeeper logged is not treated as routine, because the session may have been a broker's.
  */
-const isOrdinaryClose = ({ actor, observations }: ExplainedAbsence, actors: Actors): boolean =>
-  actor.role === 'client' &&
+const isOrdinaryClose = ({ process, observations }: ExplainedOutage, processes: ProcessResolver): boolean =>
+  process.role === 'client' &&
   observations.every(({ kind }) => kind === 'closed' || kind === 'disconnected') &&
   (observations.every(({ event }) => event.component !== 'zookeeper') ||
     observations.every(({ kind }) => kind === 'disconnected') ||
-    actors.knowsSessions)
+    processes.knowsSessions)
 
 /**
  * Whether the failure may have begun before the logs do. Peers repeat their connection errors, so errors at the very
  * start of a log may continue earlier ones.
  */
-function isFromFirstLine({ from, observations, downtime }: ExplainedAbsence, files: readonly LogFileFacts[]): boolean {
+function isFromFirstLine({ from, observations, downtime }: ExplainedOutage, files: readonly LogFileFacts[]): boolean {
   const isAtStartOfLog = (event: TimedEvent): boolean => {
     const firstAt = files.find(({ file }) => file === event.file)?.firstAt
     return firstAt !== undefined && event.at - firstAt < retryMs
@@ -201,27 +201,27 @@ function isFromFirstLine({ from, observations, downtime }: ExplainedAbsence, fil
   )
 }
 
-function failoverOf(facts: FailoverFacts, states: MemberStates, record: ParsedLogs): Failover {
-  const { group, actors } = facts
+function failoverOf(facts: FailoverFacts, states: MemberStates, record: ParsedLogs): LoggedFailover {
+  const { group, processes } = facts
   const nodes = [...facts.ids].sort((a, b) => a - b)
   const alone = withoutMajority(group, states)
   const scope = scopeOf(group)
   const phases = phasesOf(facts)
   const isFromLastLine =
     scope !== 'client' &&
-    group.absences.every(
-      ({ actor, isOnlyRestart, downtime, from }) =>
-        actor.role === 'client' || from > group.from || (isOnlyRestart && downtime?.lastLine !== undefined),
+    group.outages.every(
+      ({ process, isOnlyRestart, downtime, from }) =>
+        process.role === 'client' || from > group.from || (isOnlyRestart && downtime?.lastLine !== undefined),
     )
-  const describeExit = (absence: ExplainedAbsence): string | undefined => exitTextOf(absence, record, actors)
+  const describeExit = (outage: ExplainedOutage): string | undefined => exitTextOf(outage, record, processes)
   return {
     from: group.from,
     until: group.until,
     isFromLastLine,
-    isFromFirstLine: group.absences.every((absence) => isFromFirstLine(absence, record.files)),
+    isFromFirstLine: group.outages.every((outage) => isFromFirstLine(outage, record.files)),
     isDurationUnknown:
-      group.absences.length === 1 &&
-      group.absences.every(
+      group.outages.length === 1 &&
+      group.outages.every(
         ({ isConfirmed, cause, downtime }) =>
           (!isConfirmed && cause.how === 'unknown') ||
           // The process came back, but no line shows when.
@@ -231,10 +231,10 @@ function failoverOf(facts: FailoverFacts, states: MemberStates, record: ParsedLo
     how: howOf(group),
     nodes,
     scope,
-    title: titleOf(group, nodes, alone, actors.kraft, describeExit),
-    losses: group.absences.map((absence) => lossOf(absence, causeTextOf(absence, describeExit))),
+    title: titleOf(group, nodes, alone, processes.kraft, describeExit),
+    losses: group.outages.map((outage) => processFailureOf(outage, causeTextOf(outage, describeExit))),
     phases,
-    order: orderOf(scope, phases, actors.kraft),
+    order: orderOf(scope, phases, processes.kraft),
     alone,
     notes: [
       ...(alone.length > 1 ? ['the logs cannot show which of the links between these nodes was broken'] : []),
@@ -244,25 +244,25 @@ function failoverOf(facts: FailoverFacts, states: MemberStates, record: ParsedLo
 }
 
 /** The quorum members that were cut off, if no side had a majority. Empty if any member found a leader. */
-function withoutMajority({ absences }: Group, states: MemberStates): number[] {
-  const members = absences.filter(
-    ({ actor, cause }) =>
-      (cause.how === 'cut' || cause.how === 'silent') && (actor.role === 'zookeeper' || actor.role === 'node'),
+function withoutMajority({ outages }: OutageGroup, states: MemberStates): number[] {
+  const members = outages.filter(
+    ({ process, cause }) =>
+      (cause.how === 'cut' || cause.how === 'silent') && (process.role === 'zookeeper' || process.role === 'node'),
   )
-  const ids = members.flatMap(({ actor }) => actor.id ?? []).sort((a, b) => a - b)
+  const ids = members.flatMap(({ process }) => process.id ?? []).sort((a, b) => a - b)
   if (ids.length < 2 || members.every(({ cause }) => cause.how === 'silent')) return []
   const latest = Math.max(...members.map(({ from }) => from)) + 2 * electionMs
   return states.members.some((member) => states.isServing(member, latest) === true) ? [] : ids
 }
 
-function lossOf(
-  { actor, cause, from, backAt, downtime, observations }: ExplainedAbsence,
-  texts: Pick<Loss, 'causeText' | 'detail'>,
-): Loss {
+function processFailureOf(
+  { process, cause, from, backAt, downtime, observations }: ExplainedOutage,
+  texts: Pick<ProcessFailure, 'causeText' | 'detail'>,
+): ProcessFailure {
   const hasFailedStart =
     downtime?.failedStart !== undefined || observations.some(({ event }) => isFailedStartLine(event))
   return {
-    actor,
+    process,
     how: cause.how,
     ...texts,
     isUnfinished: cause.isUnfinished === true,

@@ -1,11 +1,11 @@
 /** Builds the text of a failover: its title, and whether ZooKeeper or Kafka failed over first. */
-import type { Absence } from './absences.ts'
-import { hostOf, type Actors } from './actors.ts'
-import { exitLinesOf, type ExplainedAbsence } from './causes.ts'
+import type { ProcessOutage } from './absences.ts'
+import { hostOf, type ProcessResolver } from './actors.ts'
+import { exitLinesOf, type ExplainedOutage } from './causes.ts'
 import { describeExitCause, errorTextOf } from './error-text.ts'
 import { recordedExitCause } from './exporter.ts'
-import type { Group } from './groups.ts'
-import type { How, Failover, Loss, Order, Phase, PhaseName } from './types.ts'
+import type { OutageGroup } from './groups.ts'
+import type { How, LoggedFailover, ProcessFailure, Order, FailoverPhase, PhaseName } from './types.ts'
 import { fullList } from '../../../model/text/text.ts'
 import { duration, named } from '../wording.ts'
 import { exitCauseIn, isFailedStart, startupCauses } from '../../../engine/subjects/brokers/exit-causes.ts'
@@ -14,14 +14,14 @@ import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
 import { clockSkewMs, openEnd, sameEventMs } from './timing.ts'
 import { between } from './by-time.ts'
 
-export function howOf({ absences }: Group): How {
-  const causes = absences.filter(({ actor }) => actor.role !== 'client').map(({ cause }) => cause.how)
+export function howOf({ outages }: OutageGroup): How {
+  const causes = outages.filter(({ process }) => process.role !== 'client').map(({ cause }) => cause.how)
   const order: readonly How[] = ['stop', 'crash', 'frozen', 'cut', 'silent', 'ended', 'unknown']
-  return order.find((how) => causes.includes(how)) ?? absences[0]?.cause.how ?? 'unknown'
+  return order.find((how) => causes.includes(how)) ?? outages[0]?.cause.how ?? 'unknown'
 }
 
-export function scopeOf({ absences }: Group): Failover['scope'] {
-  const roles = new Set(absences.map(({ actor }) => actor.role))
+export function scopeOf({ outages }: OutageGroup): LoggedFailover['scope'] {
+  const roles = new Set(outages.map(({ process }) => process.role))
   if (roles.has('node') || (roles.has('broker') && roles.has('zookeeper'))) return 'node'
   if (roles.has('broker')) return 'broker'
   return roles.has('zookeeper') ? 'zookeeper' : 'client'
@@ -46,36 +46,36 @@ const exitCauseWindowMs = 60_000
  * Describes the exit cause, as in `exited: disk full (/data)`. Undefined if there is no more to say than `how`
  * does.
  */
-export function exitTextOf(absence: ExplainedAbsence, logs: ParsedLogs, actors: Actors): string | undefined {
-  const { cause, downtime } = absence
-  const fatalErrors = exitLinesOf(absence, 'fatal').map(({ event }) => event)
-  const first = cause.how === 'crash' ? fatalTextOf(absence, fatalErrors, logs, actors) : cause.detail
+export function exitTextOf(outage: ExplainedOutage, logs: ParsedLogs, processes: ProcessResolver): string | undefined {
+  const { cause, downtime } = outage
+  const fatalErrors = exitLinesOf(outage, 'fatal').map(({ event }) => event)
+  const first = cause.how === 'crash' ? fatalTextOf(outage, fatalErrors, logs, processes) : cause.detail
   // A start that fails on its configuration may log nothing but the error.
   const failedStart = downtime?.failedStart ?? (cause.how === 'stop' ? fatalErrors.at(-1) : undefined)
-  const later = failedStart && fatalTextOf(absence, [failedStart], logs, actors)
+  const later = failedStart && fatalTextOf(outage, [failedStart], logs, processes)
   if (later === undefined || later === first) return first
   const verb = cause.how === 'stop' ? 'stopped cleanly' : cause.how === 'crash' ? 'crashed' : 'went down'
   return `${first ?? verb}, then ${later}`
 }
 
 function fatalTextOf(
-  absence: Absence,
+  outage: ProcessOutage,
   fatalErrors: readonly TimedEvent[],
   { events }: ParsedLogs,
-  actors: Actors,
+  processes: ProcessResolver,
 ): string | undefined {
-  const { actor, from, ownLog } = absence
+  const { process, from, ownLog } = outage
   const last = fatalErrors.at(-1)
-  const known = absence.outage && recordedExitCause(absence.outage)
-  const isOfLaterStart = startupCauses.some((cause) => cause === absence.outage?.record['reason'])
+  const known = outage.exporterOutage && recordedExitCause(outage.exporterOutage)
+  const isOfLaterStart = startupCauses.some((cause) => cause === outage.exporterOutage?.record['reason'])
   if (last === undefined) return known && `${isOfLaterStart ? 'went down, then failed to start' : 'exited'}: ${known}`
-  const isFromActor = (event: TimedEvent): boolean =>
-    (event.component === 'zookeeper') === (actor.role === 'zookeeper') &&
-    (actor.id === undefined ? event.file === actor.name : actors.writerOf(event) === actor.id)
-  const lines = between(events, from - exitCauseWindowMs, last.at).filter(isFromActor)
+  const isFromProcess = (event: TimedEvent): boolean =>
+    (event.component === 'zookeeper') === (process.role === 'zookeeper') &&
+    (process.id === undefined ? event.file === process.name : processes.writerOf(event) === process.id)
+  const lines = between(events, from - exitCauseWindowMs, last.at).filter(isFromProcess)
   const exit = exitCauseIn(lines)
   const hasName = exit !== undefined && exit.cause !== 'start_failed' && exit.cause !== 'fatal_error'
-  if (actor.role === 'zookeeper' && exit?.cause === 'start_failed')
+  if (process.role === 'zookeeper' && exit?.cause === 'start_failed')
     return `failed to start: ${errorTextOf(fatalErrors[0] ?? last)}`
   const explained = fatalErrors.find(({ fields }) => fields.reason !== undefined)
   const message = explained && messageOf(explained)
@@ -91,34 +91,34 @@ function fatalTextOf(
 
 /** The cause of one loss, as the rest of a sentence that begins with the server's name. */
 export function causeTextOf(
-  absence: ExplainedAbsence,
-  describeExit: (absence: ExplainedAbsence) => string | undefined,
-): Pick<Loss, 'causeText' | 'detail'> {
-  const { how } = absence.cause
-  const exit = describeExit(absence)
-  const detail = how === 'unknown' && !absence.isConfirmed ? unconfirmedTitle(absence) : exit
+  outage: ExplainedOutage,
+  describeExit: (outage: ExplainedOutage) => string | undefined,
+): Pick<ProcessFailure, 'causeText' | 'detail'> {
+  const { how } = outage.cause
+  const exit = describeExit(outage)
+  const detail = how === 'unknown' && !outage.isConfirmed ? unconfirmedTitle(outage) : exit
   return { causeText: detail ?? causeTitles[how](false), detail }
 }
 
 export function titleOf(
-  group: Group,
+  group: OutageGroup,
   nodes: readonly number[],
   alone: readonly number[],
   kraft: boolean,
-  describeExit: (absence: ExplainedAbsence) => string | undefined,
+  describeExit: (outage: ExplainedOutage) => string | undefined,
 ): string {
   const scope = scopeOf(group)
   const how = howOf(group)
   if (alone.length > 1) return `Nodes ${fullList(alone)} could not reach each other: no side had a majority`
   if (scope === 'client') return sessionTitle(group, how)
-  const exits = new Set(group.absences.filter(({ cause }) => cause.how === how).map(describeExit))
+  const exits = new Set(group.outages.filter(({ cause }) => cause.how === how).map(describeExit))
   const exitText = exits.size > 0 && !exits.has(undefined) ? [...exits].join('; ') : undefined
-  const [first] = group.absences
-  if (nodes.length === 0 && (scope !== 'zookeeper' || first?.actor.isNamedByFile === true))
+  const [first] = group.outages
+  if (nodes.length === 0 && (scope !== 'zookeeper' || first?.process.isNamedByFile === true))
     return `An unidentified ${scope === 'zookeeper' ? 'ZooKeeper server' : scope} ${exitText ?? causeTitles[how](false)}`
   const subject = subjectOf(group, scope, nodes, kraft)
   if (how === 'unknown' && first !== undefined && !first.isConfirmed) return `${subject} ${unconfirmedTitle(first)}`
-  const isOnlyInOwnLog = group.absences.every(({ observations }) => observations.every(({ isOwn }) => isOwn))
+  const isOnlyInOwnLog = group.outages.every(({ observations }) => observations.every(({ isOwn }) => isOwn))
   if (how === 'cut' && isOnlyInOwnLog)
     return `${subject} kept running but could not reach the other nodes (it was cut off, or they were down)`
   return `${subject} ${exitText ?? causeTitles[how](nodes.length > 1)}`
@@ -126,31 +126,31 @@ export function titleOf(
 
 /** `Broker 1`, `Nodes 1 and 2 (broker and ZooKeeper server)`. */
 function subjectOf(
-  { absences }: Group,
-  scope: Exclude<Failover['scope'], 'client'>,
+  { outages }: OutageGroup,
+  scope: Exclude<LoggedFailover['scope'], 'client'>,
   nodes: readonly number[],
   kraft: boolean,
 ): string {
-  const ids = nodes.length === 0 ? `at ${absences[0]?.actor.name ?? 'an unknown address'}` : fullList(nodes)
+  const ids = nodes.length === 0 ? `at ${outages[0]?.process.name ?? 'an unknown address'}` : fullList(nodes)
   const kind = { broker: 'Broker', zookeeper: 'ZooKeeper server', node: 'Node' }[scope]
   const both = scope === 'node' && !kraft ? ' (broker and ZooKeeper server)' : ''
   return `${kind}${nodes.length > 1 ? 's' : ''} ${ids}${both}`
 }
 
-function sessionTitle({ absences: [first] }: Group, how: How): string {
+function sessionTitle({ outages: [first] }: OutageGroup, how: How): string {
   const address = first?.observations.flatMap(({ event }) =>
     event.component === 'zookeeper' ? (event.fields.address ?? []) : [],
   )[0]
-  const session = `${first?.actor.name ?? ''}${address === undefined ? '' : ` of a client at ${hostOf(address)}`}`
+  const session = `${first?.process.name ?? ''}${address === undefined ? '' : ` of a client at ${hostOf(address)}`}`
   return how === 'stop' ? `Session ${session} was closed by its owner` : `Session ${session} expired (owner unknown)`
 }
 
-function unconfirmedTitle({ actor, observations, outage, backAt = openEnd }: Absence): string {
+function unconfirmedTitle({ process, observations, exporterOutage, backAt = openEnd }: ProcessOutage): string {
   const missed = observations.filter(({ kind, at }) => kind === 'unreachable' && at <= backAt)
   const by = [...new Set(missed.flatMap((observation) => observation.by ?? []))]
   if (by.length > 0)
-    return `was unreachable from ${named(actor.role === 'node' ? 'node' : 'broker', by)} (cause unknown)`
-  if (outage !== undefined) return 'did not respond to the exporter (no other log confirms a loss)'
+    return `was unreachable from ${named(process.role === 'node' ? 'node' : 'broker', by)} (cause unknown)`
+  if (exporterOutage !== undefined) return 'did not respond to the exporter (no other log confirms a loss)'
   const controller = observations.find(({ kind }) => kind === 'offline')?.by
   return `was already down when ${controller === undefined ? 'another broker' : `broker ${controller}`} became the controller`
 }
@@ -166,9 +166,13 @@ const kafkaReactions: ReadonlySet<PhaseName> = new Set([
 /**
  * Decides which system failed over first: ZooKeeper (dropping the server or the session) or Kafka (electing leaders).
  */
-export function orderOf(scope: Failover['scope'], phases: readonly Phase[], kraft: boolean): Order | undefined {
+export function orderOf(
+  scope: LoggedFailover['scope'],
+  phases: readonly FailoverPhase[],
+  kraft: boolean,
+): Order | undefined {
   if (kraft || (scope !== 'node' && scope !== 'broker')) return undefined
-  const first = (...names: PhaseName[]): Phase | undefined =>
+  const first = (...names: PhaseName[]): FailoverPhase | undefined =>
     names.map((name) => phases.find((phase) => phase.name === name)).find((phase) => phase !== undefined)
   const inZookeeper =
     scope === 'node'

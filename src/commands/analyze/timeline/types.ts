@@ -2,7 +2,7 @@
 import type { LogFileFacts } from '../parsed-logs.ts'
 
 /** A log line that proves a statement. Usually the event object itself, which avoids copying up to 250,000 lines. */
-export interface Proof {
+export interface ProofLine {
   readonly file: string
   readonly line: number
   /** Milliseconds since 1970. */
@@ -11,11 +11,11 @@ export interface Proof {
 }
 
 /** `node` is a KRaft process (broker, controller or both). `client` is a ZooKeeper client not known to be a broker. */
-type ActorRole = 'broker' | 'zookeeper' | 'node' | 'client'
+type ProcessRole = 'broker' | 'zookeeper' | 'node' | 'client'
 
 /** A server or client process whose failure the logs can show. */
-export interface Actor {
-  readonly role: ActorRole
+export interface LoggedProcess {
+  readonly role: ProcessRole
   /** Broker id, node id or myid. */
   readonly id: number | undefined
   /** The address, session id or file name, if the id is unknown. */
@@ -40,14 +40,14 @@ export type How =
   /** The logs do not show the cause. */
   | 'unknown'
 
-export interface Reason {
+export interface ProvenReason {
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** One process that was lost. */
-export interface Loss {
-  readonly actor: Actor
+export interface ProcessFailure {
+  readonly process: LoggedProcess
   readonly how: How
   /** `how` in words, such as `exited: disk full (/data)`. */
   readonly causeText: string
@@ -62,7 +62,7 @@ export interface Loss {
   /** The time at which the process was back. Undefined if no line shows that. */
   readonly backAt: number | undefined
   /** The evidence for `how`. */
-  readonly because: readonly Reason[]
+  readonly because: readonly ProvenReason[]
 }
 
 /** The steps of a failover, in their usual order. These names are values in the JSON report and must not change. */
@@ -98,7 +98,7 @@ export const phaseNames = [
 ] as const
 export type PhaseName = (typeof phaseNames)[number]
 
-export interface Phase {
+export interface FailoverPhase {
   readonly name: PhaseName
   /** The times of the step's first and last line. */
   readonly at: number
@@ -106,7 +106,7 @@ export interface Phase {
   /** The offset from the start of the failover. */
   readonly afterMs: number
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** Whether ZooKeeper or Kafka failed over first. */
@@ -115,11 +115,11 @@ export interface Order {
   readonly zookeeperAt: number
   readonly kafkaAt: number
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** Process failures that share a cause. The JSON report lists them as `incidents`. */
-export interface Failover {
+export interface LoggedFailover {
   readonly from: number
   readonly until: number | undefined
   /**
@@ -142,8 +142,8 @@ export interface Failover {
   /** `node` means the broker and the ZooKeeper server of one host, or a KRaft node. */
   readonly scope: 'broker' | 'zookeeper' | 'node' | 'client'
   readonly title: string
-  readonly losses: readonly Loss[]
-  readonly phases: readonly Phase[]
+  readonly losses: readonly ProcessFailure[]
+  readonly phases: readonly FailoverPhase[]
   readonly order: Order | undefined
   /** The quorum members that were cut off from each other, if no side had a majority. */
   readonly alone: readonly number[]
@@ -155,14 +155,14 @@ export interface Failover {
 export interface ResourceError {
   readonly at: number
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A controller election or an ISR change that is no step of a failover. */
-export interface Change {
+export interface LoggedChange {
   readonly at: number
   readonly text: string
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A period in which the ZooKeeper ensemble or the KRaft quorum had no leader. */
@@ -174,7 +174,7 @@ export interface QuorumLoss {
   readonly seenBy: number | undefined
   readonly from: number
   readonly until: number | undefined
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /**
@@ -193,14 +193,14 @@ export interface ZookeeperLoss {
   readonly tried: number
   /** How many servers the brokers were configured with. */
   readonly servers: number | undefined
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 export interface LeaderlessTime {
   readonly partition: string
   readonly from: number
   readonly until: number | undefined
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A period in which all brokers that the logs mention were down or unreachable. */
@@ -209,7 +209,7 @@ export interface TotalOutage {
   readonly until: number | undefined
   /** Before `from` if the exit time of the last broker is unknown. */
   readonly earliestFrom: number
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A period in which a follower got no response from a leader. */
@@ -220,7 +220,7 @@ export interface FetchStall {
   readonly until: number
   /** Only the leader's log shows whether it went on without the follower. */
   readonly hasLeaderLog: boolean
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A log directory that was offline while its broker kept running. */
@@ -236,7 +236,7 @@ export interface DirectoryFailure {
   readonly until: number | undefined
   /** The first of the partitions that had a replica in it. */
   readonly partitions: ReadonlySet<string>
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 /** A period in which a replicated partition had one in-sync replica, and no line shows whether it took writes. */
@@ -259,16 +259,16 @@ export interface Unavailability {
   readonly until: number | undefined
   /** The period may have been longer than the lines prove. */
   readonly isLowerBound: boolean
-  readonly proof: readonly Proof[]
+  readonly proof: readonly ProofLine[]
 }
 
 export interface Timeline {
   readonly from: number | undefined
   readonly until: number | undefined
   readonly files: readonly LogFileFacts[]
-  readonly failovers: readonly Failover[]
+  readonly failovers: readonly LoggedFailover[]
   readonly resourceErrors: readonly ResourceError[]
-  readonly otherChanges: readonly Change[]
+  readonly otherChanges: readonly LoggedChange[]
   readonly quorumGaps: readonly QuorumLoss[]
   readonly zookeeperGaps: readonly ZookeeperLoss[]
   readonly leaderless: readonly LeaderlessTime[]

@@ -1,9 +1,9 @@
 /** Chooses the client's key and certificate chain among the entries of a key store. */
 import { X509Certificate, type KeyObject } from 'node:crypto'
 import { pemBlocks } from '../../../model/helpers/pem.ts'
-import type { Store } from './store.ts'
+import type { KeyStore } from './store.ts'
 
-export interface Identity {
+export interface TlsIdentity {
   readonly key: KeyObject
   readonly certificate: X509Certificate
   /** Begins with `certificate`. */
@@ -18,14 +18,14 @@ const maxKeys = 20
  * Java chooses during the handshake, by the CAs that the broker names. Node has to choose before, so this prefers what
  * a broker is likely to accept. `trusted` is the PEM text of the trust store.
  */
-export function identityIn(store: Store, trusted: string, now: number): Identity | undefined {
+export function identityIn(store: KeyStore, trusted: string, now: number): TlsIdentity | undefined {
   const all = store.keys.slice(0, maxKeys).flatMap((key) => {
     const chain = chainOf(key, store)
-    return chain.slice(0, 1).map((certificate): Identity => ({ key, certificate, chain }))
+    return chain.slice(0, 1).map((certificate): TlsIdentity => ({ key, certificate, chain }))
   })
   if (all.length < 2) return all[0]
   const authorities = pemBlocks(trusted).map(({ pem }) => new X509Certificate(pem).subject)
-  const preferences: readonly ((identity: Identity) => boolean)[] = [
+  const preferences: readonly ((identity: TlsIdentity) => boolean)[] = [
     ({ certificate: { validFrom, validTo } }) => Date.parse(validFrom) <= now && now <= Date.parse(validTo),
     // Despite its type, keyUsage is undefined for a certificate that may be used for anything.
     ({ certificate }) => (certificate.keyUsage as readonly string[] | undefined)?.includes(clientAuth) ?? true,
@@ -40,7 +40,7 @@ export function identityIn(store: Store, trusted: string, now: number): Identity
 const maxChainLength = 10
 
 /** The key's certificate, followed by its issuers as far as the store has them. */
-function chainOf(key: KeyObject, { certificates }: Store): readonly X509Certificate[] {
+function chainOf(key: KeyObject, { certificates }: KeyStore): readonly X509Certificate[] {
   // An older certificate of the same key may be among the trusted ones.
   const all = certificates.toSorted((a, b) => Number(b.hasKey) - Number(a.hasKey)).map(({ certificate }) => certificate)
   const chain: X509Certificate[] = []

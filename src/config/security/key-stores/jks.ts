@@ -8,7 +8,7 @@
 import { createDecipheriv, createHash, hash, X509Certificate, type KeyObject } from 'node:crypto'
 import { childrenOf, elementOf, integerOf, Malformed, objectIdOf, octetsOf, type Element } from './ber.ts'
 import { spend, Unsupported, type Work } from './passwords.ts'
-import { maxEntries, privateKeyIn, type Passwords, type Store, type StoreFailure } from './store.ts'
+import { maxEntries, privateKeyIn, type Passwords, type KeyStore, type StoreFailure } from './store.ts'
 
 const entryTags = { privateKey: 1, trustedCertificate: 2, secretKey: 3 } as const
 const jceksMagic = 0xcececece
@@ -18,7 +18,7 @@ const checksumSalt = Buffer.from('Mighty Aphrodite')
 const keyCiphers = { jks: '1.3.6.1.4.1.42.2.17.1.1', jceks: '1.3.6.1.4.1.42.2.19.1' } as const
 
 /** Throws for a file that it cannot read. */
-export function readJks(bytes: Buffer, passwords: Passwords): Store | StoreFailure {
+export function readJks(bytes: Buffer, passwords: Passwords): KeyStore | StoreFailure {
   const { certificates, encryptedKeys, content, checksum } = partsOf(bytes)
   // Certificates are not encrypted. Like Java, skip the checksum if there is no password.
   if (passwords.store !== undefined && !sha1(utf16(passwords.store), checksumSalt, content).equals(checksum))

@@ -4,17 +4,17 @@ import { isJavaKeyStore } from '../certificate-formats.ts'
 import { readJks } from './jks.ts'
 import { Unsupported } from './passwords.ts'
 import { readPkcs12 } from './pkcs12.ts'
-import type { Passwords, Store, StoreFailure } from './store.ts'
+import type { Passwords, KeyStore, StoreFailure } from './store.ts'
 
 /**
  * Opening a store blocks the process for 20 to 400 ms, and each reload validates the stores of all clusters. This is
  * room for two stores of each cluster of the largest fleet.
  */
 const maxMemoized = 400
-const memoized = new Map<string, Store | StoreFailure>()
+const memoized = new Map<string, KeyStore | StoreFailure>()
 
 /** Never throws. */
-export function openStore(bytes: Uint8Array, passwords: Passwords): Store | StoreFailure {
+export function openStore(bytes: Uint8Array, passwords: Passwords): KeyStore | StoreFailure {
   const id = createHash('sha256').update(JSON.stringify(passwords)).update(bytes).digest('base64')
   const store = memoized.get(id) ?? tryToRead(Buffer.from(bytes), passwords)
   // A Map keeps the order of insertion, so its first entry is the least recently used.
@@ -25,7 +25,7 @@ export function openStore(bytes: Uint8Array, passwords: Passwords): Store | Stor
   return store
 }
 
-function tryToRead(bytes: Buffer, passwords: Passwords): Store | StoreFailure {
+function tryToRead(bytes: Buffer, passwords: Passwords): KeyStore | StoreFailure {
   try {
     return (isJavaKeyStore(bytes) ? readJks : readPkcs12)(bytes, passwords)
   } catch (error) {

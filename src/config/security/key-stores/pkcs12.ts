@@ -9,7 +9,7 @@ import {
   maxEntries,
   privateKeyIn,
   type Passwords,
-  type Store,
+  type KeyStore,
   type StoredCertificate,
   type StoreFailure,
 } from './store.ts'
@@ -24,7 +24,7 @@ const ids = {
   trustedByJava: '2.16.840.1.113894.746875.1.1',
 } as const
 
-export function readPkcs12(bytes: Buffer, passwords: Passwords): Store | StoreFailure {
+export function readPkcs12(bytes: Buffer, passwords: Passwords): KeyStore | StoreFailure {
   const work: Work = { iterations: 0 }
   const [, authenticated, macData] = childrenOf(elementOf(bytes))
   const content = octetsOf(childrenOf(authenticated)[1])

@@ -9,7 +9,7 @@ export interface StoredCertificate {
   readonly hasKey: boolean
 }
 
-export interface Store {
+export interface KeyStore {
   readonly certificates: readonly StoredCertificate[]
   readonly keys: readonly KeyObject[]
 }

@@ -12,7 +12,7 @@ import { canaryRows } from '../canary/results.ts'
 /** A failing disk can reach a broker's replicas this long before it reaches the canary. */
 const sameFaultMs = 300_000
 
-export interface Roles {
+export interface DegradedRoles {
   /** The broker accepts requests, but does not finish them. */
   hangs: boolean
   /** Whether writes to the partitions that the broker leads succeed. */
@@ -25,7 +25,7 @@ export interface Roles {
   blocksOthers: boolean
 }
 
-export function rolesOf(situation: Situation, id: number, degraded: DegradedBroker): Roles {
+export function rolesOf(situation: Situation, id: number, degraded: DegradedBroker): DegradedRoles {
   const roles = partitionRoles(situation, id)
   const hangs = degraded.reason === 'not_writing' || downReasonOf(situation.judgement, id) === 'hung'
   const fails = hangs || roles.leadsStalled || roles.leadsUnderMinIsr
@@ -36,7 +36,7 @@ export function rolesOf(situation: Situation, id: number, degraded: DegradedBrok
  * Whether only the canary's unanswered writes point to this broker. The network may have lost them all, so other
  * unanswered requests are no second sign. Nor is a replica that was stuck long before.
  */
-export function lacksSecondSign(situation: Situation, id: number, roles: Roles): boolean {
+export function isOnlySeenByCanary(situation: Situation, id: number, roles: DegradedRoles): boolean {
   const { judgement, history } = situation
   const { canary, degradation } = judgement
   const degraded = degradation?.brokers.get(id)
@@ -62,7 +62,7 @@ function hasFallenBehindSince({ judgement, conditions, at }: Situation, id: numb
  * Whether a stall is beginning that the fault of this broker does not explain. Another replica may then be broken too,
  * and be unable to take over.
  */
-export function isOtherStallBeginning({ judgement, history }: Situation, id: number, roles: Roles): boolean {
+export function isOtherStallBeginning({ judgement, history }: Situation, id: number, roles: DegradedRoles): boolean {
   const { partitions } = judgement
   if (partitions === undefined || history.stalls.stalls?.layout !== partitions.layout) return false
   const isExplained = (row: number): boolean =>
@@ -70,7 +70,7 @@ export function isOtherStallBeginning({ judgement, history }: Situation, id: num
   return !suspectedRows(history.stalls).every(isExplained)
 }
 
-function partitionRoles(situation: Situation, id: number): Omit<Roles, 'hangs' | 'leaderWrites'> {
+function partitionRoles(situation: Situation, id: number): Omit<DegradedRoles, 'hangs' | 'leaderWrites'> {
   const roles = { leads: 0, leadsStalled: false, leadsUnderMinIsr: false, blocksOthers: false }
   const { health, stalls } = situation.judgement
   const partitions = situation.judgement.partitions
@@ -97,7 +97,7 @@ function leaderWritesOf(
   { judgement: { canary } }: Situation,
   id: number,
   { reason, isCommitting = false }: DegradedBroker,
-): Roles['leaderWrites'] {
+): DegradedRoles['leaderWrites'] {
   if (canary?.failing.has(id) === true) return 'fail'
   return stillWorks(reason) || isCommitting || canary?.verified.includes(id) === true ? 'succeed' : 'unknown'
 }

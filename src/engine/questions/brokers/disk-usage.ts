@@ -16,7 +16,7 @@ export type Storage =
   | 'internal'
   | 'unknown'
 
-export interface TopicUsage {
+export interface TopicDiskUsage {
   readonly topic: string
   readonly bytes: number
   readonly storage: Storage
@@ -26,7 +26,7 @@ export interface TopicUsage {
 
 export interface DiskUsage {
   /** The largest first. */
-  readonly topics: readonly TopicUsage[]
+  readonly topics: readonly TopicDiskUsage[]
   /** The used space that is not in partitions. Undefined unless that is most of it. */
   readonly otherBytes: number | undefined
 }
@@ -67,7 +67,7 @@ export function diskUsage({ view, judgement }: Situation, broker: number, path: 
 function storageOf(
   { topic, backlogs = [] }: TopicOnDisk,
   { configs, service }: View,
-): Pick<TopicUsage, 'storage' | 'leaders'> {
+): Pick<TopicDiskUsage, 'storage' | 'leaders'> {
   if (internalName.test(topic)) return { storage: 'internal' }
   const config = configs?.value.topics.get(topic)
   // Redpanda's tiering has configs of its own, which the exporter does not read.

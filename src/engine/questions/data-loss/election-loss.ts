@@ -60,10 +60,10 @@ export function electionLosses({ view, history }: Pick<Situation, 'view' | 'hist
 /** The replicas of an offline partition that have all its committed records. */
 export function awaitedReplicas({ judgement: { partitions }, history }: Situation, row: number): readonly number[] {
   if (partitions?.service.replication !== 'isr' || !hasCopiesAt(partitions.service, partitions.layout, row)) return []
-  return [...(awaitedAt(partitions.memory, history.departures.returning.value, row) ?? [])]
+  return [...(awaitedAt(partitions.memory, history.deregistrations.returning.value, row) ?? [])]
 }
 
-export interface UncleanElection {
+export interface UncleanElectionForecast {
   /** The brokers that have all records, by id. None of them is running. */
   readonly complete: readonly number[]
   /** For each partition, the loss of the replica that Kafka would elect. */
@@ -74,7 +74,9 @@ export interface UncleanElection {
  * Returns a function that predicts an unclean election in the given leaderless partitions (ascending rows). It leaves a
  * partition out if the loss is not known, or if Kafka is about to elect a running replica that has all records.
  */
-export function uncleanElections(situation: Situation): (rows: readonly number[]) => UncleanElection | undefined {
+export function uncleanElections(
+  situation: Situation,
+): (rows: readonly number[]) => UncleanElectionForecast | undefined {
   const { partitions, brokers } = situation.judgement
   if (partitions === undefined) return () => undefined
   const all = electionLosses(situation)

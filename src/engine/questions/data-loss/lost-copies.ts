@@ -13,7 +13,7 @@ import { findRow, topicsByName, type Partitions } from '../../../model/facts/top
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import type { Situation } from '../../situation.ts'
 
-type Loss = TopicEvent<ElectedPartition>
+type LossEvent = TopicEvent<ElectedPartition>
 
 /** A broker that Kafka listed for this long after a loss has rejoined, and has already truncated its logs. */
 const rejoinedAfterMs = 5_000
@@ -23,20 +23,20 @@ export function topicsWithLostCopies({ history, at }: Situation, broker: number)
   const partitions = history.partitions?.partitions
   if (partitions === undefined) return []
   const { truncations, uncleanElections } = history.dataLoss
-  const { unlistedAt } = history.departures
+  const { unlistedAt } = history.deregistrations
   // Without a quorum, Kafka goes on listing a broker that has died.
   const leftAt = unlistedAt.has(broker)
     ? (unlistedAt.get(broker) ?? lastResponseAt(history.sessions.responseTimes, broker))
     : undefined
-  const hasRejoined = (loss: Loss): boolean =>
+  const hasRejoined = (loss: LossEvent): boolean =>
     leftAt !== undefined && at.wall - (at.mono - leftAt) > loss.at + rejoinedAfterMs
-  const losses = eventsWithin<Loss>([...truncations, ...uncleanElections], dataLossNoteMs, at.wall)
+  const losses = eventsWithin<LossEvent>([...truncations, ...uncleanElections], dataLossNoteMs, at.wall)
   const affected = losses.filter((loss) => !hasRejoined(loss) && hasOtherCopy(partitions, loss, broker))
   return [...new Set(affected.map(({ topic }) => topic))]
 }
 
 /** Whether the broker has a replica of an affected partition, other than the one that lacks the records. */
-function hasOtherCopy({ layout, replicas }: Partitions, loss: Loss, broker: number): boolean {
+function hasOtherCopy({ layout, replicas }: Partitions, loss: LossEvent, broker: number): boolean {
   const topic = topicsByName(layout).get(loss.topic)
   if (topic === undefined) return false
   // A large event lists only its first partitions, so any partition of the topic may be affected.

@@ -60,7 +60,7 @@ export const offlinePartitions = memoize((situation: Situation): OfflinePartitio
   }
   if (table === undefined || health?.leaderless === 0 || !situation.judgement.hasIsr) return found
   const responding = new Set([...brokers].flatMap(([id, { state }]) => (state === 'up' ? [id] : [])))
-  const { rows, hasEmptyIsr } = survey(table, situation.history.departures.returning.value, responding)
+  const { rows, hasEmptyIsr } = survey(table, situation.history.deregistrations.returning.value, responding)
   found.dependsOnElr = hasEmptyIsr && situation.judgement.mode === 'kraft'
   for (const row of rows) {
     const isLive = (id: number): boolean => responding.has(id) && !listHas(table.offline, row, id)

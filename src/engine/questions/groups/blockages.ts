@@ -12,7 +12,7 @@ import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
 import { partitionAt } from '../../subjects/groups/pasts.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import { isLaterThan } from '../../subjects/groups/times.ts'
-import type { TopicUse } from '../../subjects/groups/topic-use.ts'
+import type { TopicUsage } from '../../subjects/groups/topic-use.ts'
 import type { GroupVerdict } from '../../subjects/groups/verdict.ts'
 
 export type Blockage = { readonly limit: GroupLimit; readonly durationMs: number } & (
@@ -27,7 +27,7 @@ export function mayBeBlockedTooLong({ at, view, history, judgement }: Situation)
   const limits = view.groupLimits ?? defaultGroupLimits
   const outageMs = at.wall - Math.min(offlineSince(health), stalledGroups[0]?.since ?? Infinity)
   if (!isBlockedTooLong(outageMs, strictestOf(limits))) return []
-  const ids = new Set([...history.groupUses.byId.keys(), ...stalledGroups.map(({ id }) => id)])
+  const ids = new Set([...history.groupUsages.byId.keys(), ...stalledGroups.map(({ id }) => id)])
   return [...ids].filter((id) => candidatesFor(limits, id).some((limit) => isBlockedTooLong(outageMs, limit)))
 }
 
@@ -43,17 +43,17 @@ const offlineSince = memoize(({ leaderless, unreachableLeader, state, unusableSi
 export function blockagesOf({ at, view, judgement }: Situation, verdict: GroupVerdict): readonly Blockage[] {
   const { health, reachable } = judgement
   if (health === undefined || reachable !== true || verdict.isRetired) return []
-  const { id, use, diagnosis, expectedBy } = verdict
+  const { id, usage, diagnosis, expectedBy } = verdict
   const limitOf = limitsOfGroup(view.groupLimits ?? defaultGroupLimits, id)
   const found: Blockage[] = []
   const addStall = (limit: GroupLimit): void => {
     if (diagnosis.kind === 'stalled') found.push({ ...diagnosis, limit, durationMs: at.wall - diagnosis.stall.since })
   }
-  if (use.topics.length === 0 && expectedBy !== undefined) addStall(expectedBy)
-  for (const topicUse of use.topics.filter(({ isDropped, expiredAt }) => !isDropped && expiredAt === undefined)) {
-    const { topic } = topicUse
+  if (usage.topics.length === 0 && expectedBy !== undefined) addStall(expectedBy)
+  for (const topicUsage of usage.topics.filter(({ isDropped, expiredAt }) => !isDropped && expiredAt === undefined)) {
+    const { topic } = topicUsage
     const limit = limitOf(topic)
-    const rows = healthRowsOf(topicUse, health)
+    const rows = healthRowsOf(topicUsage, health)
     const isLagKnown = verdict.topics.some((each) => each.topic === topic && each.totals.unknown === 0)
     if (!isLagKnown || rows.some((row) => isUnwritable(health, row))) addStall(limit)
     const offline = rows.filter((row) => isUnusable(health.state[row]))
@@ -68,15 +68,15 @@ export function blockagesOf({ at, view, judgement }: Situation, verdict: GroupVe
 }
 
 /** The partitions that the group read when it was last seen, as rows of `health`. */
-function healthRowsOf({ topic, pasts, firstRow, endRow }: TopicUse, { layout }: PartitionHealth): readonly number[] {
+function healthRowsOf({ topic, pasts, firstRow, endRow }: TopicUsage, { layout }: PartitionHealth): readonly number[] {
   const current = topicsByName(layout).get(topic)
   if (current === undefined) return []
   return Array.from({ length: endRow - firstRow }, (_, i) => findRow(layout, current, partitionAt(pasts, firstRow + i)))
 }
 
 /** A blockage ends commits and can evict members, so a group is idle only if it was so before. */
-function wasRunning({ use, expectedBy }: GroupVerdict, blockedAt: number): boolean {
-  const { usedAt, isIdle, hadMembers, intervalMs = 0 } = use
+function wasRunning({ usage, expectedBy }: GroupVerdict, blockedAt: number): boolean {
+  const { usedAt, isIdle, hadMembers, intervalMs = 0 } = usage
   if (usedAt === undefined) return !isIdle && expectedBy !== undefined
   return !isIdle || !isLaterThan(hadMembers ? 0 : intervalMs, blockedAt - usedAt)
 }

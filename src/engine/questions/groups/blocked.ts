@@ -7,8 +7,8 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { partitionAt } from '../../subjects/groups/pasts.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
-import type { TopicUse } from '../../subjects/groups/topic-use.ts'
-import { hasNoConsumers, type GroupUses } from '../../subjects/groups/use.ts'
+import type { TopicUsage } from '../../subjects/groups/topic-use.ts'
+import { hasNoConsumers, type GroupUsages } from '../../subjects/groups/use.ts'
 import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 
 export interface BlockedGroup {
@@ -26,23 +26,25 @@ export function blockedGroups({
   // An exporter that starts in a total outage cannot read the groups, but knows from its state file what they consume.
   if (health === undefined || (history.groups === undefined && judgement.reachable !== false)) return stalledGroups
   const isAnyUnwritable = health.waiting + health.leaderless + health.unreachableLeader > 0
-  const blocked = isAnyUnwritable ? withWaiting(history.groupUses, health, stalledGroups) : stalledGroups
+  const blocked = isAnyUnwritable
+    ? addGroupsOfUnwritablePartitions(history.groupUsages, health, stalledGroups)
+    : stalledGroups
   const isJudged = health.unjudged === 0 && health.unreachableIsr !== undefined
   return blocked?.length === 0 && !isJudged ? undefined : blocked
 }
 
-const withWaiting = memoize(
+const addGroupsOfUnwritablePartitions = memoize(
   (
-    { byId }: GroupUses,
+    { byId }: GroupUsages,
     health: PartitionHealth,
     stalled: readonly StalledGroup[] | undefined,
   ): readonly BlockedGroup[] | undefined => {
     const stalledIds = new Set(stalled?.map(({ id }) => id))
     const isBlocked = (row: number): boolean => isUnwritable(health, row)
     const waiting: BlockedGroup[] = []
-    for (const [id, use] of byId) {
-      if (stalledIds.has(id) || use.usedAt === undefined || hasNoConsumers(use, use.seenAt)) continue
-      if (use.topics.some((topic) => readsAny(topic, health.layout, isBlocked))) waiting.push({ id })
+    for (const [id, usage] of byId) {
+      if (stalledIds.has(id) || usage.usedAt === undefined || hasNoConsumers(usage, usage.seenAt)) continue
+      if (usage.topics.some((topic) => readsAny(topic, health.layout, isBlocked))) waiting.push({ id })
     }
     return waiting.length === 0 ? stalled : [...(stalled ?? []), ...waiting]
   },
@@ -50,7 +52,7 @@ const withWaiting = memoize(
 
 /** Whether the group reads a partition of this topic whose row in `layout` passes the test. */
 export function readsAny(
-  { topic, isDropped, pasts, firstRow, endRow }: TopicUse,
+  { topic, isDropped, pasts, firstRow, endRow }: TopicUsage,
   layout: Layout,
   includes: (row: number) => boolean,
 ): boolean {

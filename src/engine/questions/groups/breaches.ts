@@ -15,7 +15,7 @@ import {
   type TopicVerdict,
 } from '../../subjects/groups/verdict.ts'
 import { isGroupAbsent } from '../../subjects/groups/history.ts'
-import { isUnsettled } from '../../../model/facts/groups.ts'
+import { isRebalancingOrNotReady } from '../../../model/facts/groups.ts'
 
 export interface Breach {
   readonly id: string
@@ -49,17 +49,17 @@ function blockageBreaches(situation: Situation, id: string): readonly Breach[] {
   })
 }
 
-export function lossBreaches(situation: Situation): readonly Breach[] {
+export function dataLossBreaches(situation: Situation): readonly Breach[] {
   return breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0).loss
 }
 
 /** The groups that are due an alert, or that have a fault which will not pass by itself. Worst first. */
-export function groupsInTrouble(situation: Situation): readonly GroupVerdict[] | undefined {
-  const isInTrouble = (verdict: GroupVerdict): boolean =>
+export function groupsWithProblems(situation: Situation): readonly GroupVerdict[] | undefined {
+  const hasProblem = (verdict: GroupVerdict): boolean =>
     isOverLimit(verdict) || ['records_skipped', 'stuck', 'rebalancing', 'not_ready'].includes(verdict.diagnosis.kind)
   return (
     situation.view.groups &&
-    suspectGroups(situation).filter((verdict) => verdict.level !== 'idle' && isInTrouble(verdict))
+    suspectGroups(situation).filter((verdict) => verdict.level !== 'idle' && hasProblem(verdict))
   )
 }
 
@@ -90,8 +90,8 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
   return { lag, loss }
 })
 
-function isWanted({ id, use, expectedBy }: GroupVerdict, limit: GroupLimit, nowMs: number): boolean {
-  return expectedBy !== undefined || isInUse(id, use, limit, nowMs)
+function isWanted({ id, usage, expectedBy }: GroupVerdict, limit: GroupLimit, nowMs: number): boolean {
+  return expectedBy !== undefined || isInUse(id, usage, limit, nowMs)
 }
 
 export function mayBeginAlert(verdict: GroupVerdict, limit: GroupLimit, nowMs: number): boolean {
@@ -101,7 +101,7 @@ export function mayBeginAlert(verdict: GroupVerdict, limit: GroupLimit, nowMs: n
 /** Whether the group's faults start alerts. undefined if the exporter has never seen its consumers, as after a restart. */
 export function isKnownInUse(verdict: GroupVerdict, nowMs: number): boolean | undefined {
   if (verdict.isRetired) return false
-  if (verdict.use.usedAt === undefined && verdict.expectedBy === undefined) return undefined
+  if (verdict.usage.usedAt === undefined && verdict.expectedBy === undefined) return undefined
   return verdict.limits.every((limit) => isWanted(verdict, limit, nowMs))
 }
 
@@ -116,14 +116,15 @@ export function exceeds(
   const { isReported, isMissing, expectedBy } = verdict
   if (!isReported) return undefined
   if (isMissing && expectedBy !== undefined && applies(expectedBy)) return true
-  if (verdict.topics.length === 0 && verdict.group !== undefined && isUnsettled(verdict.group)) return undefined
+  if (verdict.topics.length === 0 && verdict.group !== undefined && isRebalancingOrNotReady(verdict.group))
+    return undefined
   const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
   if (topics.some((topic) => topic.isOverLimit)) return true
   // A consumer that returns after its offsets have expired has caught up only once it commits.
-  const isUnknown = ({ totals, use, isAgeInDoubt }: TopicVerdict): boolean =>
-    isAgeInDoubt ||
+  const isUnknown = ({ totals, usage, isAgeUncertain }: TopicVerdict): boolean =>
+    isAgeUncertain ||
     totals.unknown + totals.undated > 0 ||
-    (totals.known === 0 && totals.uncommitted > 0 && use.wasComplete)
+    (totals.known === 0 && totals.uncommitted > 0 && usage.wasComplete)
   return topics.some(isUnknown) ? undefined : false
 }
 
@@ -138,12 +139,12 @@ export function isWithinLimits(situation: Situation, id: string, applies?: (limi
 /** Whether fresh facts show that there are no groups besides the listed ones. */
 export const areAllGroupsKnown = (situation: Situation): boolean => isWithinLimits(situation, '')
 
-export function isLossOver(situation: Situation, id: string): boolean {
+export function isDataLossOver(situation: Situation, id: string): boolean {
   return holdsFor(situation, id, (verdict) => {
     const { isReported, totals, losses, topics } = verdict
     // A new exporter cannot tell whether the deleted records were read until it has seen the group commit.
-    const isDecided = ({ totals, use }: TopicVerdict): boolean =>
-      totals.deleted === totals.lost || use.movedAfter !== undefined
+    const isDecided = ({ totals, usage }: TopicVerdict): boolean =>
+      totals.deleted === totals.lost || usage.movedAfter !== undefined
     const isKnown = isReported && totals.unknown === 0 && withoutAbandoned(topics).every(isDecided)
     return verdict.isRetired || (isKnown && losses.every(({ limit }) => limit.isIgnored))
   })

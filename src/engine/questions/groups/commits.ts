@@ -18,10 +18,10 @@ export function downBrokers(brokers: BrokerVerdicts): ReadonlySet<number> {
 
 export function validCommits({ commits, groups }: Groups, down: ReadonlySet<number>): ValidCommits {
   if (down.size === 0) return { commits, isValid: () => true }
-  const silent = groups.map(({ coordinator }) => down.has(coordinator))
+  const unresponsive = groups.map(({ coordinator }) => down.has(coordinator))
   const { answeredBy, layout } = commits
   const isValid = (row: number): boolean =>
-    silent[layout.groupOf[row] ?? -1] !== true && !down.has(answeredBy[row] ?? -1)
+    unresponsive[layout.groupOf[row] ?? -1] !== true && !down.has(answeredBy[row] ?? -1)
   return { commits, isValid }
 }
 

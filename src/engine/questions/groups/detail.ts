@@ -4,7 +4,7 @@ import type { Situation } from '../../situation.ts'
 import { activityOf, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
 import { lagOf, totalsOf, type Lag } from '../../subjects/groups/lag-totals.ts'
 import { Partition, PartitionJudge } from '../../subjects/groups/partition-rules.ts'
-import { readPast, type Pasts } from '../../subjects/groups/pasts.ts'
+import { readCommitHistory, type CommitHistories } from '../../subjects/groups/pasts.ts'
 import { pollFactsOf, verdictOnGroup } from './states.ts'
 import { withoutAbandoned, worstTopicFirst, type TopicVerdict } from '../../subjects/groups/verdict.ts'
 
@@ -35,7 +35,7 @@ const maxPartitions = 50
 /** `row` is -1 for a partition that the group has neither committed in nor been assigned. */
 interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'> {
   readonly row: number
-  readonly pasts: Pasts
+  readonly pasts: CommitHistories
 }
 
 /** undefined if no coordinator that is up has reported the group. */
@@ -47,16 +47,16 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
   const judge = new PartitionJudge(
     poll,
     verdict.group,
-    verdict.use,
-    activityOf(verdict.use),
+    verdict.usage,
+    activityOf(verdict.usage),
     withoutAbandoned(verdict.topics),
   )
   const shown = verdict.topics.filter(({ isAbandoned, diagnosis }) => !isAbandoned || diagnosis !== undefined)
   const hasLoss = ({ row, pasts, topic, partition, diagnosis }: Judged): boolean =>
     rankOf[diagnosis] > rankOf.records_skipped &&
     verdict.losses.some((loss) => loss.topic === topic) &&
-    (readPast(pasts, row).isLost ||
-      verdict.use.skipped.some((run) => run.topic === topic && run.partition === partition))
+    (readCommitHistory(pasts, row).isLost ||
+      verdict.usage.skipped.some((run) => run.topic === topic && run.partition === partition))
   const all = shown
     .flatMap((topic) => partitionsOf(topic, judge))
     .map((each): Judged => (hasLoss(each) ? { ...each, diagnosis: 'records_skipped' } : each))
@@ -92,14 +92,14 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
 }
 
 function partitionsOf(verdict: TopicVerdict, judge: PartitionJudge): readonly Judged[] {
-  const { topic, totals, diagnosis, use } = verdict
+  const { topic, totals, diagnosis, usage } = verdict
   const unread = new Set(diagnosis?.kind === 'unread_partitions' ? diagnosis.numbers : [])
-  const { pasts } = use
+  const { pasts } = usage
   const cursor = new Partition(judge, verdict)
   const judged: Judged[] = []
   for (let row = totals.firstRow; row < totals.endRow; row++) {
-    const { partition } = cursor.at(row).past
-    const isUnread = unread.delete(partition) || use.isDropped
+    const { partition } = cursor.at(row).commitHistory
+    const isUnread = unread.delete(partition) || usage.isDropped
     judged.push({ row, pasts, topic, partition, diagnosis: isUnread ? 'unread_partitions' : cursor.kind })
   }
   for (const partition of unread) judged.push({ row: -1, pasts, topic, partition, diagnosis: 'unread_partitions' })

@@ -15,7 +15,7 @@ import type { GroupVerdict, TopicVerdict } from '../../subjects/groups/verdict.t
 
 export type HazardKind = 'near_retention' | 'beyond_end' | 'never_committed'
 
-interface Evidence {
+interface HazardEvidence {
   /** In ascending order. */
   readonly partitions: readonly number[]
   /** False if a healthy application can look the same. That starts no alert, but is no recovery either. */
@@ -24,14 +24,14 @@ interface Evidence {
   readonly usedRatio?: number
 }
 
-export interface Hazard extends Evidence {
+export interface Hazard extends HazardEvidence {
   readonly kind: HazardKind
   readonly id: string
   readonly topic: TopicVerdict
   readonly begins: boolean
 }
 
-type Outcome = Evidence | 'ruled_out' | 'unknown'
+type Outcome = HazardEvidence | 'ruled_out' | 'unknown'
 type Check = (topic: TopicVerdict, verdict: GroupVerdict, poll: PollFacts, situation: Situation) => Outcome
 
 const maxRetentionUsed = 0.8
@@ -42,7 +42,7 @@ const minRetentionLeft = 0.02
 /** The default limit allows for two commits of an hourly consumer. */
 const firstCommitWithinMs = defaultMaxLagMs / 2
 
-const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { use }, poll, situation) => {
+const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { usage }, poll, situation) => {
   const isKnown = totals.unknown + totals.undated === 0 && diagnosis?.kind !== 'offsets_expired'
   let otherwise: Outcome = isKnown ? 'ruled_out' : 'unknown'
   // A younger lag is normal for an hourly consumer.
@@ -50,7 +50,7 @@ const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { use }, poll
   const { commits, isValid, nowMs } = poll
   const retentionMs = situation.view.configs?.value.topics.get(topic)?.retentionMs
   // A new group that reads records older than itself starts at the log start, also in the partitions that are queued.
-  const readsFromStart = ageMs > nowMs - (use.createdAt ?? -Infinity) && Number.isFinite(retentionMs)
+  const readsFromStart = ageMs > nowMs - (usage.createdAt ?? -Infinity) && Number.isFinite(retentionMs)
   const partitions: number[] = []
   let usedRatio = 0
   for (let row = totals.firstRow; row < totals.endRow; row++) {
@@ -68,10 +68,10 @@ const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { use }, poll
     usedRatio = Math.max(usedRatio, used)
   }
   // Between its usual commits, a running consumer is far ahead of its committed offset.
-  const isAhead = !use.isIdle && diagnosis?.kind === 'periodic'
+  const isAhead = !usage.isIdle && diagnosis?.kind === 'periodic'
   // The estimate is for the whole group, so it includes the time for which these partitions are queued.
   const leftMs = (retentionMs ?? ageMs) * Math.max(1 - usedRatio, minRetentionLeft)
-  const isInTime = diagnosis?.kind === 'catching_up' && (lagTrendOf(use.marks)?.catchUpMs ?? Infinity) < leftMs
+  const isInTime = diagnosis?.kind === 'catching_up' && (lagTrendOf(usage.marks)?.catchUpMs ?? Infinity) < leftMs
   const isConfirmed = !isAhead && !isInTime
   return partitions.length === 0 ? otherwise : { partitions, usedRatio, isConfirmed }
 }
@@ -85,20 +85,20 @@ const beyondEnd: Check = ({ totals }, _, poll) => {
   return { partitions, isConfirmed: true }
 }
 
-const neverCommitted: Check = ({ topic, totals, use, limit }, verdict, { nowMs }, { history }) => {
+const neverCommitted: Check = ({ topic, totals, usage, limit }, verdict, { nowMs }, { history }) => {
   // Some applications never commit, and the members of a share group acknowledge records instead.
   if (totals.known + totals.unknown === 0 || verdict.group?.type === 'share') return 'ruled_out'
   // Records that were there at first sight may predate the group. But an earlier exporter process may have seen them arrive.
   const isNewProcess = nowMs - history.startedAt < firstCommitWithinMs
-  if (use.uncommitted.length === 0) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
+  if (usage.uncommitted.length === 0) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
   const numbers = verdict.group?.assignment?.get(topic)
   const assigned = numbers && new Set(numbers)
-  const waiting = use.uncommitted.filter(
+  const waiting = usage.uncommitted.filter(
     ({ partition, since }) => (since !== undefined || isNewProcess) && assigned?.has(partition) !== false,
   )
   if (waiting.length === 0) return 'ruled_out'
   if (assigned === undefined) return 'unknown'
-  const { advancedAt = -Infinity, resumedAt = -Infinity } = verdict.use
+  const { advancedAt = -Infinity, resumedAt = -Infinity } = verdict.usage
   // A longer limit says that the group commits more rarely.
   const allowedMs = Math.max(firstCommitWithinMs, limit.maxLagMs / 2)
   const overdue = waiting.filter(

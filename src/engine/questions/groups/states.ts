@@ -17,7 +17,7 @@ import {
   type LimitOf,
 } from '../../../model/settings/limit-matching.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
-import { neverUsed, type GroupUses } from '../../subjects/groups/use.ts'
+import { neverUsed, type GroupUsages } from '../../subjects/groups/use.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from '../../subjects/groups/verdict.ts'
 import { isGroupAbsent, setOf } from '../../subjects/groups/history.ts'
 
@@ -72,25 +72,25 @@ export function verdictOnGroup(situation: Situation, id: string): GroupVerdict |
 }
 
 /** A scrape keeps its state's verdicts. A newer state would otherwise displace them between any two of its families. */
-const verdictsOf = memoize((situation: Situation): Verdicts | undefined => {
+const verdictsOf = memoize((situation: Situation): GroupVerdicts | undefined => {
   const { view, history, judgement } = situation
   const poll = pollFactsOf(situation)
   const stalled = judgement.stalledGroups ?? []
   if (poll === undefined && stalled.length === 0) return undefined
-  return verdictsFor(history.groupUses, poll, view.groupLimits ?? defaultGroupLimits, stalled)
+  return verdictsFor(history.groupUsages, poll, view.groupLimits ?? defaultGroupLimits, stalled)
 })
 
 const verdictsFor = memoize(
-  (uses: GroupUses, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) =>
-    new Verdicts(uses, poll, limits, stalled),
+  (usages: GroupUsages, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) =>
+    new GroupVerdicts(usages, poll, limits, stalled),
 )
 
 /** The list of ids keeps its identity from poll to poll while the groups stay the same. */
 const indexesOf = memoize((ids: readonly string[]) => new Map(ids.map((id, index) => [id, index])))
 
 /** The verdicts of one poll. A group is judged when an output first asks for it. */
-class Verdicts {
-  readonly #uses: GroupUses
+class GroupVerdicts {
+  readonly #usages: GroupUsages
   readonly #poll: Poll | undefined
   readonly #limits: GroupLimits
   readonly #stalls: ReadonlyMap<string, StalledGroup>
@@ -101,10 +101,10 @@ class Verdicts {
   #all: readonly GroupVerdict[] | undefined
   #suspects: readonly GroupVerdict[] | undefined
 
-  constructor(uses: GroupUses, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) {
+  constructor(usages: GroupUsages, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) {
     const ids = poll?.commits.layout.ids ?? []
     this.#judged = ids.map(() => undefined)
-    this.#uses = uses
+    this.#usages = usages
     this.#poll = poll
     this.#limits = limits
     this.#stalls = new Map(stalled.map((stall) => [stall.id, stall]))
@@ -137,7 +137,7 @@ class Verdicts {
     const { knownIds, commits } = this.#poll.groups
     return [
       ...(knownIds === commits.layout.ids ? [] : [setOf(knownIds)]),
-      this.#uses.byId,
+      this.#usages.byId,
       this.#stalls,
       this.#expected,
     ]
@@ -148,8 +148,8 @@ class Verdicts {
     const { nowMs } = this.#poll
     const strictest = strictestOf(this.#limits)
     const ids = new Set(this.#expected.keys())
-    this.#uses.byId.forEach((use, id) => {
-      if (isSuspect(use, strictest, nowMs)) ids.add(id)
+    this.#usages.byId.forEach((usage, id) => {
+      if (isSuspect(usage, strictest, nowMs)) ids.add(id)
     })
     return ids
   }
@@ -162,13 +162,13 @@ class Verdicts {
   #judge(id: string, index: number): GroupVerdict {
     const poll = this.#poll
     // The memory lacks the poll if a state file was loaded or discarded since.
-    const current = poll !== undefined && poll.commits === this.#uses.commits ? poll : undefined
+    const current = poll !== undefined && poll.commits === this.#usages.commits ? poll : undefined
     const group = current?.groups.groups[index]
     const facts = {
       id,
       group: group !== undefined && current?.down.has(group.coordinator) === false ? group : undefined,
       isAbsent: group === undefined && current !== undefined && isGroupAbsent(current.groups, id),
-      use: this.#uses.byId.get(id) ?? neverUsed,
+      usage: this.#usages.byId.get(id) ?? neverUsed,
       stall: this.#stalls.get(id),
       expectedBy: this.#expected.get(id),
       limitOf: this.#limitsOf[index] ?? limitsOfGroup(this.#limits, id),

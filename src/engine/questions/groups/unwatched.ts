@@ -12,7 +12,7 @@ export interface UnwatchedGroups {
 
 /** The groups that these brokers coordinate and no longer report, and those that read their unread partitions. */
 export function unwatchedGroups({ view, history, judgement }: Situation, brokers: readonly number[]): UnwatchedGroups {
-  const { groups, groupUses, topology } = history
+  const { groups, groupUsages, topology } = history
   const requestOf = (id: number) => judgement.brokers.get(id)?.unanswered
   const leaders = brokers.filter((id) => requestOf(id)?.hidesOffsets === true || judgement.unreadLeaders.includes(id))
   const coordinators = brokers.filter((id) => leaders.includes(id) || requestOf(id)?.hidesGroups === true)
@@ -25,9 +25,9 @@ export function unwatchedGroups({ view, history, judgement }: Situation, brokers
   const reported = new Set(polled.filter(({ areOffsetsUnknown }) => areOffsetsUnknown !== true).map(({ id }) => id))
   const isUnread = (row: number): boolean => leaders.includes(leader[row] ?? -1)
   const isUnwatched = (id: string): boolean => {
-    const use = groupUses.byId.get(id)
-    if (!reported.has(id) && coordinators.includes(coordinatorOf(id) ?? use?.coordinator ?? -1)) return true
-    return use?.topics.some((topic) => readsAny(topic, layout, isUnread)) === true
+    const usage = groupUsages.byId.get(id)
+    if (!reported.has(id) && coordinators.includes(coordinatorOf(id) ?? usage?.coordinator ?? -1)) return true
+    return usage?.topics.some((topic) => readsAny(topic, layout, isUnread)) === true
   }
   return {
     ids: groups.knownIds.filter(isUnwatched).sort(),

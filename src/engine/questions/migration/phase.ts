@@ -26,7 +26,7 @@ export const phases = {
   rollback: undefined,
 } as const
 
-export type Phase = keyof typeof phases
+export type MigrationPhase = keyof typeof phases
 
 export interface MigrationController extends ControllerMigration {
   /** Its node id, or else its address. */
@@ -37,7 +37,7 @@ export interface MigrationController extends ControllerMigration {
 
 export interface Migration {
   /** undefined if all brokers are in KRaft mode, and nothing shows whether the migration is finalized. */
-  readonly phase: Phase | undefined
+  readonly phase: MigrationPhase | undefined
   readonly brokers: Readonly<Record<BrokerMode | 'unknown', readonly number[]>>
   readonly controllers: readonly MigrationController[]
   /** The servers that have yet to restart in this phase. */
@@ -121,7 +121,7 @@ const judgeMigration = memoize((known: JudgedFacts): Migration | undefined => {
 function phaseOf(
   { at, view, history: { migration: memory } }: JudgedFacts,
   { brokers, controllers, isWriting }: Pick<Migration, 'brokers' | 'controllers' | 'isWriting'>,
-): Phase | 'none' | undefined {
+): MigrationPhase | 'none' | undefined {
   const znode = view.znodes?.value.migration
   const offset = znode?.state === 'present' ? znode.offset : undefined
   const isAnyReady = controllers.some(({ isReady }) => isReady)

@@ -80,8 +80,10 @@ export const migrationProblems = {
     forbids: ['brokers'],
     find: during(['hybrid'], ({ reachesControllers }, situation) => {
       const source = situation.sources?.get('reassignments')
-      const isSilent = source !== undefined && source.failures > 1 && hasTimedOut(source)
-      return isSilent && !reachesControllers && situation.judgement.quorums.get('kraft')?.available === undefined && {}
+      const isUnresponsive = source !== undefined && source.failures > 1 && hasTimedOut(source)
+      return (
+        isUnresponsive && !reachesControllers && situation.judgement.quorums.get('kraft')?.available === undefined && {}
+      )
     }),
   },
   /** Also after the rollback, until the epoch is raised. */

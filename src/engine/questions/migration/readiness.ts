@@ -5,7 +5,7 @@ import type { Situation } from '../../situation.ts'
 import { releaseIn } from './problems.ts'
 import { compareSettings } from './settings.ts'
 
-export type ConditionName =
+export type ReadinessConditionName =
   | 'brokers'
   | 'version'
   | 'latest_version'
@@ -20,20 +20,20 @@ export type ConditionName =
   | 'controller_settings'
 
 export interface ReadinessCondition {
-  readonly name: ConditionName
+  readonly name: ReadinessConditionName
   /** `advice`: Kafka allows the migration, but something needs attention. */
   readonly state: 'met' | 'advice' | 'unknown' | 'blocked'
   /** The brokers that are in this state. */
   readonly brokers: readonly number[]
 }
 
-type State = ReadinessCondition['state']
+type ReadinessState = ReadinessCondition['state']
 
-const worstFirst: readonly State[] = ['blocked', 'unknown', 'advice', 'met']
+const worstFirst: readonly ReadinessState[] = ['blocked', 'unknown', 'advice', 'met']
 /** The default of reserved.broker.max.id. Kafka generates the ids above it. */
 const maxReservedId = 1_000
 
-const required = (isMet: boolean | undefined, otherwise: State = 'blocked'): State =>
+const required = (isMet: boolean | undefined, otherwise: ReadinessState = 'blocked'): ReadinessState =>
   isMet === undefined ? 'unknown' : isMet ? 'met' : otherwise
 
 /** The check precedes the controllers' first start, so controllers that were not compared do not block it. */
@@ -58,8 +58,8 @@ export function readinessConditions(situation: Situation): readonly ReadinessCon
     .sort()
     .at(-1)
   const ofBrokers = (
-    name: ConditionName,
-    stateOf: (id: number) => State,
+    name: ReadinessConditionName,
+    stateOf: (id: number) => ReadinessState,
     ids = [...addresses.keys()],
   ): ReadinessCondition => {
     const state = worstFirst.find((each) => ids.some((id) => stateOf(id) === each)) ?? 'unknown'

@@ -36,7 +36,7 @@ export interface BrokerSetting {
   readonly values: readonly string[]
 }
 
-export interface Difference extends BrokerSetting {
+export interface SettingDifference extends BrokerSetting {
   readonly controllers: readonly string[]
 }
 
@@ -48,9 +48,9 @@ export interface SettingsComparison {
   readonly unread: readonly MigrationController[]
   /** What the controllers' config has to contain, because a broker's value is not Kafka's default, or a controller weakens it. */
   readonly needed: readonly BrokerSetting[]
-  readonly differences: readonly Difference[]
+  readonly differences: readonly SettingDifference[]
   /** `values` has only the brokers' values that a controller weakens. */
-  readonly harmful: readonly (Difference & { readonly key: HarmfulKey })[]
+  readonly harmful: readonly (SettingDifference & { readonly key: HarmfulKey })[]
 }
 
 export const compareSettings = memoize((situation: Situation): SettingsComparison => {
@@ -94,7 +94,10 @@ function namesWhere(
   })
 }
 
-function differenceIn({ key, values }: BrokerSetting, all: readonly MigrationController[]): readonly Difference[] {
+function differenceIn(
+  { key, values }: BrokerSetting,
+  all: readonly MigrationController[],
+): readonly SettingDifference[] {
   // KRaft needs another class of authorizer than ZooKeeper mode does.
   const isSame = (a: string, b: string): boolean =>
     key === 'authorizer.class.name' ? (a === '') === (b === '') : a === b

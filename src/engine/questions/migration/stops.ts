@@ -1,6 +1,6 @@
 /** The premise of may-stop that a stop does no harm to a migration. A broker's new config is unknown, so each phase assumes the manual's next step. */
 import { quorumProofs } from '../quorum/proof.ts'
-import type { Evidence, Objection, Question } from '../what-if/objections.ts'
+import type { PremiseResult, Objection, StopQuestion } from '../what-if/objections.ts'
 import { frozenAfterMs } from '../../subjects/migration/memory.ts'
 import { notifiesBrokers } from './notifications.ts'
 import { migrationOf, type Migration } from './phase.ts'
@@ -24,7 +24,7 @@ const refused = (migration: MigrationObstacle): Objection => ({ cause: 'migratio
 const unchecked = (migration: MigrationObstacle): Objection => ({ cause: 'migration_unchecked', migration })
 
 /** undefined without a migration. */
-export function keepsMigrationSafe(question: Question): Evidence | undefined {
+export function keepsMigrationSafe(question: StopQuestion): PremiseResult | undefined {
   const migration = migrationOf(question.situation)
   const problems = problemsOfMigration(question.situation)
   const isAnyRepair = problems.some((problem) => isRepair(problem, question))
@@ -45,7 +45,7 @@ export function keepsMigrationSafe(question: Question): Evidence | undefined {
 /** Whether this restart begins the migration, while a controller may lack a setting that protects data. */
 function beginsUncompared(
   { phase, brokers: { zookeeper } }: Migration,
-  { situation, running, held }: Question,
+  { situation, running, held }: StopQuestion,
 ): boolean {
   if (phase !== 'initial' || !zookeeper.some((id) => running.has(id))) return false
   if (!zookeeper.every((id) => running.has(id) || held.brokers.has(id))) return false
@@ -55,7 +55,7 @@ function beginsUncompared(
 
 function isRepair(
   { brokers = [], controllers = [] }: MigrationProblem,
-  { running, stop, situation }: Question,
+  { running, stop, situation }: StopQuestion,
 ): boolean {
   if (stop.controllers.size === 0) return running.size === 1 && brokers.some((id) => running.has(id))
   const named = migrationOf(situation)?.controllers.filter(({ name }) => controllers.includes(name)) ?? []
@@ -67,7 +67,7 @@ function isRepair(
   )
 }
 
-function forbids(problem: MigrationProblem, question: Question): boolean {
+function forbids(problem: MigrationProblem, question: StopQuestion): boolean {
   const row: Row = migrationProblems[problem.name]
   const stopping = { brokers: question.running, controllers: question.stop.controllers }
   return row.forbids.some((kind) => stopping[kind].size > 0) && !isRepair(problem, question)
@@ -76,7 +76,7 @@ function forbids(problem: MigrationProblem, question: Question): boolean {
 function byPhase(
   migration: Migration | undefined,
   problems: readonly MigrationProblem[],
-  question: Question,
+  question: StopQuestion,
 ): readonly Objection[] {
   const { running, stop } = question
   if (migration?.phase === 'metadata_load') return [refused('loading')]
@@ -87,7 +87,7 @@ function byPhase(
   ].filter((objection) => objection !== undefined)
 }
 
-function ofBrokers(migration: Migration, { situation, running, held, takenAt }: Question): Objection | undefined {
+function ofBrokers(migration: Migration, { situation, running, held, takenAt }: StopQuestion): Objection | undefined {
   const { phase, brokers, readsZnodes, reachesControllers, isWriting, controllers } = migration
   const { view, history } = situation
   // may-stop lists this as the cost of the restart that the next steps recommend.
@@ -121,7 +121,7 @@ function ofBrokers(migration: Migration, { situation, running, held, takenAt }: 
 function ofControllers(
   migration: Migration,
   problems: readonly MigrationProblem[],
-  question: Question,
+  question: StopQuestion,
 ): Objection | undefined {
   const { phase, controllers } = migration
   const { situation, stop } = question
@@ -140,7 +140,7 @@ function ofControllers(
 }
 
 /** Right after the exporter's start, it has not seen yet whether the controller still writes to ZooKeeper. */
-function ofZookeeper({ situation: { view, history } }: Question): Objection | undefined {
+function ofZookeeper({ situation: { view, history } }: StopQuestion): Objection | undefined {
   const { stage, written } = history.migration
   const isOpen =
     stage === 'taken_over' && view.znodes !== undefined && (written?.unchangedMs ?? Infinity) < frozenAfterMs

@@ -17,39 +17,41 @@ import { isCanary, type PartitionTable } from '../../subjects/partitions/table.t
 /** Worst first. A partition counts under its worst fault only. */
 const faults = ['leaderless', 'unreachable_leader', 'under_min_isr', 'stalled', 'under_replicated'] as const
 
-export type Fault = (typeof faults)[number]
+export type PartitionFault = (typeof faults)[number]
 
 /** The partitions of one topic that have the same worst fault. */
 export interface TopicFault {
   readonly topic: Topic
-  readonly fault: Fault
+  readonly fault: PartitionFault
   readonly count: number
 }
 
 export interface FaultTotal {
-  readonly fault: Fault
+  readonly fault: PartitionFault
   readonly partitions: number
   readonly topics: number
 }
 
-export interface Faults {
+export interface PartitionFaults {
   /** The most urgent first. */
   readonly entries: readonly TopicFault[]
   readonly totals: readonly FaultTotal[]
-  readonly faultAt: (row: number) => Fault | undefined
+  readonly faultAt: (row: number) => PartitionFault | undefined
 }
 
 /** undefined if the state of the partitions is not known. */
-export function partitionFaults({ judgement }: Situation): Faults | undefined {
+export function partitionFaults({ judgement }: Situation): PartitionFaults | undefined {
   const { health, partitions, underReplicated } = judgement
   return health && partitions && rank(health, partitions, (underReplicated ?? 0) > 0)
 }
 
-const rank = memoize((health: PartitionHealth, partitions: PartitionTable, areReplicasMissing: boolean): Faults => {
-  const ranks = rankRows(health, partitions, areReplicasMissing)
-  const entries = entriesOf(health, ranks).sort(byUrgency(partitions))
-  return { entries, totals: totalsByFault(entries), faultAt: (row) => faults[ranks[row] ?? healthy] }
-})
+const rank = memoize(
+  (health: PartitionHealth, partitions: PartitionTable, areReplicasMissing: boolean): PartitionFaults => {
+    const ranks = rankRows(health, partitions, areReplicasMissing)
+    const entries = entriesOf(health, ranks).sort(byUrgency(partitions))
+    return { entries, totals: totalsByFault(entries), faultAt: (row) => faults[ranks[row] ?? healthy] }
+  },
+)
 
 const underReplicated = faults.indexOf('under_replicated')
 const stalled = faults.indexOf('stalled')
@@ -140,7 +142,7 @@ function areWritesJudged({ judgement: { health, replication, stalls } }: Situati
 }
 
 /** `stalled`: records are seen waiting. `failed_replica`: none is, but the ISR has a broker that cannot write. */
-export type UnwritableCause = Exclude<Fault, 'under_replicated'> | 'failed_replica'
+export type UnwritableCause = Exclude<PartitionFault, 'under_replicated'> | 'failed_replica'
 
 export interface UnwritableShare {
   readonly cause: UnwritableCause

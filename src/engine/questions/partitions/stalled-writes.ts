@@ -5,7 +5,7 @@
 import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryCause, CanaryFailure } from '../../subjects/canary/canary.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { connectionFailureOf } from '../../subjects/brokers/standing.ts'
 
 /**
@@ -61,7 +61,7 @@ export function isProgressKnown(situation: Situation, stopping: ReadonlySet<numb
   if (isStallSuspected(situation) || mayStillBeStuck(situation, stopping)) return false
   if (unreadLeaders.length === 0) return stalls !== undefined
   const cannotReport = (id: number): boolean =>
-    unseenFailureOf(judgement.brokers.get(id)) !== undefined ||
+    probeFailureIfRunning(judgement.brokers.get(id)) !== undefined ||
     (stopping.has(id) && degradation?.brokers.get(id)?.hasNoMetadata === true)
   return view.offsets !== undefined && history.stalls.stalls !== undefined && unreadLeaders.every(cannotReport)
 }

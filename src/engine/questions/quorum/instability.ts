@@ -2,11 +2,11 @@
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { electionWindowMs, type QuorumKind } from '../../subjects/quorum/quorum.ts'
-import type { Life } from '../../subjects/lives/life.ts'
+import type { ServerLifecycle } from '../../subjects/lives/life.ts'
 import { votersOf } from '../servers/complaints.ts'
 import { combinedVoters } from '../servers/controllers.ts'
-import { lifeOf } from '../servers/exits.ts'
-import type { LostMember } from '../../records/failovers.ts'
+import { lifecycleOf } from '../servers/exits.ts'
+import type { FailedServer } from '../../records/failovers.ts'
 
 const toleratedElections = 3
 
@@ -19,17 +19,20 @@ export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   const { recentElections = 0, configuredVoters: voters = 3 } = situation.judgement.quorums.get(kind) ?? {}
   if (recentElections <= toleratedElections) return false
   // The record of a controller's address may not be matched to a voter.
-  const probed = serversOf(situation.view, kind).flatMap((server) => lifeOf(situation, server.kind, server.id) ?? [])
-  if ([...probed, ...votersOf(situation, kind)].some((life) => wasLostAgain(life, situation))) return true
+  const probed = serversOf(situation.view, kind).flatMap(
+    (server) => lifecycleOf(situation, server.kind, server.id) ?? [],
+  )
+  if ([...probed, ...votersOf(situation, kind)].some((lifecycle) => hasFailedRepeatedly(lifecycle, situation)))
+    return true
   const excess = recentElections - Math.max(toleratedElections, voters)
   return excess > 0 && excess > possibleRestarts(situation, kind, voters)
 }
 
-const wasLostAgain = ({ unplannedReturns = [] }: Life, { at }: Situation): boolean =>
+const hasFailedRepeatedly = ({ unplannedReturns = [] }: ServerLifecycle, { at }: Situation): boolean =>
   unplannedReturns.filter((returnedAt) => at.mono - returnedAt < electionWindowMs).length > 1
 
 /** The address of a deleted pod vanishes, and refuses nothing. */
-const mayHaveExited = ({ hasEnded, lastReason }: LostMember): boolean =>
+const mayHaveExited = ({ hasEnded, lastReason }: FailedServer): boolean =>
   hasEnded || lastReason === 'no_route' || lastReason === 'timeout'
 
 /** Counts the voters whose process may have exited recently. A ZooKeeper server that is not listed always may. */
@@ -39,14 +42,14 @@ function possibleRestarts(situation: Situation, kind: QuorumKind, voters: number
   const probed = asBrokers?.map(String) ?? serversOf(view, kind).map(({ id }) => id)
   const exits = (failovers?.records ?? [])
     .flatMap(({ members }) => members)
-    .filter((loss) => mayHaveExited(loss) && at.wall - (loss.backAt ?? loss.lostAt) < electionWindowMs)
+    .filter((failure) => mayHaveExited(failure) && at.wall - (failure.backAt ?? failure.lostAt) < electionWindowMs)
   const exited = probed.filter((id) => exits.some((exit) => exit.id === id))
   const unprobed = Math.max(0, voters - probed.length)
   // The leader of a KRaft quorum reports the voters that have stopped fetching.
   const missed = [...history.lives.values()].filter(
-    (life) =>
-      life.kind === 'controller' &&
-      (life.outage !== undefined || at.mono - (life.silentUntil ?? -Infinity) < electionWindowMs),
+    (lifecycle) =>
+      lifecycle.kind === 'controller' &&
+      (lifecycle.outage !== undefined || at.mono - (lifecycle.unresponsiveUntil ?? -Infinity) < electionWindowMs),
   )
   return exited.length + (kind === 'kraft' ? Math.min(unprobed, missed.length) : unprobed)
 }

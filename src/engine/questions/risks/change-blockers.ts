@@ -35,7 +35,7 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
     ofBrokers('brokers_down', ({ state }) => state === 'down') ??
     ofBrokers('brokers_unknown', ({ state }) => state === 'unknown') ??
     // A fenced broker still responds to probes.
-    ofBrokers('brokers_unregistered', ({ doubt }) => doubt === 'unregistered') ??
+    ofBrokers('brokers_unregistered', ({ takeoverObstacle }) => takeoverObstacle === 'unregistered') ??
     when('quorum_lost', isQuorumLost) ??
     // A broker that is restarted without a quorum does not come back.
     when('quorum_suspect', isQuorumSuspect(situation)) ??
@@ -57,9 +57,10 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
 
 function isQuorumSuspect(situation: Situation): boolean {
   const servers = [...(situation.view.zookeeper?.value.servers.values() ?? [])]
-  const isZookeeperSilent = servers.length > 0 && servers.every(({ failure }) => failure !== undefined)
+  const isZookeeperUnresponsive = servers.length > 0 && servers.every(({ failure }) => failure !== undefined)
   return quorumProofs(situation).some(
-    (proof) => proof.state === 'unknown' && (proof.isSuspect || (proof.kind === 'zookeeper' && isZookeeperSilent)),
+    (proof) =>
+      proof.state === 'unknown' && (proof.isSuspect || (proof.kind === 'zookeeper' && isZookeeperUnresponsive)),
   )
 }
 

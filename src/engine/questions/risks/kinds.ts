@@ -7,7 +7,7 @@ import { misconfiguredTopics } from '../groups/internal-topics.ts'
 import type { Situation } from '../../situation.ts'
 import { leaderImbalance } from './leader-imbalance.ts'
 import { canaryOnlyBrokers, leftOverThrottle, removedButRegistered, weakCanary } from './leftovers.ts'
-import { rackLoss, singleCopyTopics, smallQuorum } from './redundancy.ts'
+import { worstRackFailure, singleCopyTopics, smallQuorum } from './redundancy.ts'
 import { certificateRisk } from '../servers/certificates.ts'
 import {
   anywhere,
@@ -49,7 +49,7 @@ export const riskKinds = {
   'cluster kraft_quorum_small': { severity: 'high', on: anywhere, inState: smallQuorum('kraft') },
 
   'topic min_isr_one': { severity: 'medium', on: hasIsr, inState: singleCopyTopics },
-  'cluster rack_loss': { severity: 'medium', on: placesReplicas, inState: rackLoss },
+  'cluster rack_loss': { severity: 'medium', on: placesReplicas, inState: worstRackFailure },
   'topic throttle_left_over': { severity: 'medium', on: placesReplicas, inState: leftOverThrottle },
   'broker removed_but_registered': { severity: 'medium', on: runsKafka, inState: removedButRegistered },
 

@@ -40,14 +40,14 @@ const topicsWithMinIsrOne = memoize((table: PartitionTable): readonly string[] =
 })
 
 /** The rack whose failure would stop writes to the most partitions. */
-export function rackLoss(
+export function worstRackFailure(
   situation: Situation,
 ): (Affected & { readonly rack: string; readonly partitions: number }) | undefined {
   // While replicas are out of sync or cannot take over, the cause is that fault and not the placement.
   const { underReplicated, brokers, replication } = situation.judgement
-  const isInDoubt = ([id, { canTakeOver }]: [number, Broker]): boolean =>
+  const isUnreliable = ([id, { canTakeOver }]: [number, Broker]): boolean =>
     !canTakeOver && replication?.perBroker.has(id) === true
-  if (underReplicated !== 0 || [...brokers].some(isInDoubt)) return undefined
+  if (underReplicated !== 0 || [...brokers].some(isUnreliable)) return undefined
   const rack = worstFailures(situation)?.rack
   return rack && { names: [], rack: rack.name, partitions: rack.partitions }
 }

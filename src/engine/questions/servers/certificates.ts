@@ -32,14 +32,14 @@ const dayMs = 86_400_000
 /** Strimzi renews 30 days before the end, and may then wait a week for a maintenance window. */
 const maxNoticeMs = 21 * dayMs
 /** A certificate with a shorter life is renewed by a program, and Vault's agent waits for more than 90 % of it. */
-const shortLifeMs = 35 * dayMs
+const shortLifetimeMs = 35 * dayMs
 /** The last reading of a server that no longer completes handshakes counts for this long, unless it shows a problem. */
 const maxReadingAgeMs = 180_000
 
 /** The time before the end from which a renewal is overdue. cert-manager, certbot and SPIRE renew much earlier. */
 function noticeMs({ notBefore, notAfter }: Certificate): number {
   const lifeMs = notAfter - notBefore
-  return Math.min(maxNoticeMs, lifeMs / (lifeMs <= shortLifeMs ? 20 : 10))
+  return Math.min(maxNoticeMs, lifeMs / (lifeMs <= shortLifetimeMs ? 20 : 10))
 }
 
 function judgeChain({ chain, isRejected, ...reading }: ChainReading): readonly CertificateVerdict[] {

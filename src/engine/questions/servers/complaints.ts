@@ -1,22 +1,25 @@
 /** Looks up what faulty servers keep logging (tracking/complaints.ts). */
 import type { Situation } from '../../situation.ts'
-import { complaintQuote } from '../../subjects/complaints.ts'
-import { lifeKey, type Life } from '../../subjects/lives/life.ts'
+import { repeatedErrorQuote } from '../../subjects/complaints.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../subjects/lives/life.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { kraftVoters } from './controllers.ts'
-import { lifeOf } from './exits.ts'
+import { lifecycleOf } from './exits.ts'
 
-export function complaintOf({ complaints }: Situation, server: Pick<Life, 'kind' | 'id'>): string | undefined {
-  const line = complaints?.get(lifeKey(server))?.line
-  return line && complaintQuote(line)
+export function repeatedErrorOf(
+  { repeatedErrors }: Situation,
+  server: Pick<ServerLifecycle, 'kind' | 'id'>,
+): string | undefined {
+  const line = repeatedErrors?.get(lifecycleKey(server))?.line
+  return line && repeatedErrorQuote(line)
 }
 
-export function votersOf(situation: Situation, quorum: QuorumKind): readonly Life[] {
+export function votersOf(situation: Situation, quorum: QuorumKind): readonly ServerLifecycle[] {
   if (quorum === 'zookeeper') return [...situation.history.lives.values()].filter(({ kind }) => kind === 'zookeeper')
-  return (kraftVoters(situation) ?? []).flatMap(({ id }) => lifeOf(situation, 'controller', id) ?? [])
+  return (kraftVoters(situation) ?? []).flatMap(({ id }) => lifecycleOf(situation, 'controller', id) ?? [])
 }
 
-export function absentVotersOf(situation: Situation, quorum: QuorumKind): readonly Life[] {
+export function absentVotersOf(situation: Situation, quorum: QuorumKind): readonly ServerLifecycle[] {
   const { absent = [] } = situation.judgement.quorums.get(quorum) ?? {}
   return votersOf(situation, quorum).filter(({ id, nodeId }) => absent.includes(id) || absent.includes(String(nodeId)))
 }

@@ -5,7 +5,7 @@ import { missingMetadata } from '../quorum/missing-metadata.ts'
 import { lostQuorum } from '../quorum/proof.ts'
 import { surveyOf } from '../what-if/start-order.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
-import { lifeOf, exitOfBroker } from './exits.ts'
+import { lifecycleOf, exitOfBroker } from './exits.ts'
 import { quorumServers, type QuorumServer } from './quorum-servers.ts'
 import { evidenceSince } from '../../subjects/lives/server-logs.ts'
 import { ownLogOf } from './processes.ts'
@@ -27,8 +27,8 @@ export function foreignControllers(situation: Situation): readonly QuorumServer[
 
 /** A refusal is counted once a minute for as long as it lasts, so the controller outlives only one that has ended. */
 function logsRefusals(situation: Situation, id: number): boolean {
-  const life = lifeOf(situation, 'controller', id)
-  const log = life && ownLogOf(life, situation)
+  const lifecycle = lifecycleOf(situation, 'controller', id)
+  const log = lifecycle && ownLogOf(lifecycle, situation)
   const clue = log && evidenceSince(log, -Infinity, situation.at.mono).clue
   return clue !== undefined && isOfOtherCluster(clue)
 }

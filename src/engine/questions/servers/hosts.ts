@@ -9,7 +9,7 @@ import { brokerFailure, type Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
-import { isContradicted, silenceOf } from './silence.ts'
+import { isContradicted, reachabilityVerdictOf } from './silence.ts'
 
 /** `id` is a broker's id, or the `host:port` of another server. */
 type Named = Pick<Server, 'kind' | 'id'>
@@ -23,7 +23,7 @@ export interface UnreachableHost {
   readonly sidecars: readonly string[]
 }
 
-interface Listener extends Named {
+interface HostListener extends Named {
   readonly host: string
   readonly isUnreachable: boolean
 }
@@ -37,7 +37,7 @@ export const unreachableHosts = memoize((situation: Situation): readonly Unreach
     if (!sidecars.every(({ failure }) => failure?.isSilent === true)) return []
     const processes = listeners.filter(({ kind, id }) => kind !== 'controller' || !isCombinedController(situation, id))
     const probes = kafkaProbesOn(situation, host)
-    if (!probes.every((probe) => !probe.up && isSilence(probe.failure))) return []
+    if (!probes.every((probe) => !probe.up && isNoResponse(probe.failure))) return []
     // A run that begins in the outage may know the broker of this host only as a bootstrap server. Several are a proxy's.
     const hasUnnamedBroker = probes.length === 1 && listeners.every(({ kind }) => kind === 'zookeeper')
     if (processes.length + sidecars.length + (hasUnnamedBroker ? 1 : 0) < 2) return []
@@ -66,11 +66,11 @@ export const isOwnHostAlone = memoize((situation: Situation): boolean => {
   const others = all.filter(({ host }) => !own.has(host.toLowerCase()))
   if (others.length === 0 || others.length === all.length || !others.every(({ isUnreachable }) => isUnreachable))
     return false
-  const hasWitnesses = [...judgement.quorums.values()].every(({ available }) => available === true)
-  return !hasWitnesses || !others.some((server) => silenceOf(situation, server) === 'confirmed')
+  const hasOtherObservers = [...judgement.quorums.values()].every(({ available }) => available === true)
+  return !hasOtherObservers || !others.some((server) => reachabilityVerdictOf(situation, server) === 'confirmed')
 })
 
-function listenersOf(situation: Situation): readonly Listener[] {
+function listenersOf(situation: Situation): readonly HostListener[] {
   const brokers = [...situation.judgement.brokers].flatMap(([id, { address }]) => {
     const failure = brokerFailure(situation, id)
     return address === undefined ? [] : [{ kind: 'broker', id: String(id), host: address.host, failure } as const]
@@ -78,18 +78,18 @@ function listenersOf(situation: Situation): readonly Listener[] {
   const all = [...brokers, ...quorumServers(situation, 'zookeeper'), ...quorumServers(situation, 'kraft')]
   return all.map((server) => ({
     ...server,
-    isUnreachable: isSilence(server.failure) && !isContradicted(situation, server),
+    isUnreachable: isNoResponse(server.failure) && !isContradicted(situation, server),
   }))
 }
 
 /** A host that refuses or accepts a connection is up. An attempt that never left this host says nothing. */
-export function isSilence(failure: Failure | undefined): boolean {
+export function isNoResponse(failure: Failure | undefined): boolean {
   const isUnsent = failure?.sign === 'unresolved' || failure?.sign === 'local_limit'
   return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && !isUnsent
 }
 
 /** An address that all servers of a kind share is probably that of a proxy or a load balancer. */
-function isSharedAddress(onHost: readonly Listener[], all: readonly Listener[]): boolean {
+function isSharedAddress(onHost: readonly HostListener[], all: readonly HostListener[]): boolean {
   return [...groupBy(onHost, ({ kind }) => kind)].some(
     ([kind, { length }]) => length > 1 && length === all.filter((listener) => listener.kind === kind).length,
   )

@@ -4,7 +4,7 @@ import type { Logs } from '../../../model/facts/logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import { hostWarningsIn, type Line } from '../../subjects/complaints.ts'
+import { hostWarningsIn, type ErrorCandidate } from '../../subjects/complaints.ts'
 import { candidatesFor, processesOn } from './processes.ts'
 
 export interface LogWriter {
@@ -12,24 +12,29 @@ export interface LogWriter {
   /** The node id, or ZooKeeper's myid. If it is undefined, all events and errors are from one file. */
   readonly id: number | undefined
   readonly events: readonly LogEvent[]
-  readonly errors: readonly Line[]
+  readonly errors: readonly ErrorCandidate[]
   /** The time of the newest of them, in Unix ms. */
   readonly lastAt: number
 }
 
-interface Origin {
+interface LogFileOrigin {
   readonly file: string
   readonly component: LogComponent
   readonly host?: string | undefined
   readonly self?: number | undefined
 }
 
-const originOf = ({ file, component, host, fields }: LogEvent): Origin => ({ file, component, host, self: fields.self })
-const programOf = ({ component }: Origin): string => (component === 'zookeeper' ? 'zookeeper' : 'kafka')
+const originOf = ({ file, component, host, fields }: LogEvent): LogFileOrigin => ({
+  file,
+  component,
+  host,
+  self: fields.self,
+})
+const programOf = ({ component }: LogFileOrigin): string => (component === 'zookeeper' ? 'zookeeper' : 'kafka')
 /** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
-const logOf = (origin: Origin): string => `${programOf(origin)} file ${origin.file}`
+const logOf = (origin: LogFileOrigin): string => `${programOf(origin)} file ${origin.file}`
 
-export const linesOf = memoize(({ newest, errors = [] }: Logs): readonly Line[] => [
+export const linesOf = memoize(({ newest, errors = [] }: Logs): readonly ErrorCandidate[] => [
   ...errors,
   ...hostWarningsIn(newest),
 ])
@@ -38,8 +43,8 @@ export const linesOf = memoize(({ newest, errors = [] }: Logs): readonly Line[] 
 export const logWritersOf = memoize((logs: Logs): readonly LogWriter[] => {
   const [events, errors] = [logs.newest, linesOf(logs)]
   const owners = ownersOf([...events.map(originOf), ...errors])
-  const idOf = (origin: Origin): number | undefined => origin.self ?? owners.get(logOf(origin))
-  const keyOf = (origin: Origin): string => {
+  const idOf = (origin: LogFileOrigin): number | undefined => origin.self ?? owners.get(logOf(origin))
+  const keyOf = (origin: LogFileOrigin): string => {
     const id = idOf(origin)
     return id === undefined ? logOf(origin) : `${programOf(origin)} ${id} ${origin.host}`
   }
@@ -63,7 +68,7 @@ export function processOf(situation: Situation, writer: LogWriter) {
 }
 
 /** The id that the lines of each log state. undefined if they differ, as in a pipe from several servers. */
-function ownersOf(origins: readonly Origin[]): ReadonlyMap<string, number | undefined> {
+function ownersOf(origins: readonly LogFileOrigin[]): ReadonlyMap<string, number | undefined> {
   const owners = new Map<string, number | undefined>()
   for (const origin of origins) {
     if (origin.self === undefined) continue

@@ -11,7 +11,7 @@ import type { Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
 import { logWritersOf, processOf, type LogWriter } from './log-writers.ts'
-import { allProcesses, mayLogOn, lossesOf, processesOn, type Process } from './processes.ts'
+import { allProcesses, mayLogOn, failedServersOf, processesOn, type Process } from './processes.ts'
 import { outageOf } from './exits.ts'
 
 export interface QuotedError {
@@ -149,15 +149,15 @@ const nearRestartMs = 30_000
  */
 function unrecoveredStartOf(situation: Situation, { events }: LogWriter, own: Process | undefined): number {
   if (own?.kind !== 'broker' || own.state === 'down') return Infinity
-  const loss = lossesOf(situation).findLast(({ kind, id }) => kind === own.kind && id === own.id)
-  if (loss?.backAt === undefined || loss.overAt !== undefined || !loss.hasEnded) return Infinity
+  const failure = failedServersOf(situation).findLast(({ kind, id }) => kind === own.kind && id === own.id)
+  if (failure?.backAt === undefined || failure.overAt !== undefined || !failure.hasEnded) return Infinity
   const loggedAt = lastTimeOf(events, ['kafka_starting'])
-  return loggedAt > loss.lostAt ? loggedAt : Math.max(loss.lostAt, loss.backAt - nearRestartMs)
+  return loggedAt > failure.lostAt ? loggedAt : Math.max(failure.lostAt, failure.backAt - nearRestartMs)
 }
 
 /** An error that comes with each step of a rolling restart begins and ends when some server stops or returns. */
 function followsRestarts(situation: Situation, { firstAt, lastAt }: LoggedError): boolean {
-  const moments = lossesOf(situation).flatMap(({ lostAt, backAt }) => [lostAt, backAt ?? lostAt])
+  const moments = failedServersOf(situation).flatMap(({ lostAt, backAt }) => [lostAt, backAt ?? lostAt])
   return [firstAt, lastAt].every((at) => moments.some((moment) => Math.abs(at - moment) <= nearRestartMs))
 }
 
@@ -171,9 +171,9 @@ function lastTimeOf(events: readonly LogEvent[], names: readonly string[]): numb
 
 /** When the server went down, in Unix ms. If the exporter did not see that, the end of the server's own log shows it. */
 function downSinceOf(situation: Situation, server: Process, writer: LogWriter, own?: Process): number {
-  const loss = lossesOf(situation).findLast(
+  const failure = failedServersOf(situation).findLast(
     ({ kind, id, backAt }) => kind === server.kind && id === server.id && !backAt,
   )
-  if (loss !== undefined && !loss.isFoundLost) return loss.lostAt
-  return server === own ? writer.lastAt : (loss?.lostAt ?? Infinity)
+  if (failure !== undefined && !failure.isFoundLost) return failure.lostAt
+  return server === own ? writer.lastAt : (failure?.lostAt ?? Infinity)
 }

@@ -1,7 +1,7 @@
 /** Decides which of Kubernetes' reports explains a server's failure. A report never decides whether a server is up. */
 import { obstacleGraceMs, terminationSlackMs, type PodReport, type PodState } from '../../../model/facts/pod-state.ts'
 import type { Situation } from '../../situation.ts'
-import type { Outage } from '../../subjects/lives/life.ts'
+import type { ServerOutage } from '../../subjects/lives/life.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 
 /** `id` is a node id, or the address of a ZooKeeper server or controller. */
@@ -17,7 +17,7 @@ export function terminationSince({ termination }: PodState, since: number): PodR
  * For a server that is down: why it exited, and then why it cannot start. If the exporter did not see it fail, the pod's
  * readiness dates the failure.
  */
-export function podReportsOf(situation: Situation, id: string, outage: Outage | undefined): readonly PodReport[] {
+export function podReportsOf(situation: Situation, id: string, outage: ServerOutage | undefined): readonly PodReport[] {
   const pod = podOfServer(situation, id)
   if (pod === undefined) return []
   const { obstacle, unreadySince = Infinity } = pod

@@ -2,14 +2,14 @@
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
-import type { LostMember } from '../../records/failovers.ts'
+import type { FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
 import type { ServerLog } from '../../subjects/lives/server-logs.ts'
-import { lifeKey } from '../../subjects/lives/life.ts'
+import { lifecycleKey } from '../../subjects/lives/life.ts'
 import type { LogOrigin } from '../../../model/facts/logs.ts'
 
 export interface Process extends Pick<Server, 'kind' | 'id' | 'state' | 'reason'> {
@@ -35,7 +35,7 @@ export function processesOf(situation: Judged, isZookeeper: boolean): readonly P
 }
 
 /** Each time that a server was lost, as far as the failovers remember. */
-export function lossesOf({ failovers }: Situation): readonly LostMember[] {
+export function failedServersOf({ failovers }: Situation): readonly FailedServer[] {
   return (failovers?.records ?? []).flatMap(({ members }) => members)
 }
 
@@ -81,7 +81,7 @@ export function mayLogOn(situation: Judged, server: Named, host: string | undefi
   if (host === undefined) return true
   return (
     originsByServer(situation)
-      .get(lifeKey(server))
+      .get(lifecycleKey(server))
       ?.some((origin) => origin.host === host) ?? true
   )
 }
@@ -89,7 +89,7 @@ export function mayLogOn(situation: Judged, server: Named, host: string | undefi
 const originsByServer = memoize((situation: Judged) => {
   const origins = situation.history.logs?.origins ?? []
   const placed = origins.flatMap(({ host }) => processesOn(situation, host).map((server) => ({ server, host })))
-  return groupBy(placed, ({ server }) => lifeKey(server))
+  return groupBy(placed, ({ server }) => lifecycleKey(server))
 })
 
 const originsByHost = memoize((origins: readonly LogOrigin[]) => groupBy(origins, ({ host }) => host))

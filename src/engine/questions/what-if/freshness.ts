@@ -11,7 +11,7 @@ import { needsFreshWrite } from '../migration/notifications.ts'
 import { isMinIsrFresh } from '../../subjects/partitions/min-isr.ts'
 import { isTopologyFresh } from '../../subjects/partitions/topology.ts'
 import type { Situation } from '../../situation.ts'
-import type { Cause, GateSituation, Objection, Question } from './objections.ts'
+import type { ObjectionCause, GateSituation, Objection, StopQuestion } from './objections.ts'
 import { replicatedTopicsOn } from './without.ts'
 
 /**
@@ -25,11 +25,11 @@ export const arePartitionsJudged = memoize(({ judgement }: Situation): boolean =
   const all = [...brokers.values()]
   return (
     all.some(({ state }) => state === 'up') &&
-    all.every((broker) => broker.state !== 'unknown' || broker.unseen !== undefined)
+    all.every((broker) => broker.state !== 'unknown' || broker.runningUnreachable !== undefined)
   )
 })
 
-export function isTopologyCurrent({ situation: { view }, takenAt }: Question): boolean {
+export function isTopologyCurrent({ situation: { view }, takenAt }: StopQuestion): boolean {
   return takenAt === undefined ? view.topology !== undefined : isTopologyFresh(view, takenAt)
 }
 
@@ -38,7 +38,10 @@ export function arePodsCurrent({ pods }: Situation, takenAt: number | undefined)
   return pods === undefined || (pods.isWatched && (takenAt === undefined || pods.readAt >= freshSince(takenAt)))
 }
 
-export function whyMinIsrIsUnread({ view, history, sources }: GateSituation, { partitions }: Objection): Cause {
+export function whyMinIsrIsUnread(
+  { view, history, sources }: GateSituation,
+  { partitions }: Objection,
+): ObjectionCause {
   if (!sources.has('configs')) return 'min_isr_not_watched'
   const layout = history.partitions?.partitions.layout
   const topic = layout?.topics[layout.topicOf[partitions?.first ?? -1] ?? -1]
@@ -48,7 +51,7 @@ export function whyMinIsrIsUnread({ view, history, sources }: GateSituation, { p
 /**
  * Whether a request for a turn still lacks fresh min ISR values. Such a request must not rely on older, cached values.
  */
-export function hasStaleMinIsr({ situation, stop, running, takenAt }: Question): boolean {
+export function hasStaleMinIsr({ situation, stop, running, takenAt }: StopQuestion): boolean {
   const { view, history, judgement } = situation
   if (takenAt === undefined || history.partitions === undefined) return false
   const remaining = [...judgement.brokers.keys()].filter(
@@ -64,7 +67,7 @@ export function hasStaleMinIsr({ situation, stop, running, takenAt }: Question):
 }
 
 /** The coordinators that are loading, or that have not confirmed their state. undefined: not known. */
-export function unloadedCoordinators({ situation, takenAt }: Question): ReturnType<typeof pendingCoordinators> {
+export function unloadedCoordinators({ situation, takenAt }: StopQuestion): ReturnType<typeof pendingCoordinators> {
   if (takenAt === undefined) return currentlyUnloaded(situation)
   return pendingCoordinators(situation.view, situation.judgement.brokers, freshSince(takenAt))
 }

@@ -1,13 +1,13 @@
 /** Whether the servers that remain after a stop accept the new connections that a failover needs. */
 import { rejectedCertificates, type CertificateVerdict } from '../servers/certificates.ts'
 import { controllerIdAt } from '../servers/controllers.ts'
-import type { Evidence, Question } from './objections.ts'
+import type { PremiseResult, StopQuestion } from './objections.ts'
 
 /** Adds the objection to the other evidence about connections. The stop of the last such server is how it is renewed. */
 export function withNewConnections(
-  { situation, stop, running }: Question,
-  evidence: Evidence | undefined,
-): Evidence | undefined {
+  { situation, stop, running }: StopQuestion,
+  evidence: PremiseResult | undefined,
+): PremiseResult | undefined {
   const remains = ({ kind, member, broker }: CertificateVerdict): boolean => {
     if (kind === 'broker') return broker !== undefined && !stop.brokers.has(broker)
     if (kind === 'zookeeper') return !stop.zookeepers.has(member)

@@ -172,14 +172,14 @@ const rules = {
  * The internal cause of an objection. It is finer than the public `StopReason`, so that each cause has its own
  * sentence.
  */
-export type Cause = keyof typeof rules
+export type ObjectionCause = keyof typeof rules
 
 export function ruleOf({ cause, isLasting }: Pick<Objection, 'cause' | 'isLasting'>): CauseRule {
   return isLasting === undefined ? rules[cause] : { ...rules[cause], isLasting }
 }
 
 export interface Objection {
-  readonly cause: Cause
+  readonly cause: ObjectionCause
   /** Whether this objection is permanent. Set only if that depends on the facts; overrides the cause's default. */
   readonly isLasting?: boolean | undefined
   /** The index of the first affected partition, and the number of affected partitions. */
@@ -224,18 +224,18 @@ export type Assumption =
   | 'reassignments_unread'
 
 /** The result of checking one premise. The premise holds if there is no objection. */
-export interface Evidence {
+export interface PremiseResult {
   readonly objections: readonly Objection[]
   readonly assumption?: Assumption | undefined
 }
 
-export const holds: Evidence = { objections: [] }
+export const holds: PremiseResult = { objections: [] }
 
-export function fails(objection: Objection): Evidence {
+export function fails(objection: Objection): PremiseResult {
   return { objections: [objection] }
 }
 
-export function assumes(assumption: Assumption): Evidence {
+export function assumes(assumption: Assumption): PremiseResult {
   return { objections: [], assumption }
 }
 
@@ -246,7 +246,7 @@ export function assumes(assumption: Assumption): Evidence {
 export type GateSituation = Watched
 
 /** The input on which each premise is judged. */
-export interface Question {
+export interface StopQuestion {
   readonly situation: GateSituation
   readonly stop: Stop
   /**

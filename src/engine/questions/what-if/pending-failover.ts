@@ -46,7 +46,7 @@ export function runningLeaders(situation: Situation): RunningLeaders {
   const stateOf = (id: number) => judgement.brokers.get(id)?.state
   return {
     misrouted: ids.filter(
-      (id) => wrong.has(id) && (stateOf(id) !== 'down' || provenAlive(history.unseen).includes(id)),
+      (id) => wrong.has(id) && (stateOf(id) !== 'down' || provenAlive(history.runningUnreachable).includes(id)),
     ),
     refusing: ids.filter((id) => !wrong.has(id) && stateOf(id) === 'up'),
   }

@@ -19,7 +19,15 @@ import {
 import { weightedMargin } from '../../subjects/quorum/weighted-quorum.ts'
 import type { Situation } from '../../situation.ts'
 import { exceptServers, mayVote, noServers, leavingServers, withAllNames } from './processes.ts'
-import { assumes, fails, holds, type Cause, type Evidence, type Objection, type Question } from './objections.ts'
+import {
+  assumes,
+  fails,
+  holds,
+  type ObjectionCause,
+  type PremiseResult,
+  type Objection,
+  type StopQuestion,
+} from './objections.ts'
 import { cutOffBrokers } from './cut-off-brokers.ts'
 import { controllerResponse, identifiedController } from '../quorum/controller-response.ts'
 import { isQuorumNeeded } from '../migration/phase.ts'
@@ -30,7 +38,7 @@ import { currentAttempt } from '../servers/exits.ts'
  * Objects to ending a broker's process that could not start again. This needs no metadata, because a broker that waits
  * for its quorum may hang and report none. undefined if nothing objects.
  */
-export function objectToRestart(question: Question): Evidence | undefined {
+export function objectToRestart(question: StopQuestion): PremiseResult | undefined {
   const { situation, stop, running } = question
   const mayRun = (id: number): boolean =>
     running.has(id) ||
@@ -50,7 +58,7 @@ export function objectToRestart(question: Question): Evidence | undefined {
 const hangs = ({ judgement }: Situation, id: number): boolean => downReasonOf(judgement, id) === 'hung'
 
 /** The restart of a combined node can be the repair, unless too few other voters have a process. */
-function mayRestoreQuorum({ situation, stop }: Question): boolean {
+function mayRestoreQuorum({ situation, stop }: StopQuestion): boolean {
   const voters = situation.history.quorums.kraft?.voters ?? []
   const usable = voters.filter(
     (id) => stop.brokers.has(id) || hangs(situation, id) || controllerAnswers(situation, String(id)) === true,
@@ -59,7 +67,7 @@ function mayRestoreQuorum({ situation, stop }: Question): boolean {
 }
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
-export function canFailOver(question: Question): Evidence {
+export function canFailOver(question: StopQuestion): PremiseResult {
   const { situation, stop, held, takenAt } = question
   if (lacksController(situation, stop)) return fails({ cause: 'no_failover' })
   // Stateless brokers need no election. On other services nothing shows that one would take place.
@@ -69,13 +77,15 @@ export function canFailOver(question: Question): Evidence {
   if (afterTurns?.objections.some(({ cause }) => quorumLosses.has(cause)) === true)
     return fails({ cause: 'no_failover' })
   const ofQuorums = allOf(
-    quorumProofs(situation, takenAt).map((proof) => unlessInDoubt(evidenceOf(proof, question), proof, question)),
+    quorumProofs(situation, takenAt).map((proof) =>
+      unlessQuorumUncertain(evidenceOf(proof, question), proof, question),
+    ),
   )
   return ofQuorums.objections.length > 0 ? ofQuorums : allOf([ofQuorums, controllerActs(question)])
 }
 
 /** The stop of a controller that does not respond is its repair: the quorum then elects another. */
-function controllerActs({ situation, stop, takenAt }: Question): Evidence {
+function controllerActs({ situation, stop, takenAt }: StopQuestion): PremiseResult {
   const response = controllerResponse(situation, takenAt)
   // Kafka checks the ACL before it queues the request, so a denial shows only that the controller runs.
   const isDenied = response === 'responds' && situation.judgement.access.reassignments === 1
@@ -106,14 +116,14 @@ function lacksController({ judgement: { controller, coordinator, brokers }, hist
  */
 export function canFailOverWithout(situation: Situation, broker: number): boolean {
   const { view, judgement } = situation
-  const isInDoubt = quorumProofs(situation).some(
+  const isUncertain = quorumProofs(situation).some(
     (proof) => proof.state === 'lost' || (proof.state === 'unknown' && proof.isSuspect),
   )
   const isZookeeperUnproven =
     view.zookeeper !== undefined &&
     decidesFailover(situation, 'zookeeper') &&
     judgement.quorums.get('zookeeper')?.available !== true
-  if (isInDoubt || isZookeeperUnproven || judgement.stalledElections !== undefined) return false
+  if (isUncertain || isZookeeperUnproven || judgement.stalledElections !== undefined) return false
   const stop = withAllNames(situation, { ...noServers, brokers: new Set([broker]) })
   if (lacksController(situation, stop)) return false
   const held = exceptServers(leavingServers(situation), stop)
@@ -125,7 +135,11 @@ export function canFailOverWithout(situation: Situation, broker: number): boolea
  * If the quorum is only assumed to work, checks for a sign that it does not: a broker that is unresponsive but still
  * listed by Kafka. A lost quorum causes exactly that, so the assumption is then replaced by an objection.
  */
-function unlessInDoubt(evidence: Evidence, { kind }: QuorumProof, { situation, stop }: Question): Evidence {
+function unlessQuorumUncertain(
+  evidence: PremiseResult,
+  { kind }: QuorumProof,
+  { situation, stop }: StopQuestion,
+): PremiseResult {
   if (evidence.assumption === undefined) return evidence
   const isUnexplained = (id: number): boolean =>
     presenceOf(situation, id) === 'unknown' && currentAttempt(situation, 'broker', id) === undefined
@@ -135,9 +149,9 @@ function unlessInDoubt(evidence: Evidence, { kind }: QuorumProof, { situation, s
   return brokers.length === 0 ? evidence : fails({ cause: 'quorum_in_doubt', quorum: kind, brokers })
 }
 
-const quorumLosses: ReadonlySet<Cause> = new Set(['quorum_loss', 'small_quorum'])
+const quorumLosses: ReadonlySet<ObjectionCause> = new Set(['quorum_loss', 'small_quorum'])
 
-function evidenceOf(proof: QuorumProof, { situation }: Question): Evidence {
+function evidenceOf(proof: QuorumProof, { situation }: StopQuestion): PremiseResult {
   const { sources } = situation
   const quorum = proof.kind
   if (proof.state !== 'unknown') return proof.state === 'proven' ? holds : fails({ cause: 'no_failover' })
@@ -169,7 +183,7 @@ function evidenceOf(proof: QuorumProof, { situation }: Question): Evidence {
   }
 }
 
-function allOf(parts: readonly Evidence[]): Evidence {
+function allOf(parts: readonly PremiseResult[]): PremiseResult {
   return {
     objections: parts.flatMap(({ objections }) => objections),
     assumption: parts.find(({ assumption }) => assumption !== undefined)?.assumption,
@@ -177,7 +191,7 @@ function allOf(parts: readonly Evidence[]): Evidence {
 }
 
 /** Returns undefined if none of these servers votes in a quorum that Kafka needs. */
-export function keepsMajority(question: Question): Evidence | undefined {
+export function keepsMajority(question: StopQuestion): PremiseResult | undefined {
   const parts = [kraftMajority(question), zookeeperMajority(question)].filter((part) => part !== undefined)
   if (parts.length === 0) return undefined
   const { objections, assumption } = allOf(parts)
@@ -195,7 +209,7 @@ export function keepsMajority(question: Question): Evidence | undefined {
  * Whether the stop would lose the quorum even if all other voters were healthy. If so, waiting cannot help. Returns
  * false for a quorum of one or two voters, because the objection `small_quorum` covers that case.
  */
-function alwaysLosesMajority({ situation: { judgement, history }, stop }: Question, quorum: QuorumKind): boolean {
+function alwaysLosesMajority({ situation: { judgement, history }, stop }: StopQuestion, quorum: QuorumKind): boolean {
   const { configuredVoters = 0, weighted } = judgement.quorums.get(quorum) ?? {}
   if (configuredVoters <= 2) return false
   const spare = configuredVoters - majorityOf(configuredVoters)
@@ -207,13 +221,13 @@ function alwaysLosesMajority({ situation: { judgement, history }, stop }: Questi
   return weightedMargin(weighted.voters, (id) => !ids.includes(id)) < 0
 }
 
-function kraftMajority(question: Question): Evidence | undefined {
+function kraftMajority(question: StopQuestion): PremiseResult | undefined {
   const { situation, stop, held } = question
   if (!decidesFailover(situation, 'kraft')) return undefined
   return stop.controllers.size === 0 ? judgeUnknownVoters(question) : withoutVoters(situation, stop, held)
 }
 
-function withoutVoters(situation: Situation, stop: Stop, held: Stop): Evidence {
+function withoutVoters(situation: Situation, stop: Stop, held: Stop): PremiseResult {
   const verdict = situation.judgement.quorums.get('kraft')
   const named = [...stop.controllers]
   if (verdict?.available === false) {
@@ -257,7 +271,7 @@ function votersShuttingDown({ history, judgement, at }: Situation): readonly num
     const broker = judgement.brokers.get(id)
     if (broker?.state !== 'up') return broker?.session.isStopping === true
     const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
-    const returnedAt = history.sessions.responseTimes.get(id)?.silence?.to ?? -Infinity
+    const returnedAt = history.sessions.responseTimes.get(id)?.lastUnresponsive?.to ?? -Infinity
     return returnedAt < leftAt && at.mono - leftAt < maxHandoverMs
   })
 }
@@ -267,11 +281,11 @@ const noticedWithinMs = 10_000
 
 /** How many controllers have just stopped responding, while the leader still counts their last fetch. */
 function unnoticedFailures({ view, history, at }: Situation, { absent, lagging = [] }: QuorumVerdict): number {
-  const silentSince = [...(view.quorum?.value.controllers ?? [])].flatMap(([address, answer]) =>
+  const unresponsiveSince = [...(view.quorum?.value.controllers ?? [])].flatMap(([address, answer]) =>
     answer.kind === 'silent' && history.quorums.kraft?.answered.has(address) === true ? [answer.since] : [],
   )
-  const recent = silentSince.filter((since) => at.mono - since < noticedWithinMs).length
-  return Math.min(recent, silentSince.length - (absent.length - lagging.length))
+  const recent = unresponsiveSince.filter((since) => at.mono - since < noticedWithinMs).length
+  return Math.min(recent, unresponsiveSince.length - (absent.length - lagging.length))
 }
 
 /**
@@ -281,7 +295,7 @@ function unnoticedFailures({ view, history, at }: Situation, { absent, lagging =
  * - All other brokers are up.
  * Otherwise the answer is unknown.
  */
-function judgeUnknownVoters({ situation, running, held }: Question): Evidence | undefined {
+function judgeUnknownVoters({ situation, running, held }: StopQuestion): PremiseResult | undefined {
   if (situation.history.quorums.kraft?.voters !== undefined) return undefined
   if (![...running].some((id) => mayVote(situation, id))) return undefined
   const { brokers } = situation.judgement
@@ -309,9 +323,9 @@ function mayBeVoting(situation: Situation, verdict: QuorumVerdict | undefined, n
   // - It does not respond to the exporter.
   // - The leader reports at least as many missing voters as there are unresponsive controllers.
   const answers = situation.view.quorum?.value.controllers
-  const silent = [...(answers?.values() ?? [])].filter(({ kind }) => kind === 'silent').length
+  const unresponsive = [...(answers?.values() ?? [])].filter(({ kind }) => kind === 'silent').length
   const missed = verdict.absent.length - (verdict.lagging?.length ?? 0)
-  return answers?.get(name)?.kind !== 'silent' || silent > missed
+  return answers?.get(name)?.kind !== 'silent' || unresponsive > missed
 }
 
 function isBrokerDown(situation: Situation, name: string): boolean {
@@ -336,27 +350,27 @@ function judgeLostQuorum(
   quorum: QuorumKind,
   namedAnswer: readonly (boolean | undefined)[],
   allAnswer: readonly (boolean | undefined)[],
-): Evidence {
+): PremiseResult {
   if (namedAnswer.includes(true) && allAnswer.includes(false)) return fails({ cause: 'quorum_needs_it', quorum })
   return namedAnswer.includes(undefined) ? fails({ cause: 'margin_unknown', quorum }) : holds
 }
 
-function byMargin(quorum: QuorumKind, verdict: QuorumVerdict | undefined, stopping: number): Evidence {
+function byMargin(quorum: QuorumKind, verdict: QuorumVerdict | undefined, stopping: number): PremiseResult {
   const unknown = fails({ cause: verdict?.isUnconfirmed === true ? 'voters_unconfirmed' : 'margin_unknown', quorum })
   if (verdict?.failureMargin === undefined) return unknown
-  if (verdict.failureMargin < stopping) return lossOf(quorum, verdict)
+  if (verdict.failureMargin < stopping) return quorumLossOf(quorum, verdict)
   // Answer unknown while the quorum has no confirmed leader. The margin then only counts the voters that respond, and
   // they may still be unable to form a quorum.
   return verdict.isUnconfirmed === true || seemsAvailable(verdict) !== true ? unknown : holds
 }
 
-function lossOf(quorum: QuorumKind, { configuredVoters = 0 }: QuorumVerdict): Evidence {
+function quorumLossOf(quorum: QuorumKind, { configuredVoters = 0 }: QuorumVerdict): PremiseResult {
   return fails({ cause: configuredVoters <= 2 ? 'small_quorum' : 'quorum_loss', quorum })
 }
 
 const votingStates: readonly ServerState[] = ['leader', 'follower', 'standalone']
 
-function zookeeperMajority({ situation, stop, held }: Question): Evidence | undefined {
+function zookeeperMajority({ situation, stop, held }: StopQuestion): PremiseResult | undefined {
   const { judgement, history, view } = situation
   if (stop.zookeepers.size === 0) return undefined
   if (!isQuorumNeeded(situation, 'zookeeper'))
@@ -416,12 +430,12 @@ function countVoting({ view }: Situation, verdict: QuorumVerdict | undefined, ad
   if (verdict?.available !== true) return addresses.length
   const servers = view.zookeeper?.value.servers
   const seen = [...(servers?.values() ?? [])].filter(({ state }) => votingStates.includes(state)).length
-  const unseen = verdict.servingVoters === undefined ? addresses.length : Math.max(0, verdict.servingVoters - seen)
+  const unobserved = verdict.servingVoters === undefined ? addresses.length : Math.max(0, verdict.servingVoters - seen)
   const voting = addresses.filter((address) => {
     const state = servers?.get(address)?.state
     return state === undefined || votingStates.includes(state)
   })
-  return voting.length + Math.min(unseen, addresses.length - voting.length)
+  return voting.length + Math.min(unobserved, addresses.length - voting.length)
 }
 
 /** Only the `conf` command and the znode `/zookeeper/config` report groups and weights. */
@@ -439,12 +453,12 @@ function byWeights(
   verdict: QuorumVerdict,
   { voters, serving }: WeightedQuorum,
   stopping: readonly string[],
-): Evidence {
+): PremiseResult {
   const ids = stopping.map((address) => history.quorums.zookeeper?.voters.ids.get(address))
   const unknown = fails({ cause: 'margin_unknown', quorum: 'zookeeper' })
   if (serving === undefined) return unknown
   const remains = (id: number): boolean => serving.has(id) && !ids.includes(id)
-  if (weightedMargin(voters, remains) < 0) return lossOf('zookeeper', verdict)
+  if (weightedMargin(voters, remains) < 0) return quorumLossOf('zookeeper', verdict)
   if (!ids.includes(undefined)) return holds
   // A server whose id is not known may be any of the voters.
   return weightedMargin(voters, (id) => serving.has(id)) >= ids.length ? holds : unknown
@@ -454,7 +468,7 @@ function byWeights(
  * undefined unless the stop ends the leader of a ZooKeeper ensemble. Its servers use the election ports only to find a
  * leader, so nothing shows a blocked one beforehand. A probe would show only the exporter's own route to such a port.
  */
-export function canElectZookeeperLeader({ situation, stop }: Question): Evidence | undefined {
+export function canElectZookeeperLeader({ situation, stop }: StopQuestion): PremiseResult | undefined {
   const ensemble = situation.view.zookeeper?.value
   const leader = ensemble && leadingServer(ensemble)?.server
   if (leader === undefined || !stop.zookeepers.has(leader) || !decidesFailover(situation, 'zookeeper')) return undefined
@@ -464,7 +478,7 @@ export function canElectZookeeperLeader({ situation, stop }: Question): Evidence
 /**
  * Objects if a broker would lose every quorum server that its config lists. undefined if no quorum server is stopped.
  */
-export function keepsConnections({ situation, stop, held }: Question): Evidence | undefined {
+export function keepsConnections({ situation, stop, held }: StopQuestion): PremiseResult | undefined {
   if (stop.zookeepers.size + stop.controllers.size === 0) return undefined
   const already = new Set(cutOffBrokers(situation, held).map(({ broker }) => broker))
   // Do not treat brokers with a turn as stopped here. They may still be running, and could lose all their quorum

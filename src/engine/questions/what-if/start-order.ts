@@ -93,7 +93,7 @@ export function surveyOf(situation: Situation): Survey {
   const { history, judgement } = situation
   const running = new Set([...judgement.brokers].flatMap(([id, { presence }]) => (presence === 'running' ? [id] : [])))
   const stored = storedIsrs(situation)
-  const [unclean, returning] = [history.uncleanTopics.value, history.departures.returning.value]
+  const [unclean, returning] = [history.uncleanTopics.value, history.deregistrations.returning.value]
   return takeSurvey(
     history.brokerStates,
     judgement.partitions,

@@ -5,7 +5,7 @@ import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
 /** The margins assume that Kafka elects a replica that works, and that it fails over unless it is known not to. */
-export interface MarginDoubts {
+export interface MarginCaveats {
   /** The degraded brokers, which Kafka may elect all the same. */
   readonly impaired: readonly number[]
   readonly isQuorumUnknown: boolean
@@ -13,7 +13,7 @@ export interface MarginDoubts {
   readonly losesQuorum: boolean
 }
 
-export function marginDoubts(situation: Situation): MarginDoubts {
+export function marginCaveats(situation: Situation): MarginCaveats {
   const { brokers, margins } = situation.judgement
   return {
     impaired: [...brokers].flatMap(([id, { degraded }]) => (isImpaired(degraded) ? [id] : [])),
@@ -33,6 +33,6 @@ export function toleratedFailures(situation: Situation): number | undefined {
   if (margins?.leader.all === undefined) return undefined
   const tolerated = Math.min(margins.leader.all, margins.acksAll.all ?? Infinity)
   if (tolerated <= 0) return tolerated
-  const { impaired, isQuorumUnknown } = marginDoubts(situation)
+  const { impaired, isQuorumUnknown } = marginCaveats(situation)
   return margins.complete && impaired.length === 0 && !isQuorumUnknown ? tolerated : undefined
 }

@@ -15,7 +15,7 @@ import { needsReplicas, type PartitionTable } from '../../subjects/partitions/ta
 import type { Situation } from '../../situation.ts'
 import { groupPartitions, type PartitionGroup } from './partition-groups.ts'
 import { exceptServers, noServers, leavingServers } from './processes.ts'
-import type { Cause, Objection, Question } from './objections.ts'
+import type { ObjectionCause, Objection, StopQuestion } from './objections.ts'
 import {
   countAtLevel,
   isFaultyMember,
@@ -49,7 +49,7 @@ interface Survey {
 
 /** One effect of a stop, summed over all partitions that it applies to. */
 interface Effect {
-  readonly cause: Cause
+  readonly cause: ObjectionCause
   readonly first: number
   count: number
   /** The number of partition groups (see `groupPartitions`) with this effect. */
@@ -63,20 +63,20 @@ interface Effect {
 }
 
 /** A stop, and what is assumed about the servers. */
-export type WhatIf = Pick<Question, 'stop' | 'running' | 'held'>
+export type WhatIf = Pick<StopQuestion, 'stop' | 'running' | 'held'>
 
 /** What a stop does to partitions. */
-export interface Effects {
+export interface StopEffects {
   /** The partitions that lose their leader, their writes or their last copy: one objection for each cause. */
   readonly partitions: readonly Objection[]
   /** A remaining member of an ISR does not work or is suspected not to, and Kafka may elect it. */
   readonly faultyReplica: Objection | undefined
 }
 
-export const noEffects: Effects = { partitions: [], faultyReplica: undefined }
+export const noEffects: StopEffects = { partitions: [], faultyReplica: undefined }
 
 /** What the cluster would lose without these servers. Nothing if the partitions are not known. */
-export function without(situation: Situation, whatIf: WhatIf): Effects {
+export function without(situation: Situation, whatIf: WhatIf): StopEffects {
   const { replicas } = situation.judgement
   if (replicas === undefined) return noEffects
   const { stop, running, held } = whatIf
@@ -197,7 +197,7 @@ const maxSampledGroups = 500
 function findEffects(cluster: Replicas, stopping: Stopping, groups: readonly PartitionGroup[]): readonly Effect[] {
   const { layout, replicas } = cluster.table
   const offsets = topicsByName(layout).get(offsetsTopic)
-  const effects = new Map<Cause, Effect>()
+  const effects = new Map<ObjectionCause, Effect>()
   for (const { row, count } of groups) {
     const cause = causeAt(cluster, stopping, row)
     if (cause === undefined) continue
@@ -225,18 +225,22 @@ function findEffects(cluster: Replicas, stopping: Stopping, groups: readonly Par
   return [...effects.values()]
 }
 
-const outages: ReadonlySet<Cause | undefined> = new Set(['leaderless', 'unwritable'])
+const outages: ReadonlySet<ObjectionCause | undefined> = new Set(['leaderless', 'unwritable'])
 
 /**
  * Whether several brokers share so many replicas that they can never be down together. For a single broker, the causes
  * `single_replica` and `strict_min_isr` cover this.
  */
-function isInherent(table: PartitionTable, { all }: Stopping, row: number, cause: Cause): boolean {
+function isInherent(table: PartitionTable, { all }: Stopping, row: number, cause: ObjectionCause): boolean {
   return all.size > 1 && outages.has(cause) && outages.has(causeWhenInSync(table, row, [...all]))
 }
 
 /** What stopping these brokers would do to a partition if its ISR were full. */
-export function causeWhenInSync(table: PartitionTable, row: number, brokers: readonly number[]): Cause | undefined {
+export function causeWhenInSync(
+  table: PartitionTable,
+  row: number,
+  brokers: readonly number[],
+): ObjectionCause | undefined {
   const stopped = brokers.filter((id) => listHas(table.replicas, row, id)).length
   const inSyncLeft = Math.max(0, countedReplicas(table, row, table.adding) - stopped)
   return causeByCount(table, row, inSyncLeft, (id) => !brokers.includes(id))
@@ -246,7 +250,7 @@ export function causeWhenInSync(table: PartitionTable, row: number, brokers: rea
  * For these causes, the objection names the brokers that are to be stopped. For all other causes, it names the brokers
  * whose replicas are already missing.
  */
-const causesNamingStoppingBrokers: ReadonlySet<Cause> = new Set([
+const causesNamingStoppingBrokers: ReadonlySet<ObjectionCause> = new Set([
   'only_copy',
   'only_replica',
   'only_copy_serving',
@@ -254,8 +258,8 @@ const causesNamingStoppingBrokers: ReadonlySet<Cause> = new Set([
   'catching_up',
 ])
 
-function shouldName(cause: Cause, cluster: Replicas, stopping: Stopping, row: number, id: number): boolean {
-  if (cause === 'silent_replica') return isSilentMember(cluster, stopping, row, id)
+function shouldName(cause: ObjectionCause, cluster: Replicas, stopping: Stopping, row: number, id: number): boolean {
+  if (cause === 'silent_replica') return isUnresponsiveMember(cluster, stopping, row, id)
   if (!causesNamingStoppingBrokers.has(cause)) return !stopping.all.has(id) && !isReady(cluster, row, id)
   return (
     stopping.all.has(id) &&
@@ -286,20 +290,20 @@ const groupsByPartition = memoize((ids: readonly string[], count: number): Reado
 })
 
 /** What the stop does to one partition. undefined if the partition is not harmed. */
-function causeAt(cluster: Replicas, stopping: Stopping, row: number): Cause | undefined {
+function causeAt(cluster: Replicas, stopping: Stopping, row: number): ObjectionCause | undefined {
   const { isr } = cluster.table
   let inSyncLeft = 0
   let isServed = false
-  let hasSilentMember = false
+  let hasUnresponsiveMember = false
   const end = isr.starts[row + 1] ?? 0
   for (let i = isr.starts[row] ?? 0; i < end; i++) {
     const id = isr.values[i] ?? -1
     if (stopping.all.has(id)) isServed ||= serves(cluster, stopping, row, id)
     else if (isReady(cluster, row, id) && !stopping.held.has(id)) inSyncLeft++
-    else hasSilentMember ||= isSilentMember(cluster, stopping, row, id)
+    else hasUnresponsiveMember ||= isUnresponsiveMember(cluster, stopping, row, id)
   }
   if (!isServed) return causeIfNotServed(cluster, stopping, row, inSyncLeft)
-  return causeIfServed(cluster, stopping, row, inSyncLeft, hasSilentMember)
+  return causeIfServed(cluster, stopping, row, inSyncLeft, hasUnresponsiveMember)
 }
 
 /** The effect on a partition for which a stopping broker is a working member of the ISR. */
@@ -308,16 +312,16 @@ function causeIfServed(
   stopping: Stopping,
   row: number,
   inSyncLeft: number,
-  hasSilentMember: boolean,
-): Cause | undefined {
+  hasUnresponsiveMember: boolean,
+): ObjectionCause | undefined {
   const cause = causeByCount(cluster.table, row, inSyncLeft, (id) => !stopping.all.has(id))
   const isDeadlocked = stopping.needsRestart && lacksOnlyOfflineReplicas(cluster, stopping, row)
   if (cause === 'leaderless' && isDeadlocked) return 'only_copy_serving'
   if (cause === 'unwritable' && isDeadlocked) return 'offline_replicas'
   // Refuse to stop a leader if one of its ISR members does not respond. A controlled shutdown can hand
   // leadership to any ISR member, even to a dead broker that is still registered.
-  const mayElectSilent = hasSilentMember && stopping.all.has(cluster.table.leader[row] ?? noLeader)
-  return cause ?? (mayElectSilent ? 'silent_replica' : undefined)
+  const mayElectUnresponsive = hasUnresponsiveMember && stopping.all.has(cluster.table.leader[row] ?? noLeader)
+  return cause ?? (mayElectUnresponsive ? 'silent_replica' : undefined)
 }
 
 /**
@@ -329,7 +333,7 @@ function causeByCount(
   row: number,
   inSyncLeft: number,
   remains: (broker: number) => boolean,
-): Cause | undefined {
+): ObjectionCause | undefined {
   const { minIsr, adding } = partitions
   const factor = adding.has(row) ? countedReplicas(partitions, row, adding) : listLength(partitions.replicas, row)
   if (inSyncLeft === 0) return factor === 1 ? 'single_replica' : 'leaderless'
@@ -347,7 +351,12 @@ function causeByCount(
  * - A stopping broker holds the only complete copy.
  * - A stopping broker is catching up, and the partition needs that replica to reach min ISR.
  */
-function causeIfNotServed(cluster: Replicas, stopping: Stopping, row: number, inSyncLeft: number): Cause | undefined {
+function causeIfNotServed(
+  cluster: Replicas,
+  stopping: Stopping,
+  row: number,
+  inSyncLeft: number,
+): ObjectionCause | undefined {
   const partitions = cluster.table
   const { minIsr } = partitions
   // Kafka is about to drop a member that fetches nothing.
@@ -393,9 +402,14 @@ function isReady(cluster: Replicas, row: number, id: number): boolean {
 }
 
 /** Whether a remaining member of the ISR is not known to replicate, which a session alone does not show. Kafka may still elect it. */
-function isSilentMember({ table, levels, unknown }: Replicas, { all }: Stopping, row: number, id: number): boolean {
-  const isSilent = levels[id] === reliability.none || (levels[id] === reliability.alive && !unknown.has(id))
-  return isSilent && !all.has(id) && listHas(table.isr, row, id) && !listHas(table.offline, row, id)
+function isUnresponsiveMember(
+  { table, levels, unknown }: Replicas,
+  { all }: Stopping,
+  row: number,
+  id: number,
+): boolean {
+  const isUnresponsive = levels[id] === reliability.none || (levels[id] === reliability.alive && !unknown.has(id))
+  return isUnresponsive && !all.has(id) && listHas(table.isr, row, id) && !listHas(table.offline, row, id)
 }
 
 /**

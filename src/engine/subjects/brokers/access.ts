@@ -3,7 +3,7 @@ import type { Configs } from '../../../model/facts/configs.ts'
 import type { View } from '../../../model/view.ts'
 
 /** How many resources of each kind Kafka refuses to show to the exporter's user. undefined: unknown. */
-export interface Access {
+export interface HiddenResources {
   /**
    * The number of topics that Kafka listed before and now hides. If that number is 0 but ACLs may have hidden topics
    * from the start, the value is undefined.
@@ -40,7 +40,7 @@ export function nextGranted(before: Granted, { reassignments, configs }: View): 
   return isNew('brokerConfigs', areConfigsRead) ? [...before, 'brokerConfigs'] : before
 }
 
-export function judgeAccess(view: View): Access {
+export function judgeAccess(view: View): HiddenResources {
   const { topology, configs, groups } = view
   const describesCluster = mayDescribeCluster(view)
   // No ACL would grant what the service itself refuses.

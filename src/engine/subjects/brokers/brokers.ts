@@ -152,13 +152,13 @@ export type BrokerVerdict =
   | {
       readonly state: 'unknown'
       /** Why the probes fail, if the broker runs nevertheless (unseen.ts). */
-      readonly unseen?: Failure
+      readonly runningUnreachable?: Failure
       /** Its followers have just copied new records from it, so at least one client reaches it. */
       readonly receivesRecords?: boolean
     }
 
-export function unseenFailureOf(verdict: BrokerVerdict | undefined): Failure | undefined {
-  return verdict?.state === 'unknown' ? verdict.unseen : undefined
+export function probeFailureIfRunning(verdict: BrokerVerdict | undefined): Failure | undefined {
+  return verdict?.state === 'unknown' ? verdict.runningUnreachable : undefined
 }
 
 export function receivesRecords(verdict: BrokerVerdict | undefined): boolean {
@@ -166,14 +166,14 @@ export function receivesRecords(verdict: BrokerVerdict | undefined): boolean {
 }
 
 /** Whether a broker is known to run, and only the exporter fails to reach it. False for a hang, which affects clients too. */
-export function runsUnseen(verdict: BrokerVerdict | undefined): boolean {
-  const failure = unseenFailureOf(verdict)
+export function isRunningUnreachable(verdict: BrokerVerdict | undefined): boolean {
+  const failure = probeFailureIfRunning(verdict)
   return failure !== undefined && failure.reason !== 'hung'
 }
 
 /** The verdict of the probes alone, for the series that say whether a broker responds to this exporter. */
 export function asProbed(verdict: BrokerVerdict): BrokerVerdict {
-  const failure = unseenFailureOf(verdict)
+  const failure = probeFailureIfRunning(verdict)
   return failure === undefined || failure.isExporterSide === true ? verdict : { state: 'down', reason: failure.reason }
 }
 

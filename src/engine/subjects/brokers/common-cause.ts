@@ -4,12 +4,12 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 
-interface Link {
+interface ReplicationLink {
   readonly follower: number
   readonly leader: number
 }
 
-export interface BadLink extends Link {
+export interface BadLink extends ReplicationLink {
   /** `mono` ms. */
   readonly since: number
   readonly partitions: number
@@ -17,14 +17,14 @@ export interface BadLink extends Link {
   readonly copiedAfter?: number
 }
 
-export interface GoodLink extends Link {
+export interface GoodLink extends ReplicationLink {
   /** The link has carried records at some moment after this time, in `mono` ms. */
   readonly copiedAfter: number
 }
 
-type Side = keyof Link
+type Side = keyof ReplicationLink
 
-export interface Cause {
+export interface CommonCause {
   /** The broker's role in the bad links. */
   readonly side: Side | 'both'
   /** `mono` ms. */
@@ -43,13 +43,13 @@ const spreadMs = 5_000
  * suspect is named only if it explains a link that no other suspect explains. For example, two broken followers make
  * their healthy leader a suspect too, and if all links are bad then no broker stands out.
  */
-export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[]): ReadonlyMap<number, Cause> {
-  const causes = new Map<number, Cause>()
+export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[]): ReadonlyMap<number, CommonCause> {
+  const causes = new Map<number, CommonCause>()
   if (bad.length < minPeers) return causes
   const asFollower = unrefutedLinks('follower', bad, good)
   const asLeader = unrefutedLinks('leader', bad, good)
   const linksOf = (id: number) => [...(asFollower.get(id) ?? []), ...(asLeader.get(id) ?? [])]
-  const peerOf = (id: number, { follower, leader }: Link): number => (follower === id ? leader : follower)
+  const peerOf = (id: number, { follower, leader }: ReplicationLink): number => (follower === id ? leader : follower)
   const suspects = new Set(
     [...asFollower.keys(), ...asLeader.keys()].filter(
       (id) => new Set(linksOf(id).map((link) => peerOf(id, link))).size >= minPeers,
@@ -57,7 +57,7 @@ export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[])
   )
   /** The peers on the broker's bad links that none of `others` explains. */
   const ownPeers = (id: number, others: ReadonlySet<number>): number => {
-    const isExplained = (link: Link): boolean => {
+    const isExplained = (link: ReplicationLink): boolean => {
       const peer = peerOf(id, link)
       return others.has(peer) && (link.follower === peer ? asFollower : asLeader).has(peer)
     }

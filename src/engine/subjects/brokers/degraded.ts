@@ -18,12 +18,12 @@ import { derive, type Memo } from '../memo.ts'
 import { flappingLinks, nextIsrFlaps, noIsrFlaps, type IsrFlaps } from '../partitions/isr-flaps.ts'
 import { rowsLedBy } from '../partitions/leader-rows.ts'
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
-import { lagTrend, type LagTrend, type LagSample } from '../partitions/replica-lag.ts'
+import { lagTrend, type ReplicaLagTrend, type LagSample } from '../partitions/replica-lag.ts'
 import { hasOffsets, nextReplicaProgress, type ReplicaProgress } from '../partitions/replica-progress.ts'
 import { judgeThrottles, noThrottles, type ThrottleKeys, type Throttles } from '../partitions/throttles.ts'
 import type { Replication } from '../partitions/replication.ts'
 import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
-import { commonCauses, type BadLink, type Cause, type GoodLink } from './common-cause.ts'
+import { commonCauses, type BadLink, type CommonCause, type GoodLink } from './common-cause.ts'
 import { nextHungFollowers, type HungFollowers } from './hung-followers.ts'
 import { judgeSlowness, type SlowPeriods } from './slowness.ts'
 import { firstMetadataMs, nextWithoutMetadata, type WithoutMetadata } from './without-metadata.ts'
@@ -116,7 +116,7 @@ export interface Degradation {
    */
   readonly notAdmitted?: readonly SuspectLink[]
   /** Broker id -> whether the lag of its out-of-sync replicas shrinks. Only for brokers that are up and have some. */
-  readonly catchUp: ReadonlyMap<number, LagTrend>
+  readonly catchUp: ReadonlyMap<number, ReplicaLagTrend>
   /** Set while a throttle applies to a replica that is out of sync. */
   readonly throttle: ReplicationThrottle | undefined
 }
@@ -138,7 +138,7 @@ const recoveryMs = 15_000
  */
 const lastingMs = 10_000
 
-interface ConfirmedCause extends Cause {
+interface ConfirmedCause extends CommonCause {
   /** `mono` ms of the last poll whose offsets pointed to this broker. */
   readonly confirmedAt: number
 }
@@ -155,7 +155,7 @@ export interface DegradationHistory {
   readonly stopped: ReadonlyMap<number, DegradedReason>
   readonly withoutMetadata: WithoutMetadata
   readonly hung: HungFollowers
-  readonly commits: Commits | undefined
+  readonly commits: CommitProgress | undefined
   readonly flaps: IsrFlaps
   readonly throttles: Memo<Throttles> | undefined
   /** Broker id -> `mono` ms at which it was last seen stopped or unregistered. */
@@ -165,7 +165,7 @@ export interface DegradationHistory {
 }
 
 /** Followed only while the replicas point to a broker, because it takes a pass over all partitions. */
-interface Commits {
+interface CommitProgress {
   readonly offsets: Offsets
   /** Leader's broker id -> one of its high watermarks has advanced after this time, in `mono` ms. */
   readonly after: ReadonlyMap<number, number>
@@ -261,11 +261,11 @@ function notWritingBrokers(
   canary: CanaryVerdict | undefined,
   brokers: BrokerVerdicts,
 ): ReadonlyMap<number, number> {
-  const isSilent = (id: number): boolean =>
+  const isUnresponsive = (id: number): boolean =>
     brokers.get(id)?.state !== 'up' || canary?.failing.get(id)?.cause === 'leader_unreachable'
   const hanging = [...(canary?.failing ?? [])].filter(([, { cause }]) => cause === 'leader_not_writing')
   return new Map([
-    ...[...before].filter(([id]) => isSilent(id)),
+    ...[...before].filter(([id]) => isUnresponsive(id)),
     ...hanging.map(([id, { since }]) => [id, since] as const),
   ])
 }
@@ -279,7 +279,7 @@ function membersOf(listed: readonly { readonly id: number }[], brokers: BrokerVe
   return new Set(listed.map(({ id }) => id).filter((id) => !hasExited(id)))
 }
 
-function nextCommits(before: Commits | undefined, offsets: Offsets | undefined): Commits | undefined {
+function nextCommits(before: CommitProgress | undefined, offsets: Offsets | undefined): CommitProgress | undefined {
   if (offsets === undefined || offsets === before?.offsets) return before
   const after = new Map(before?.after)
   if (before === undefined) return { offsets, after }
@@ -307,25 +307,25 @@ function withReplicaEnds(
     at: replicas.at.mono,
     partitions,
     isMember,
-    isExcused: excusedReplicas(history, verdicts, view.configs?.value),
+    isExempt: exemptReplicas(history, verdicts, view.configs?.value),
     canChangeIsr: failsOver,
     slow: slowBrokerTimes(view),
   })
   // A hung disk uses up the request threads, and then the broker stops responding. Silence is no recovery.
-  const isSilent = (id: number): boolean => {
+  const isUnresponsive = (id: number): boolean => {
     const ends = replicas.value.byBroker.get(id)
     return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
   }
-  const causes = nextCauses(history.causes, progress, isSilent, replicas.at.mono)
+  const causes = nextCauses(history.causes, progress, isUnresponsive, replicas.at.mono)
   const unprovenLinks = [
     ...failingLinks(progress),
-    ...stillUnproven(history.unprovenLinks, progress, partitions, isSilent),
+    ...stillUnproven(history.unprovenLinks, progress, partitions, isUnresponsive),
   ]
   return { ...history, progress, causes, unprovenLinks }
 }
 
 /** The test for replicas that may make no progress without a fault: they are throttled, or their broker has just started. */
-function excusedReplicas(
+function exemptReplicas(
   history: DegradationHistory,
   { partitions, reassignments }: PartitionVerdicts,
   configs: Configs | undefined,
@@ -352,7 +352,7 @@ function excusedReplicas(
 function nextCauses(
   before: DegradationHistory['causes'],
   progress: ReplicaProgress,
-  isSilent: (id: number) => boolean,
+  isUnresponsive: (id: number) => boolean,
   now: number,
 ): DegradationHistory['causes'] {
   const causes = new Map<number, ConfirmedCause>()
@@ -366,7 +366,7 @@ function nextCauses(
       hasFewerSymptoms &&
       now - known.confirmedAt < recoveryMs &&
       failingLinks(progress).some(({ follower, leader }) => follower === id || leader === id)
-    if (isSilent(id) || isRecovering) causes.set(id, known)
+    if (isUnresponsive(id) || isRecovering) causes.set(id, known)
   }
   return causes
 }
@@ -379,14 +379,14 @@ function stillUnproven(
   known: readonly BadLink[],
   { links }: ReplicaProgress,
   partitions: Partitions,
-  isSilent: (broker: number) => boolean,
+  isUnresponsive: (broker: number) => boolean,
 ): readonly BadLink[] {
   if (known.length === 0) return known
   const current = new Map(links.map((link) => [`${link.follower} ${link.leader}`, link]))
   return known.filter(({ follower, leader, since }) => {
     const { failingSince, copiedAfter = -Infinity } = current.get(`${follower} ${leader}`) ?? {}
     const isUnproven = (row: number): boolean =>
-      listHas(partitions.replicas, row, follower) && (isSilent(leader) || !listHas(partitions.isr, row, follower))
+      listHas(partitions.replicas, row, follower) && (isUnresponsive(leader) || !listHas(partitions.isr, row, follower))
     return failingSince === undefined && copiedAfter < since && rowsLedBy(partitions, leader).some(isUnproven)
   })
 }
@@ -485,7 +485,7 @@ function degradedBrokers(
   const { view, brokers: verdicts, replication, canary } = evidence
   const toWall = (mono: number): number => roundedWallOf(mono, now)
   const ledBy = (id: number): number => replication?.perBroker.get(id)?.leaders ?? 0
-  const causes = view.replicas === undefined ? new Map<number, Cause>() : history.causes
+  const causes = view.replicas === undefined ? new Map<number, CommonCause>() : history.causes
   const { hung, notWritingAt } = history
   const isRecent = (id: number): boolean =>
     [causes.get(id)?.since, hung.get(id)?.since, notWritingAt.get(id)].every(
@@ -580,7 +580,7 @@ function unexplainedSymptoms(
 }
 
 function judgeCatchUp({ replication, brokers, lags }: DegradationEvidence, progress: ReplicaProgress | undefined) {
-  const catchUp = new Map<number, LagTrend>()
+  const catchUp = new Map<number, ReplicaLagTrend>()
   for (const [id, { replicas, inSync = replicas }] of replication?.perBroker ?? []) {
     if (inSync >= replicas || brokers.get(id)?.state !== 'up') continue
     // The total lag may shrink while one replica is stuck. Waiting does not bring that broker back in sync.

@@ -7,7 +7,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'
 import type { BrokerVerdicts } from './brokers.ts'
-import { lifeKey, type Lives } from '../lives/life.ts'
+import { lifecycleKey, type ServerLifecycles } from '../lives/life.ts'
 
 /** A log directory that is offline, full or filling up. For a broker that is down, this is the last known state. */
 export interface DiskProblem {
@@ -157,14 +157,14 @@ export function judgeDisks(
   history: DiskHistory,
   brokers: BrokerVerdicts,
   now: Instant,
-  lives?: Lives,
+  lifecycles?: ServerLifecycles,
 ): readonly DiskProblem[] {
   const found: DiskProblem[] = []
   for (const [broker, { at, directories }] of history.brokers) {
     const state = brokers.get(broker)?.state
     const isFresh = hasCurrentReport(history, broker) && now.mono - at.mono <= maxReportAgeMs
     if (state === undefined || (state !== 'down' && !isFresh)) continue
-    const { dirErrors = [] } = lives?.get(lifeKey({ kind: 'broker', id: String(broker) })) ?? {}
+    const { dirErrors = [] } = lifecycles?.get(lifecycleKey({ kind: 'broker', id: String(broker) })) ?? {}
     const problems = directories.flatMap((directory): readonly DiskProblem[] => {
       const { newest, levels, totalBytes, fullInMs } = directory
       const errors = dirErrors.filter(({ detail }) => `${detail}/`.startsWith(`${newest.path}/`))

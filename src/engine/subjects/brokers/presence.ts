@@ -3,7 +3,7 @@
  * because a load balancer or a firewall in front of a live broker can refuse connections too.
  */
 import type { View } from '../../../model/view.ts'
-import { downReasonOf, isPortClosed, runsUnseen, type BrokerVerdicts } from './brokers.ts'
+import { downReasonOf, isPortClosed, isRunningUnreachable, type BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import type { SessionState } from './session-state.ts'
 import type { LiveSessions } from './live-sessions.ts'
@@ -31,7 +31,7 @@ export interface PresenceEvidence {
 
 export function judgePresence(evidence: PresenceEvidence, id: number, session: SessionState): Presence {
   const state = evidence.brokers.get(id)?.state
-  if (state === 'up' || runsUnseen(evidence.brokers.get(id))) return 'running'
+  if (state === 'up' || isRunningUnreachable(evidence.brokers.get(id))) return 'running'
   if (state !== 'down') return 'unknown'
   // The proofs below are about the old process. Its successor may register at any time.
   if (session.hasNewProcess === true) return 'unknown'
@@ -40,13 +40,13 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   return proofsOfDown.some((holds) => holds(evidence, id)) ? 'down' : 'unknown'
 }
 
-type Proof = (evidence: PresenceEvidence, id: number) => boolean
+type PresenceProof = (evidence: PresenceEvidence, id: number) => boolean
 
 /**
  * Whether the broker has no registration. Uses ZooKeeper's registrations if they are readable, because the brokers'
  * metadata is not updated while there is no controller. Metadata that has changed since they were read is newer.
  */
-const isUnregistered: Proof = ({ view, coordinator, topologyChangedAt }, id) => {
+const isUnregistered: PresenceProof = ({ view, coordinator, topologyChangedAt }, id) => {
   const registered = coordinator === 'kraft' || view.hasKraftTakenOver ? undefined : view.znodes?.value.brokers
   if (registered?.has(id) === true) return false
   const isOutdated = view.topology !== undefined && topologyChangedAt > (view.znodes?.at.mono ?? Infinity)
@@ -57,12 +57,19 @@ const isUnregistered: Proof = ({ view, coordinator, topologyChangedAt }, id) => 
   )
 }
 
-const isFenced: Proof = ({ view }, id) => view.quorum?.value.fenced?.has(id) === true
+const isFenced: PresenceProof = ({ view }, id) => view.quorum?.value.fenced?.has(id) === true
 
-const isSessionRunningOut: Proof = ({ liveSessions }, id) => liveSessions.get(id)?.isRunningOut === true
+const isSessionRunningOut: PresenceProof = ({ liveSessions }, id) => liveSessions.get(id)?.isRunningOut === true
 
-const hasStoppedFetching: Proof = ({ mode, view }, id) => mode === 'kraft' && metadataFetchOf(view, id) === 'stopped'
+const hasStoppedFetching: PresenceProof = ({ mode, view }, id) =>
+  mode === 'kraft' && metadataFetchOf(view, id) === 'stopped'
 
-const hasExitCause: Proof = ({ exitCauses }, id) => exitCauses.has(id)
+const hasExitCause: PresenceProof = ({ exitCauses }, id) => exitCauses.has(id)
 
-const proofsOfDown: readonly Proof[] = [isUnregistered, isFenced, isSessionRunningOut, hasStoppedFetching, hasExitCause]
+const proofsOfDown: readonly PresenceProof[] = [
+  isUnregistered,
+  isFenced,
+  isSessionRunningOut,
+  hasStoppedFetching,
+  hasExitCause,
+]

@@ -9,10 +9,10 @@ interface BrokerResponses {
   /** The time of the last response in Unix ms, or NaN if there was none. */
   readonly answeredWall: number
   /** The last completed period without responses. */
-  readonly silence: { readonly from: number; readonly to: number } | undefined
+  readonly lastUnresponsive: { readonly from: number; readonly to: number } | undefined
 }
 
-const never: BrokerResponses = { answeredAt: -Infinity, answeredWall: Number.NaN, silence: undefined }
+const never: BrokerResponses = { answeredAt: -Infinity, answeredWall: Number.NaN, lastUnresponsive: undefined }
 
 export type ResponseTimes = ReadonlyMap<number, BrokerResponses>
 
@@ -28,8 +28,8 @@ export function nextResponseTimes(
     const isBack = state === 'up' && brokersBefore.get(id)?.state === 'down'
     if (state !== 'up') next.set(id, known)
     else {
-      const silence = isBack ? { from: known.answeredAt, to: at.mono } : known.silence
-      next.set(id, { answeredAt: at.mono, answeredWall: at.wall, silence })
+      const lastUnresponsive = isBack ? { from: known.answeredAt, to: at.mono } : known.lastUnresponsive
+      next.set(id, { answeredAt: at.mono, answeredWall: at.wall, lastUnresponsive })
     }
   }
   return next
@@ -39,15 +39,18 @@ export function nextResponseTimes(
  * The length of the broker's current period without responses, measured at the time `mono`. The previous such period is
  * returned instead if it was longer and ended within the last `withinMs`.
  */
-export function silentMs(
+export function unresponsiveMs(
   answering: BrokerResponses | undefined,
   isDown: boolean,
   mono: number,
   withinMs: number,
 ): number {
-  const { answeredAt, silence } = answering ?? never
+  const { answeredAt, lastUnresponsive } = answering ?? never
   const current = isDown ? mono - answeredAt : 0
-  const last = silence !== undefined && mono - silence.to <= withinMs ? silence.to - silence.from : 0
+  const last =
+    lastUnresponsive !== undefined && mono - lastUnresponsive.to <= withinMs
+      ? lastUnresponsive.to - lastUnresponsive.from
+      : 0
   return Math.max(current, last)
 }
 

@@ -4,9 +4,9 @@
  */
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
-import { silentMs, type ResponseTimes } from './responses.ts'
+import { unresponsiveMs, type ResponseTimes } from './responses.ts'
 import { defaultSessionTimeoutMs } from './session-timeout.ts'
-import type { Announced, BrokerSession, SessionContext } from './sessions.ts'
+import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
 /** `closed`: the client closed the session. `expired`: the session timed out. */
 export type EndKind = 'closed' | 'expired'
@@ -55,7 +55,7 @@ interface SessionEnd {
   readonly kind: EndKind
   /** When the session was first found missing. */
   readonly at: Instant
-  readonly announced: Announced | undefined
+  readonly announced: AnnouncedExpiry | undefined
 }
 
 export interface Ends {
@@ -87,7 +87,7 @@ export function withEnd(
     endedAt: at.wall,
     announced: announced && { ...announced, askedAt: announced.at.wall },
     timeoutMs: timeout,
-    silentMs: silentMs(responseTimes.get(broker), isDown, at.mono, timeout ?? 0),
+    silentMs: unresponsiveMs(responseTimes.get(broker), isDown, at.mono, timeout ?? 0),
   })
   const previous = counts.get(broker) ?? noEnds
   return {

@@ -16,10 +16,10 @@ import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs, lateExpiryMs, zookeeperTimeoutMs } from './session-timeout.ts'
 import { isPortClosed, downReasonOf, type BrokerVerdicts } from './brokers.ts'
 import type { ServerExit } from './exit-causes.ts'
-import type { UnseenHistory } from './unseen.ts'
+import type { RunningUnreachableHistory } from './unseen.ts'
 import type { LiveSessions } from './live-sessions.ts'
 import { hasNoSession, type SessionHistory } from './sessions.ts'
-import type { Departures } from '../partitions/elr.ts'
+import type { Deregistrations } from '../partitions/elr.ts'
 
 /** The state of the session of a broker that does not respond. Empty once the session has expired or is fenced. */
 export interface SessionState {
@@ -58,8 +58,8 @@ export interface SessionEvidence {
   readonly mode: QuorumKind | undefined
   readonly brokers: BrokerVerdicts
   readonly exitCauses: ReadonlyMap<number, ServerExit>
-  readonly unseen: UnseenHistory
-  readonly departures: Departures
+  readonly runningUnreachable: RunningUnreachableHistory
+  readonly deregistrations: Deregistrations
   readonly handovers: Handovers
   readonly liveSessions: LiveSessions
   readonly sessionHistory: SessionHistory
@@ -97,13 +97,15 @@ export function judgeSessionState(evidence: SessionEvidence, id: number): Sessio
   if (verdict.startingSince !== undefined && !isPortTaken) {
     return { hasNewProcess: true, listensSince: verdict.startingSince }
   }
-  const silentMs = unrenewedForMs(evidence, id)
-  return mode === 'kraft' ? kraftSessionState(evidence, id, silentMs) : zookeeperSessionState(evidence, id, silentMs)
+  const unresponsiveMs = unrenewedForMs(evidence, id)
+  return mode === 'kraft'
+    ? kraftSessionState(evidence, id, unresponsiveMs)
+    : zookeeperSessionState(evidence, id, unresponsiveMs)
 }
 
 /** The time since the latest event that may have renewed the broker's session. With KRaft, 0 before the first topology. */
 function unrenewedForMs(evidence: SessionEvidence, id: number): number {
-  const { at, mode, kraft, sessionHistory, unseen, quorumLostAt } = evidence
+  const { at, mode, kraft, sessionHistory, runningUnreachable, quorumLostAt } = evidence
   const { watchedSince = mode === 'kraft' ? at.mono : -Infinity } = evidence
   // A quorum election restarts the timeout of every session, including that of a dead broker.
   const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : sessionHistory.changedAt
@@ -111,25 +113,25 @@ function unrenewedForMs(evidence: SessionEvidence, id: number): number {
     electedAt,
     quorumLostAt,
     lastResponseAt(sessionHistory.responseTimes, id),
-    unseen.aliveAt.get(id),
+    runningUnreachable.aliveAt.get(id),
   ].filter((time) => time !== undefined)
   return at.mono - Math.max(watchedSince, ...renewals)
 }
 
-function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
-  const { at, view, quorums, departures, quorumLostAt } = evidence
+function kraftSessionState(evidence: SessionEvidence, id: number, unresponsiveMs: number): SessionState {
+  const { at, view, quorums, deregistrations, quorumLostAt } = evidence
   const isListed = view.topology?.value.brokers.some((broker) => broker.id === id) === true
   if (!isListed) return isControllerOnly(evidence, id) ? startingOrStopping(evidence, id) : {}
   const isElecting = isElectingController(evidence)
   const canSessionExpire = seemsAvailable(quorums.get('kraft')) === true || isElecting
   if (!canSessionExpire) return {}
   // Kafka lists a broker again only after unfencing it. The list of fenced brokers is polled later, and may lag behind.
-  const relistedAt = departures.relistedAt.get(id)
+  const relistedAt = deregistrations.relistedAt.get(id)
   if (relistedAt !== undefined && at.mono - relistedAt < certainlyAliveMs) return { hasNewProcess: true }
   if (view.quorum?.value.fenced?.has(id) === true) return {}
   const timeoutMs = kraftTimeoutMs(view.configs?.value)
   // During an election the full timeout is left, because the next quorum leader restarts every broker's timeout.
-  const leftMs = isElecting ? timeoutMs : timeoutMs - silentMs
+  const leftMs = isElecting ? timeoutMs : timeoutMs - unresponsiveMs
   // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
   const reason = downReasonOf(evidence, id)
@@ -179,25 +181,25 @@ function isElectingController({ at, quorums, kraft, quorumChangedAt }: SessionEv
 }
 
 /** A broker's start is blocked for as long as its znode exists. An expiry time only gives the countdown. */
-function zookeeperSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
+function zookeeperSessionState(evidence: SessionEvidence, id: number, unresponsiveMs: number): SessionState {
   const { at, view, liveSessions } = evidence
   if (hasLeftSince(evidence, id)) return {}
   const session = liveSessions.get(id)
   const { expiry, isRunningOut = false } = session ?? {}
   const timeoutMs = zookeeperTimeoutMs(session?.timeoutMs, view.configs?.value, id)
-  const leftMs = expiry === undefined ? timeoutMs + lateExpiryMs - silentMs : expiry.at - at.wall
+  const leftMs = expiry === undefined ? timeoutMs + lateExpiryMs - unresponsiveMs : expiry.at - at.wall
   if (session === undefined) {
     if (leftMs <= 0 || !mayBeRegistered(evidence, id)) return {}
   } else {
-    const extendedByMs = silentMs + leftMs - timeoutMs
+    const extendedByMs = unresponsiveMs + leftMs - timeoutMs
     const isExtended = expiry?.basis === 'dump' && !isRunningOut && extendedByMs > expirySlackMs
-    const isRenewed = isExtended && silentMs > (timeoutMs * 2) / 3
+    const isRenewed = isExtended && unresponsiveMs > (timeoutMs * 2) / 3
     const isTimeoutKnown = expiry !== undefined || configuredSessionTimeoutMs(view.configs?.value, id) !== undefined
     const longestMs = isTimeoutKnown ? timeoutMs : Math.max(timeoutMs, maxDefaultTimeoutMs)
     // Without an expiry the leader is not known, so an election may have passed unseen.
     const connectedMs =
       expiry === undefined ? at.mono - (evidence.sessionHistory.connected?.since ?? at.mono) : Infinity
-    if (isRenewed || Math.min(silentMs, connectedMs) > longestMs + certainlyAliveMs) return { sessionAlive: true }
+    if (isRenewed || Math.min(unresponsiveMs, connectedMs) > longestMs + certainlyAliveMs) return { sessionAlive: true }
     if (!isRunningOut && isNewProcess(evidence, id)) return { hasNewProcess: true }
   }
   const isRefused = isPortClosed(downReasonOf(evidence, id))

@@ -92,8 +92,8 @@ function nextStillFetching(
   { view, brokers, brokersBefore }: SessionContext,
 ): ReadonlySet<number> {
   const isUnbroken = (id: number): boolean => before.has(id) || brokersBefore.get(id)?.state === 'up'
-  const silent = [...brokers].flatMap(([id, { state }]) => (state === 'down' && isUnbroken(id) ? [id] : []))
-  return new Set(silent.filter((id) => metadataFetchOf(view, id) === 'fetching'))
+  const unresponsive = [...brokers].flatMap(([id, { state }]) => (state === 'down' && isUnbroken(id) ? [id] : []))
+  return new Set(unresponsive.filter((id) => metadataFetchOf(view, id) === 'fetching'))
 }
 
 function takeSessions(before: SessionHistory, sessions: Sessions, context: SessionContext): SessionHistory {
@@ -317,11 +317,11 @@ function hasAnsweredSince(
 ): boolean {
   const answering = responseTimes.get(broker)
   if (answering === undefined || brokers.get(broker)?.state !== 'up') return false
-  return answering.silence === undefined || answering.silence.to < since.mono
+  return answering.lastUnresponsive === undefined || answering.lastUnresponsive.to < since.mono
 }
 
 /** When a session will expire unless its client renews it, according to the leader's `dump`. */
-export interface Announced {
+export interface AnnouncedExpiry {
   /** Unix ms. */
   readonly expiresAt: number
   readonly errorMs: number
@@ -330,7 +330,7 @@ export interface Announced {
   readonly epoch: number | undefined
 }
 
-function announcedIn(dump: SessionDump | undefined, session: string): Announced | undefined {
+function announcedIn(dump: SessionDump | undefined, session: string): AnnouncedExpiry | undefined {
   const listed = dump?.sessions.get(session)
   return dump && listed && { expiresAt: listed.expiresAt, errorMs: dump.errorMs, at: dump.at, epoch: dump.epoch }
 }
@@ -350,7 +350,7 @@ export interface BrokerSession {
   readonly exporterSession: string
   /** The exporter's connection on which the registration was last read. */
   readonly connection: number | undefined
-  readonly announced: Announced | undefined
+  readonly announced: AnnouncedExpiry | undefined
   /** The negotiated timeout, which never changes during a session. */
   readonly timeoutMs: number | undefined
   /** The time at which the broker's registration went missing. Cleared once the session has definitely ended. */

@@ -10,7 +10,7 @@ const lastingMs = 30_000
 /** A slow period ends once the broker has been prompt for this long, because the length of a queue varies. */
 const promptMs = 10_000
 /** A slow period also ends once the broker has not responded for this long. The broker is then simply down. */
-const silentMs = 60_000
+const maxUnresponsiveMs = 60_000
 /** The most that one update adds to a period. A longer gap between two facts is a pause of the exporter. */
 const maxStepMs = 10_000
 
@@ -70,7 +70,7 @@ function nextPeriod(
     return times && { since: now, times, slowForMs: 0, state: 'slow', stateSince: now, updatedAt: now }
   const state = times !== undefined ? 'slow' : isUp ? 'prompt' : 'silent'
   const stateSince = state === before.state ? before.stateSince : now
-  if (state !== 'slow' && now - stateSince >= (isUp ? promptMs : silentMs)) return undefined
+  if (state !== 'slow' && now - stateSince >= (isUp ? promptMs : maxUnresponsiveMs)) return undefined
   const addedMs = before.state === 'slow' ? Math.min(now - before.updatedAt, maxStepMs) : 0
   const slowForMs = before.slowForMs + addedMs
   return { since: before.since, times: times ?? before.times, slowForMs, state, stateSince, updatedAt: now }

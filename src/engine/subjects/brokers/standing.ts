@@ -17,7 +17,7 @@ import { judgeSlowness, type Slowness, type SlowPeriods } from './slowness.ts'
 import { judgeUnanswered, type Unanswered } from './unanswered.ts'
 
 /** Why a broker cannot be relied on to take over, even if it is in the ISR. */
-export type Doubt =
+export type TakeoverObstacle =
   /** The broker does not answer the exporter. */
   | 'silent'
   /** Kafka does not list the broker, has fenced it, or is about to expire its session. */
@@ -27,7 +27,7 @@ export type Doubt =
   /** The broker responds, but its replicas cannot be relied on to follow or to lead. */
   | 'impaired'
 
-export interface Standing {
+export interface BrokerDetails {
   /** The last advertised address. undefined if the broker never registered, or another broker now has its address. */
   readonly address: Address | undefined
   /** The rack with which the broker last registered. */
@@ -51,12 +51,12 @@ export interface Standing {
   readonly loginsHangSince?: number | undefined
   readonly unanswered?: Unanswered | undefined
   /** The first reason why the broker cannot take over. */
-  readonly doubt: Doubt | undefined
+  readonly takeoverObstacle: TakeoverObstacle | undefined
   /** Whether the broker's in-sync replicas can be relied on to lead and to acknowledge writes. */
   readonly canTakeOver: boolean
 }
 
-export type Broker = BrokerVerdict & Standing
+export type Broker = BrokerVerdict & BrokerDetails
 
 /** Broker id -> each expected broker, sorted by id. */
 export type Brokers = ReadonlyMap<number, Broker>
@@ -74,7 +74,7 @@ export interface BrokerEvidence extends SessionEvidence, PresenceEvidence {
   readonly slowPeriods: SlowPeriods
 }
 
-export function judgeStandings(evidence: BrokerEvidence): Brokers {
+export function judgeBrokerDetails(evidence: BrokerEvidence): Brokers {
   const { view, liveness, racks, degradation } = evidence
   const listed = view.topology && listedIds(view.topology.value)
   const restarted = returnedSinceMetadata(evidence)
@@ -83,7 +83,7 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
   for (const [id, verdict] of evidence.brokers) {
     const known = view.knownBrokers.get(id)
     const session = judgeSessionState(evidence, id)
-    const doubt = judgeDoubt(evidence, id, restarted)
+    const takeoverObstacle = judgeTakeoverObstacle(evidence, id, restarted)
     const target = verdict.state === 'up' ? liveness?.targets.get(responding.get(id) ?? '') : undefined
     brokers.set(id, {
       address: known?.address,
@@ -99,8 +99,8 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
       isLoginOverdue: target?.up === true ? target.isLoginOverdue : undefined,
       loginsHangSince: target?.up === true ? target.loginsHangSince : undefined,
       unanswered: unansweredOf(evidence, id, verdict),
-      doubt,
-      canTakeOver: doubt === undefined,
+      takeoverObstacle,
+      canTakeOver: takeoverObstacle === undefined,
       ...verdict,
     })
   }
@@ -133,7 +133,11 @@ export function hasUnansweredOffsets(broker: Broker | undefined): boolean {
 }
 
 /** This function defines what "can take over" means, for the margins, may-stop, the restart plan and the next steps. */
-function judgeDoubt(evidence: BrokerEvidence, id: number, restarted: ReadonlySet<number>): Doubt | undefined {
+function judgeTakeoverObstacle(
+  evidence: BrokerEvidence,
+  id: number,
+  restarted: ReadonlySet<number>,
+): TakeoverObstacle | undefined {
   const { brokers, degradation } = evidence
   if (brokers.get(id)?.state !== 'up') return 'silent'
   if (!isRegistered(evidence, id)) return 'unregistered'
@@ -149,7 +153,10 @@ export function isImpaired(degraded: DegradedBroker | undefined): boolean {
 /** Whether a broker responds, is registered, and has not restarted since the ISRs were read. It may be degraded. */
 export function isMember(broker: Broker | undefined): boolean {
   return (
-    broker !== undefined && broker.doubt !== 'silent' && broker.doubt !== 'unregistered' && broker.doubt !== 'restarted'
+    broker !== undefined &&
+    broker.takeoverObstacle !== 'silent' &&
+    broker.takeoverObstacle !== 'unregistered' &&
+    broker.takeoverObstacle !== 'restarted'
   )
 }
 
@@ -180,5 +187,5 @@ function returnedSinceMetadata({ view, liveness, topologyAt }: BrokerEvidence): 
 
 /** Why the exporter cannot open a connection to a broker that is not down. */
 export function connectionFailureOf(broker: Broker | undefined): Failure | undefined {
-  return broker?.state === 'unknown' ? broker.unseen : broker?.newConnectionFailure
+  return broker?.state === 'unknown' ? broker.runningUnreachable : broker?.newConnectionFailure
 }

@@ -8,7 +8,7 @@ const noticeAfterMs = 5_000
 /** After a pause or a cut, a broker works off its queue, and each connection has its own retransmission timer. */
 const returnGraceMs = 10_000
 /** For this long, a Fetch may still turn out to be blocked: the gate then allows another. */
-const fetchDoubtMs = 300_000
+const fetchUncertaintyMs = 300_000
 
 const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(offsetsLaneSubjects)
 
@@ -53,7 +53,7 @@ export function judgeUnanswered(
     isNoticed,
     isStuck: isNoticed && isConfirmed,
     isLoneFetch: isFetch && !isConfirmed,
-    blocksStops: !isFetch || isConfirmed || now - oldest.since < fetchDoubtMs,
+    blocksStops: !isFetch || isConfirmed || now - oldest.since < fetchUncertaintyMs,
     heldSince: isNoticed && !isFetch ? noticedAt : undefined,
     hidesOffsets: requests.some(({ subject, withholdsOffsets }) => withholdsOffsets ?? inOffsetsLane.has(subject)),
     hidesGroups: requests.some(({ subject }) => subject === 'coordinator'),

@@ -29,7 +29,7 @@ import type { SessionHistory } from './sessions.ts'
 import type { DegradationHistory } from './degraded.ts'
 
 /** An unbroken time in which a broker's probes fail in one way, and the cluster shows no fault of that broker. */
-interface Silence {
+interface ProbeFailurePeriod {
   readonly isPortClosed: boolean
   /** `mono` ms. */
   readonly since: number
@@ -46,22 +46,26 @@ interface Silence {
 }
 
 /** By broker id. Only brokers that fail their probes are listed. */
-export interface UnseenHistory {
-  readonly silences: ReadonlyMap<number, Silence>
+export interface RunningUnreachableHistory {
+  readonly silences: ReadonlyMap<number, ProbeFailurePeriod>
   /** When the broker was last known to run (`mono` ms). A later loss began after that, however old the failed probes are. */
   readonly aliveAt: ReadonlyMap<number, number>
   /** The partitions when the broker last responded. Followers that it had lost by then say nothing about its silence. */
   readonly lastPartitions: ReadonlyMap<number, Partitions>
 }
 
-export const noneUnseen: UnseenHistory = { silences: new Map(), aliveAt: new Map(), lastPartitions: new Map() }
+export const noneRunningUnreachable: RunningUnreachableHistory = {
+  silences: new Map(),
+  aliveAt: new Map(),
+  lastPartitions: new Map(),
+}
 
 /** The verdicts from before the new fact. The new ones cannot be used, because they depend on the brokers' states. */
 interface EarlierVerdicts {
   readonly brokers: BrokerVerdicts
   /** Keeps its identity until the state of a broker changes. */
   readonly brokerStates: BrokerVerdicts
-  readonly unseen: UnseenHistory
+  readonly runningUnreachable: RunningUnreachableHistory
   readonly coordinator: QuorumKind | undefined
   readonly quorums: Quorums
   readonly elections: Pick<OverdueElections, 'stalled'>
@@ -90,51 +94,61 @@ const isrHoldsForMs = 15_000
 /** For how long a new record shows that clients reach its leader. */
 const appendHoldsForMs = 60_000
 
-export function judgeUnseen(facts: Facts): { readonly brokers: BrokerVerdicts; readonly unseen: UnseenHistory } {
+export function judgeRunningUnreachable(facts: Facts): {
+  readonly brokers: BrokerVerdicts
+  readonly runningUnreachable: RunningUnreachableHistory
+} {
   const { probed, before, now } = facts
   const failing = [...probed].filter(([, { state }]) => state !== 'up')
-  if (failing.length === 0) return { brokers: probed, unseen: noneUnseen }
+  if (failing.length === 0) return { brokers: probed, runningUnreachable: noneRunningUnreachable }
   const brokers = new Map(probed)
-  const silences = misroutedSilences(facts)
-  const aliveAt = new Map([...before.unseen.aliveAt].filter(([id]) => (probed.get(id)?.state ?? 'up') !== 'up'))
+  const periods = misroutedPeriods(facts)
+  const aliveAt = new Map(
+    [...before.runningUnreachable.aliveAt].filter(([id]) => (probed.get(id)?.state ?? 'up') !== 'up'),
+  )
   for (const [id, verdict] of failing) {
     const failure = failureOf(facts, id)
     if (failure === undefined || isThrottled(failure)) continue
     if (verdict.state === 'unknown' && failure.isExporterSide !== true) continue
-    const silence = mayBeOnlyOurs(failure, verdict) ? nextSilence(facts, id, isPortClosed(failure.reason)) : undefined
-    if (silence !== undefined) silences.set(id, silence)
-    const isAlive = isRejection(failure) ? !isDropped(facts, id) : silence?.isProvenAlive === true
+    const period = mayBeOnlyOurs(failure, verdict)
+      ? nextProbeFailurePeriod(facts, id, isPortClosed(failure.reason))
+      : undefined
+    if (period !== undefined) periods.set(id, period)
+    const isAlive = isRejection(failure) ? !isDropped(facts, id) : period?.isProvenAlive === true
     // Without an older connection, a full listener cannot be distinguished from a hang. Only the common part is claimed.
-    const mayBeFull = silence !== undefined && failure.reason === 'hung' && !hasEverResponded(facts, id)
-    const receivesRecords = now.mono - (silence?.appendedAt ?? -Infinity) < appendHoldsForMs
+    const mayBeFull = period !== undefined && failure.reason === 'hung' && !hasEverResponded(facts, id)
+    const receivesRecords = now.mono - (period?.appendedAt ?? -Infinity) < appendHoldsForMs
     if (isAlive || mayBeFull)
-      brokers.set(id, { state: 'unknown', unseen: failure, ...(receivesRecords && { receivesRecords }) })
+      brokers.set(id, { state: 'unknown', runningUnreachable: failure, ...(receivesRecords && { receivesRecords }) })
     if (isAlive) aliveAt.set(id, now.mono)
   }
   const lastPartitions = failing.flatMap(([id]) => {
     const partitions = lastPartitionsOf(before, id)
     return partitions === undefined ? [] : [[id, partitions] as const]
   })
-  return { brokers, unseen: { silences, aliveAt, lastPartitions: new Map(lastPartitions) } }
+  return { brokers, runningUnreachable: { silences: periods, aliveAt, lastPartitions: new Map(lastPartitions) } }
 }
 
-function lastPartitionsOf({ brokers, partitions, unseen }: EarlierVerdicts, id: number): Partitions | undefined {
-  return brokers.get(id)?.state === 'up' ? partitions?.partitions : unseen.lastPartitions.get(id)
+function lastPartitionsOf(
+  { brokers, partitions, runningUnreachable }: EarlierVerdicts,
+  id: number,
+): Partitions | undefined {
+  return brokers.get(id)?.state === 'up' ? partitions?.partitions : runningUnreachable.lastPartitions.get(id)
 }
 
 /** The brokers that fail their probes, while the cluster shows that they run and replicate. */
-export function provenAlive({ silences }: UnseenHistory): readonly number[] {
+export function provenAlive({ silences }: RunningUnreachableHistory): readonly number[] {
   return [...silences].flatMap(([id, { isProvenAlive }]) => (isProvenAlive ? [id] : []))
 }
 
 /** Clients fail at such an address too, so its broker stays down. It may still replicate over another listener. */
-function misroutedSilences(facts: Facts): Map<number, Silence> {
-  const silences = new Map<number, Silence>()
+function misroutedPeriods(facts: Facts): Map<number, ProbeFailurePeriod> {
+  const periods = new Map<number, ProbeFailurePeriod>()
   for (const id of facts.probed.keys()) {
-    const silence = isMisrouted(facts, id) ? nextSilence(facts, id, false) : undefined
-    if (silence !== undefined) silences.set(id, silence)
+    const period = isMisrouted(facts, id) ? nextProbeFailurePeriod(facts, id, false) : undefined
+    if (period !== undefined) periods.set(id, period)
   }
-  return silences
+  return periods
 }
 
 /** Whether another server responds at the address of a broker that is down. That says nothing about its process. */
@@ -170,14 +184,14 @@ function isDropped({ liveness }: Facts, id: number): boolean {
   return answers.length > 0 && !answers.some(({ brokerIds }) => brokerIds.includes(id))
 }
 
-function nextSilence(facts: Facts, id: number, isClosed: boolean): Silence | undefined {
+function nextProbeFailurePeriod(facts: Facts, id: number, isClosed: boolean): ProbeFailurePeriod | undefined {
   const { view, liveness, before, now } = facts
   const { coordinator } = before
   if (coordinator === undefined || !isMember(facts, id) || !isReplicating(facts, id)) return undefined
   // Without a quorum no session expires and no ISR shrinks, so a dead broker looks like a member.
   const hasQuorum = judgeQuorums(before.quorums, view, liveness, now.mono).get(coordinator)?.available
   if (hasQuorum === false || before.quorums.lost.has(coordinator)) return undefined
-  const known = before.unseen.silences.get(id)
+  const known = before.runningUnreachable.silences.get(id)
   const last = known?.isPortClosed === isClosed ? known : undefined
   if (last?.isProvenAlive === true) return withAppends(facts, id, last)
   const first = { isPortClosed: isClosed, since: now.mono, firstFetchMs: undefined, isProvenAlive: false }
@@ -248,7 +262,11 @@ const stallSuspectsOf = memoize(
   },
 )
 
-function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstFetchMs = Infinity }: Silence): boolean {
+function hasKeptFetching(
+  facts: Facts,
+  id: number,
+  { isPortClosed, since, firstFetchMs = Infinity }: ProbeFailurePeriod,
+): boolean {
   const { view, before } = facts
   if ((lastMetadataFetchOf(view, id) ?? -Infinity) - firstFetchMs < minFetchingMs) return false
   return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before.quorums, since)
@@ -257,12 +275,12 @@ function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstF
 /** Fetches from behind a closed port are enough to doubt an outage, but not to report that the broker is back. */
 export function mayBeNextProcess(
   view: View,
-  { unseen, coordinator, quorums }: Pick<EarlierVerdicts, 'unseen' | 'coordinator' | 'quorums'>,
+  { runningUnreachable, coordinator, quorums }: Pick<EarlierVerdicts, 'runningUnreachable' | 'coordinator' | 'quorums'>,
   id: number,
 ): boolean {
-  const silence = unseen.silences.get(id)
-  if (coordinator !== 'kraft' || silence?.isPortClosed !== true) return false
-  return !hasOutlastedSession(view, quorums, silence.since)
+  const period = runningUnreachable.silences.get(id)
+  if (coordinator !== 'kraft' || period?.isPortClosed !== true) return false
+  return !hasOutlastedSession(view, quorums, period.since)
 }
 
 /** After a crash, the next process fetches too, while it waits for the old session to expire. */
@@ -273,7 +291,11 @@ function hasOutlastedSession(view: View, quorums: Quorums, since: number): boole
 }
 
 /** Whether the broker's session lasts longer than it would without heartbeats. An election restarts each timeout. */
-function hasRenewedSession({ view, before: { sessions }, now }: Facts, id: number, { since }: Silence): boolean {
+function hasRenewedSession(
+  { view, before: { sessions }, now }: Facts,
+  id: number,
+  { since }: ProbeFailurePeriod,
+): boolean {
   const session = sessions.brokers.get(id)
   if (session === undefined || session.missingSince !== undefined) return false
   const timeoutMs = session.timeoutMs ?? sessionTimeoutMs(view, id)
@@ -294,7 +316,7 @@ function sessionTimeoutMs({ configs }: View, id: number): number {
  * quorum before and after a whole session timeout. A controller that responds has dropped a dead broker by then, unless
  * an election in ZooKeeper has restarted the timeout.
  */
-function byRegistration({ view, before }: Facts, id: number, last: Silence): Partial<Silence> {
+function byRegistration({ view, before }: Facts, id: number, last: ProbeFailurePeriod): Partial<ProbeFailurePeriod> {
   const { configs, topology, reassignments, zookeeper } = view
   if (before.coordinator !== 'zookeeper' || zookeeper !== undefined || configs === undefined) return {}
   const readAt = zookeeperReadAt(configs.value) ?? -Infinity
@@ -310,10 +332,10 @@ function byRegistration({ view, before }: Facts, id: number, last: Silence): Par
  * Notes when an in-sync follower last copied a client's record from this broker. A follower that catches up copies old
  * ones, and brokers write to internal topics without any client.
  */
-function withAppends({ view, before, now }: Facts, id: number, silence: Silence): Silence {
-  const [followerEnds, earlier] = [view.replicas?.value, silence.followerEnds]
+function withAppends({ view, before, now }: Facts, id: number, period: ProbeFailurePeriod): ProbeFailurePeriod {
+  const [followerEnds, earlier] = [view.replicas?.value, period.followerEnds]
   const partitions = before.partitions?.partitions
-  if (followerEnds === undefined || followerEnds === earlier || partitions === undefined) return silence
+  if (followerEnds === undefined || followerEnds === earlier || partitions === undefined) return period
   const { layout, leader, isr } = partitions
   const hasGrown =
     earlier?.layout === layout &&
@@ -327,11 +349,15 @@ function withAppends({ view, before, now }: Facts, id: number, silence: Silence)
           (logEndOffset[i] ?? Number.NaN) > replicaLogEndOf(earlier, follower, row),
       ),
     )
-  return { ...silence, followerEnds, appendedAt: hasGrown ? now.mono : silence.appendedAt }
+  return { ...period, followerEnds, appendedAt: hasGrown ? now.mono : period.appendedAt }
 }
 
 /** Needs traffic, but no view of the quorum: a leader commits a record only after each in-sync follower has fetched it. */
-function byCommits({ view: { offsets, topology }, before, now }: Facts, id: number, last: Silence): Partial<Silence> {
+function byCommits(
+  { view: { offsets, topology }, before, now }: Facts,
+  id: number,
+  last: ProbeFailurePeriod,
+): Partial<ProbeFailurePeriod> {
   const answeredAt = lastResponseAt(before.sessions.responseTimes, id) ?? -Infinity
   if (offsets === undefined || topology === undefined || now.mono - answeredAt > isrHoldsForMs) return {}
   const firstOffsets = last.firstOffsets ?? (offsets.at.mono > answeredAt + minFetchingMs ? offsets.value : undefined)

@@ -23,7 +23,7 @@ interface Wait {
 }
 
 /** By broker id. */
-export type UnsettledBrokers = ReadonlyMap<number, Wait>
+export type UndecidedBrokers = ReadonlyMap<number, Wait>
 
 /** A crash must show within a second. A probe is due within 0.5 s, and may take 1.5 s. */
 const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
@@ -34,8 +34,8 @@ export const handoverDelayMs = 250
 const isOver = ({ awaits, since, responseMs = 0 }: Wait, now: number): boolean =>
   now - since >= stretchedWaitMs(maxWaitMs[awaits], responseMs)
 
-export function isAnyWaitOver(unsettled: UnsettledBrokers, now: number): boolean {
-  return [...unsettled.values()].some((wait) => isOver(wait, now))
+export function isAnyWaitOver(undecidedBrokers: UndecidedBrokers, now: number): boolean {
+  return [...undecidedBrokers.values()].some((wait) => isOver(wait, now))
 }
 
 interface Facts {
@@ -53,13 +53,13 @@ interface Earlier extends Facts {
 }
 
 /** `metadataAt` is when the newest metadata was requested. Both times are in `mono` ms. */
-export function nextUnsettled(
-  before: UnsettledBrokers,
+export function nextUndecidedBrokers(
+  before: UndecidedBrokers,
   last: Earlier,
   { brokers, partitions, slow }: Current,
   metadataAt: number,
   now: number,
-): UnsettledBrokers {
+): UndecidedBrokers {
   const next = new Map<number, Wait>()
   // Only a broker that responds can send newer metadata.
   const up = [...brokers].filter(([, { state }]) => state === 'up')

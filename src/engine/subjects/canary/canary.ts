@@ -14,7 +14,7 @@ import type { View } from '../../../model/view.ts'
 import { canaryPartitions, causeOf, laggingFollowers, type CanaryCause, type ProbedCluster } from './causes.ts'
 import { isSetupError, type BrokerWrites, type SetupError, type CanaryHistory } from './history.ts'
 import { slowBrokers } from './latency.ts'
-import { runsUnseen, type BrokerVerdicts } from '../brokers/brokers.ts'
+import { isRunningUnreachable, type BrokerVerdicts } from '../brokers/brokers.ts'
 import { neededInSync } from '../partitions/min-isr.ts'
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
 
@@ -88,7 +88,7 @@ export function judgeCanary(
     if (writes.failures !== undefined && canary.byBroker.get(id)?.isWithheld === true && !outcomes.has(id))
       unconfirmed.push(id)
     if (failure === undefined) continue
-    if (writes.failures?.doubt === undefined) failing.set(id, failure)
+    if (writes.failures?.uncertainty === undefined) failing.set(id, failure)
     else unconfirmed.push(id)
   }
   const isUp = (id: number): boolean => cluster.brokers.get(id)?.state === 'up'
@@ -115,7 +115,7 @@ export function lastOutcomes(
   now: Instant,
 ): ReadonlyMap<number, boolean> {
   const observed = [...observedOutcomes(history, view, cluster, now)]
-  return new Map(observed.filter(([id]) => history.writes.get(id)?.failures?.doubt === undefined))
+  return new Map(observed.filter(([id]) => history.writes.get(id)?.failures?.uncertainty === undefined))
 }
 
 function observedOutcomes(
@@ -132,7 +132,7 @@ function observedOutcomes(
   const responseMs = slowestProbeMs(view)
   const maxAgeMs = stretchedDeadlineMs(canary.intervalMs + maxOutcomeDelayMs, responseMs)
   for (const [id, { last, unansweredSince }] of writes) {
-    if (!tested.has(id) || isSetupError(last?.error) || runsUnseen(brokers.get(id))) continue
+    if (!tested.has(id) || isSetupError(last?.error) || isRunningUnreachable(brokers.get(id))) continue
     const isOverdue =
       unansweredSince !== undefined && at.mono - unansweredSince.mono >= stretchedWaitMs(minFailureMs, responseMs)
     const isRecent = last !== undefined && now.mono - last.sentAt.mono <= maxAgeMs
@@ -164,12 +164,12 @@ function lastingFailure(
   const cause = causeOf(id, error, { view, cluster, now, wasHanging: failures?.isHanging === true, isDelayed })
   const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, cluster) : []
   const from = cause === 'leader_not_writing' ? (failures?.notWritingSince ?? since) : since
-  const doubtedSince = failures?.cause === cause ? failures.doubtedSince : undefined
+  const unconfirmedSince = failures?.cause === cause ? failures.unconfirmedSince : undefined
   const failure = {
     cause,
     followers,
     since: from.wall + clockStepMs(from, now),
-    ...(doubtedSince !== undefined && { heldSince: doubtedSince + minFailureMs }),
+    ...(unconfirmedSince !== undefined && { heldSince: unconfirmedSince + minFailureMs }),
   }
   return isOwnFailure(id, failure, last, view, cluster) ? { ...failure, isOwn: true } : failure
 }

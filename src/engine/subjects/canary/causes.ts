@@ -81,8 +81,9 @@ export interface CauseInputs {
 
 export function causeOf(id: number, error: OutageError, inputs: CauseInputs): CanaryCause {
   // A hung disk blocks one request thread after another, so that in the end the probes time out as well.
-  const isSilent = error === 'no_response' || error === 'unreachable'
-  if (isSilent && inputs.wasHanging && !isPortClosed(downReasonOf(inputs.cluster, id))) return 'leader_not_writing'
+  const isUnresponsive = error === 'no_response' || error === 'unreachable'
+  if (isUnresponsive && inputs.wasHanging && !isPortClosed(downReasonOf(inputs.cluster, id)))
+    return 'leader_not_writing'
   switch (error) {
     case 'no_leader':
       return 'no_leader'

@@ -13,8 +13,8 @@ import type { Instant } from '../../../model/time/instant.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { canaryPartitions, causeOf, type CanaryCause, type OutageError, type ProbedCluster } from './causes.ts'
 import { isFaultConfirmed } from './confirmation.ts'
-import { nextSuspects, withSamples, type LatencySample, type Suspects } from './latency.ts'
-import { runsUnseen } from '../brokers/brokers.ts'
+import { nextSuspectedBrokers, withSamples, type LatencySample, type SuspectedBrokers } from './latency.ts'
+import { isRunningUnreachable } from '../brokers/brokers.ts'
 
 export type SetupError = Exclude<CanaryError, OutageError>
 
@@ -23,7 +23,7 @@ export function isSetupError(error: CanaryError | undefined): error is SetupErro
 }
 
 /** Consecutive failed writes through one broker. */
-interface FailureRun {
+interface WriteFailureRun {
   readonly since: Instant
   readonly count: number
   readonly cause: CanaryCause
@@ -34,16 +34,16 @@ interface FailureRun {
   /** `mono` ms until which a slow round trip explains that the last write has no response. */
   readonly delayedUntil: number
   /** Set while one lost request would explain the whole run. Its skipped intervals count only once that is ruled out. */
-  readonly doubt: { readonly skipped: number } | undefined
+  readonly uncertainty: { readonly skipped: number } | undefined
   /** `mono` ms at which the first attempt with this cause was sent, if the run was in doubt then. */
-  readonly doubtedSince: number | undefined
+  readonly unconfirmedSince: number | undefined
 }
 
 /** The recent writes through one broker. */
 export interface BrokerWrites {
   readonly last: CanaryAttempt | undefined
   readonly unansweredSince: Instant | undefined
-  readonly failures: FailureRun | undefined
+  readonly failures: WriteFailureRun | undefined
   readonly samples: readonly LatencySample[]
 }
 
@@ -63,7 +63,7 @@ export interface CanaryHistory {
   readonly writes: ReadonlyMap<number, BrokerWrites>
   /** By broker id. A broker stays for as long as it is expected, because its counters must not restart. */
   readonly totals: ReadonlyMap<number, BrokerTotals>
-  readonly suspects: Suspects
+  readonly suspects: SuspectedBrokers
   /** undefined before the canary's first fact. */
   readonly lostRecords: number | undefined
   /** Unix ms at which the canary last found that a record was lost. */
@@ -109,7 +109,7 @@ export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): Canary
     if (!view.knownBrokers.has(id)) continue
     const known = { writes: before.writes.get(id) ?? noWrites, totals: before.totals.get(id) ?? noTotals }
     // The canary shares the exporter's credentials and network, so these failures say nothing about clients.
-    if (runsUnseen(cluster.brokers.get(id))) {
+    if (isRunningUnreachable(cluster.brokers.get(id))) {
       const newestSentAt = broker.attempts.at(-1)?.sentAt.mono ?? known.totals.newestSentAt
       totals.set(id, { ...known.totals, newestSentAt })
       continue
@@ -122,7 +122,7 @@ export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): Canary
   return {
     writes,
     totals,
-    suspects: nextSuspects(before.suspects, writes, partitions, now),
+    suspects: nextSuspectedBrokers(before.suspects, writes, partitions, now),
     lostRecords,
     lostAt: hasLostMore ? now.wall : before.lostAt,
   }
@@ -144,13 +144,13 @@ function withAttempts(
   const added = newAttempts(broker, totals)
   const failed = { ...totals.failed }
   let { failures } = writes
-  const advanceTo = (next: FailureRun | undefined): FailureRun | undefined => {
+  const advanceTo = (next: WriteFailureRun | undefined): WriteFailureRun | undefined => {
     if (next !== undefined) failed[next.cause] = (failed[next.cause] ?? 0) + provenCount(next) - provenCount(failures)
     return next
   }
   for (const attempt of added) failures = advanceTo(nextFailures(id, failures, attempt, inputs))
-  if (failures?.doubt !== undefined && isFaultConfirmed(id, inputs.view, inputs.cluster))
-    failures = advanceTo({ ...failures, doubt: undefined })
+  if (failures?.uncertainty !== undefined && isFaultConfirmed(id, inputs.view, inputs.cluster))
+    failures = advanceTo({ ...failures, uncertainty: undefined })
   const succeeded = added.filter(({ error }) => error === undefined)
   const seconds = (step: 'produceMs' | 'consumeMs'): readonly number[] =>
     succeeded.flatMap(({ [step]: ms }) => (ms === undefined ? [] : [ms / 1_000]))
@@ -182,10 +182,10 @@ const slowPingMs = 1_000
 
 function nextFailures(
   id: number,
-  before: FailureRun | undefined,
+  before: WriteFailureRun | undefined,
   attempt: CanaryAttempt,
   inputs: Inputs,
-): FailureRun | undefined {
+): WriteFailureRun | undefined {
   const { error, sentAt, pingMs } = attempt
   if (error === undefined || isSetupError(error)) return undefined
   const { since = sentAt, count = 0, isHanging: wasHanging = false } = before ?? {}
@@ -197,18 +197,23 @@ function nextFailures(
   // This write may have waited for the follower too, before the leader failed.
   const earliest = before?.cause === 'waiting_for_follower' ? inputs.now : sentAt
   const notWritingSince = mayNotWrite ? (before?.notWritingSince ?? earliest) : undefined
-  const doubt = nextDoubt(before, attempt)
-  const doubtedSince = before?.cause === cause ? before.doubtedSince : doubt && sentAt.mono
-  return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil, doubt, doubtedSince }
+  const uncertainty = nextUncertainty(before, attempt)
+  const unconfirmedSince = before?.cause === cause ? before.unconfirmedSince : uncertainty && sentAt.mono
+  return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil, uncertainty, unconfirmedSince }
 }
 
 /** An error that Kafka reports ends the doubt, and so does a second attempt that is sent and fails. */
-function nextDoubt(before: FailureRun | undefined, { mayBeLost, isSkipped }: CanaryAttempt): FailureRun['doubt'] {
+function nextUncertainty(
+  before: WriteFailureRun | undefined,
+  { mayBeLost, isSkipped }: CanaryAttempt,
+): WriteFailureRun['uncertainty'] {
   if (mayBeLost !== true) return undefined
   if (before === undefined) return { skipped: isSkipped === true ? 1 : 0 }
-  return before.doubt !== undefined && isSkipped === true ? { skipped: before.doubt.skipped + 1 } : undefined
+  return before.uncertainty !== undefined && isSkipped === true
+    ? { skipped: before.uncertainty.skipped + 1 }
+    : undefined
 }
 
-function provenCount(run: FailureRun | undefined): number {
-  return run === undefined ? 0 : run.count - (run.doubt?.skipped ?? 0)
+function provenCount(run: WriteFailureRun | undefined): number {
+  return run === undefined ? 0 : run.count - (run.uncertainty?.skipped ?? 0)
 }

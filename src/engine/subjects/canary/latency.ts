@@ -43,10 +43,10 @@ export function withSamples(
 }
 
 /** Broker id -> when the latencies first pointed to the broker, and (in `mono` ms) when they last did. */
-export type Suspects = ReadonlyMap<number, { readonly since: Instant; readonly lastAt: number }>
+export type SuspectedBrokers = ReadonlyMap<number, { readonly since: Instant; readonly lastAt: number }>
 
 /** Broker id -> Unix ms since which it has been slow. */
-export function slowBrokers(suspects: Suspects, now: Instant): ReadonlyMap<number, number> {
+export function slowBrokers(suspects: SuspectedBrokers, now: Instant): ReadonlyMap<number, number> {
   const slow = [...suspects].filter(
     ([, { since, lastAt }]) => lastAt - since.mono >= minSlowMs && now.mono - lastAt <= slowHoldMs,
   )
@@ -55,15 +55,15 @@ export function slowBrokers(suspects: Suspects, now: Instant): ReadonlyMap<numbe
 
 type Writes = ReadonlyMap<number, { readonly samples: readonly LatencySample[]; readonly failures: object | undefined }>
 
-export function nextSuspects(
-  before: Suspects,
+export function nextSuspectedBrokers(
+  before: SuspectedBrokers,
   writes: Writes,
   partitions: readonly CanaryPartition[],
   now: Instant,
-): Suspects {
+): SuspectedBrokers {
   const stillSlow = slowBrokers(before, now)
   const suspects = new Map([...before].filter(([id]) => stillSlow.has(id)))
-  for (const id of suspectsOf(latenciesOf(writes, partitions))) {
+  for (const id of suspectedBrokersOf(latenciesOf(writes, partitions))) {
     suspects.set(id, { since: before.get(id)?.since ?? now, lastAt: now.mono })
   }
   return suspects
@@ -90,7 +90,7 @@ function latenciesOf(writes: Writes, partitions: readonly CanaryPartition[]): re
   })
 }
 
-function suspectsOf(latencies: readonly Latency[]): readonly number[] {
+function suspectedBrokersOf(latencies: readonly Latency[]): readonly number[] {
   const responders = slowResponders(latencies)
   const isExplained = (latency: Latency): boolean => responders.some((id) => involves(latency, id))
   return [...responders, ...slowReplica(latencies.filter((latency) => !isExplained(latency)))]

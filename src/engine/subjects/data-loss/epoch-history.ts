@@ -15,7 +15,7 @@ import {
   followFetches,
   followLeaders,
   noReplicaEpochs,
-  type Placement,
+  type EpochPlacement,
   type ReplicaPoll,
 } from './replica-epochs.ts'
 import { checkEpochEnds, dueQueries, type StoredEnds } from './truncation.ts'
@@ -54,12 +54,12 @@ export interface EpochInputs {
   readonly now: Instant
 }
 
-interface Step {
+interface EpochUpdate {
   readonly epochHistory: EpochHistory | undefined
   readonly dataLoss: DataLoss
 }
 
-export function nextEpochHistory(before: Step, inputs: EpochInputs): Step {
+export function nextEpochHistory(before: EpochUpdate, inputs: EpochInputs): EpochUpdate {
   const { arrived, topology, now } = inputs
   const { partitions, clusterId } = topology
   const last = before.epochHistory?.clusterId === clusterId ? before.epochHistory : undefined
@@ -75,7 +75,7 @@ export function nextEpochHistory(before: Step, inputs: EpochInputs): Step {
   return { epochHistory: { clusterId, lastReplicaPoll, ...withNewQueries(ends, inputs) }, dataLoss }
 }
 
-interface Progress {
+interface EpochProgress {
   readonly ends: StoredEnds
   readonly dataLoss: DataLoss
   readonly lastReplicaPoll: ReplicaPoll | undefined
@@ -84,7 +84,10 @@ interface Progress {
 }
 
 /** Ignores a fact whose list of partitions differs from the topology's, because its indexes would not match. */
-function applyFact(progress: Progress, { arrived, view, topology: { partitions }, now }: EpochInputs): Progress {
+function applyFact(
+  progress: EpochProgress,
+  { arrived, view, topology: { partitions }, now }: EpochInputs,
+): EpochProgress {
   const { offsets, replicas, epochs } = view
   if (arrived === 'offsets' && offsets?.value.layout === partitions.layout) {
     const hasReturnedSince = (broker: number, since: number): boolean => (returnedAt(view, broker) ?? since) > since
@@ -101,14 +104,14 @@ function applyFact(progress: Progress, { arrived, view, topology: { partitions }
   return progress
 }
 
-function applyOffsets(progress: Progress, poll: OffsetsPoll): Progress {
+function applyOffsets(progress: EpochProgress, poll: OffsetsPoll): EpochProgress {
   const valid = withoutRows(progress.ends, rolledBackRows(progress.ends.watermarks, poll))
   const ends = { ...valid, watermarks: takeOffsets(valid.watermarks, poll) }
   const affectsQueries = valid !== progress.ends || ends.watermarks.unchecked.size > 0 || hasOutdatedWatermark(ends)
   return { ...progress, ends, affectsQueries }
 }
 
-function applyReplicaPoll(progress: Progress, poll: ReplicaPoll): Progress {
+function applyReplicaPoll(progress: EpochProgress, poll: ReplicaPoll): EpochProgress {
   const { ends, lastReplicaPoll } = progress
   const isRowChecked = (row: number, epoch: number): boolean => isChecked(ends.watermarks, row, epoch)
   const replicas = lastReplicaPoll ? followFetches(ends.replicas, lastReplicaPoll, poll, isRowChecked) : ends.replicas
@@ -131,7 +134,7 @@ function withNewQueries(
   return { ends, queries: { layout: partitions.layout, queries: dueQueries(ends, partitions, topologyAt, isDown) } }
 }
 
-function noEnds(placement: Placement): StoredEnds {
+function noEnds(placement: EpochPlacement): StoredEnds {
   const watermarks = noWatermarks(placement.leader.length)
   return { placement, watermarks, replicas: noReplicaEpochs(placement.replicas.values.length) }
 }

@@ -40,7 +40,7 @@ export interface ReplicaEpochs {
 }
 
 /** The part of a topology that `ReplicaEpochs` depends on. The state file stores only this part. */
-export type Placement = Pick<Partitions, 'layout' | 'leader' | 'leaderEpoch' | 'replicas'>
+export type EpochPlacement = Pick<Partitions, 'layout' | 'leader' | 'leaderEpoch' | 'replicas'>
 
 export function noReplicaEpochs(slots: number): ReplicaEpochs {
   return {
@@ -60,17 +60,21 @@ export function copyReplicaEpochs({ epoch, endOffset, lastEpoch, state }: Replic
  * `firstSlot(row + 1)`. Loops over all partitions use this instead of `forEachSlot`, which would allocate a closure per
  * partition.
  */
-export function firstSlot({ replicas }: Placement, row: number): number {
+export function firstSlot({ replicas }: EpochPlacement, row: number): number {
   return replicas.starts[row] ?? 0
 }
 
-export function forEachSlot({ replicas }: Placement, row: number, visit: (slot: number, broker: number) => void): void {
+export function forEachSlot(
+  { replicas }: EpochPlacement,
+  row: number,
+  visit: (slot: number, broker: number) => void,
+): void {
   const end = replicas.starts[row + 1] ?? 0
   for (let slot = replicas.starts[row] ?? 0; slot < end; slot++) visit(slot, replicas.values[slot] ?? -1)
 }
 
 /** Returns -1 if the broker has no replica of the partition. */
-export function slotOf({ replicas }: Placement, row: number, broker: number): number {
+export function slotOf({ replicas }: EpochPlacement, row: number, broker: number): number {
   const end = replicas.starts[row + 1] ?? 0
   for (let slot = replicas.starts[row] ?? 0; slot < end; slot++) if (replicas.values[slot] === broker) return slot
   return -1
@@ -85,8 +89,8 @@ function setReplica(draft: ReplicaEpochs, slot: number, epoch: number, state: nu
 /** Carries the replica epochs over to a new topology. `rowsBefore` has -1 for a new partition. */
 export function alignReplicaEpochs(
   before: ReplicaEpochs,
-  last: Placement,
-  now: Placement,
+  last: EpochPlacement,
+  now: EpochPlacement,
   rowsBefore: Int32Array,
 ): ReplicaEpochs {
   const next = noReplicaEpochs(now.replicas.values.length)
@@ -97,7 +101,7 @@ export function alignReplicaEpochs(
     const leader = now.leader[row] ?? noLeader
     // An ISR change may start a new epoch with the same leader, and therefore with the same log.
     const isSameLog = leader >= 0 && leader === last.leader[rowBefore] && epoch === lastEpoch + 1
-    const hadUnseenLeader = leader === noLeader && last.leader[rowBefore] === noLeader && epoch > lastEpoch
+    const hadUnobservedLeader = leader === noLeader && last.leader[rowBefore] === noLeader && epoch > lastEpoch
     for (let slot = firstSlot(now, row); slot < firstSlot(now, row + 1); slot++) {
       const broker = now.replicas.values[slot] ?? -1
       const slotBefore = slotOf(last, rowBefore, broker)
@@ -108,7 +112,7 @@ export function alignReplicaEpochs(
       next.state[slot] = before.state[slotBefore] ?? replicaStates.unknown
       if (next.state[slot] !== replicaStates.unchanged) continue
       if (isSameLog && next.epoch[slot] === lastEpoch) setReplica(next, slot, epoch, replicaStates.unchanged)
-      else if (hadUnseenLeader) next.state[slot] = replicaStates.mayHaveFetched
+      else if (hadUnobservedLeader) next.state[slot] = replicaStates.mayHaveFetched
     }
   })
   return next

@@ -12,7 +12,7 @@ import {
   replicaStates,
   slotOf,
   unavailableEnd,
-  type Placement,
+  type EpochPlacement,
   type ReplicaEpochs,
 } from './replica-epochs.ts'
 import {
@@ -28,7 +28,7 @@ import {
 
 /** The stored high watermarks and replica epochs of all partitions of one topology. */
 export interface StoredEnds {
-  readonly placement: Placement
+  readonly placement: EpochPlacement
   readonly watermarks: Watermarks
   readonly replicas: ReplicaEpochs
 }

@@ -5,16 +5,16 @@
 import { offsetsTopic, topicNameAt, type Commits } from '../../../model/facts/groups.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
 import { transactionTopic, type BlockedPartition } from '../../../model/facts/transactions.ts'
-import type { Past } from './pasts.ts'
+import type { CommitHistory } from './pasts.ts'
 import { pausedMs, pollMs } from './times.ts'
 
 /** Twice the time for which a broker gets no Fetch after a lost one. A stuck consumer is unnoticed for at most this long. */
-const maxDoubtMs = 600_000
+const maxUncertaintyMs = 600_000
 /** A choice. A larger aborted transaction is rare at the end of a log, because its application writes the records again. */
 const maxAbortedRecords = 10_000
 
 /** The rows that await a Fetch, without those in which Kafka shows that no aborted transaction ends the log. */
-export function rowsInDoubt(commits: Commits, blocked: readonly BlockedPartition[] = []): ReadonlySet<number> {
+export function uncertainRows(commits: Commits, blocked: readonly BlockedPartition[] = []): ReadonlySet<number> {
   const { partitions, partitionOf } = commits.layout
   const topics = topicsByName(partitions)
   // If both internal topics are missing, ACLs hide them.
@@ -25,17 +25,17 @@ export function rowsInDoubt(commits: Commits, blocked: readonly BlockedPartition
 }
 
 /** The lag has already counted against the limit. A missing Fetch does not take that back. */
-export function hasCounted(past: Past, maxLagMs: number): boolean {
-  return !past.mayBeAborted && past.isDated && past.ageMs > Math.max(maxLagMs, pausedMs)
+export function hasCounted(commitHistory: CommitHistory, maxLagMs: number): boolean {
+  return !commitHistory.mayBeAborted && commitHistory.isDated && commitHistory.ageMs > Math.max(maxLagMs, pausedMs)
 }
 
 /**
- * Whether the consumer may be waiting at the end of a quiet log. `past` has the age of this poll, and the lag of the
+ * Whether the consumer may be waiting at the end of a quiet log. `commitHistory` has the age of this poll, and the lag of the
  * last one. A young lag is normal, and stays known.
  */
-export function mayHaveReadAll(past: Past, lag: number): boolean {
-  const hasGrown = Math.fround(lag) > past.lag
-  const isYoung = past.ageMs < 0.9 * pollMs
-  const isPlausible = lag <= maxAbortedRecords && past.waitedMs < maxDoubtMs
-  return isPlausible && !hasGrown && !isYoung && !past.mayTrail && !past.leftBacklog
+export function mayHaveReadAll(commitHistory: CommitHistory, lag: number): boolean {
+  const hasGrown = Math.fround(lag) > commitHistory.lag
+  const isYoung = commitHistory.ageMs < 0.9 * pollMs
+  const isPlausible = lag <= maxAbortedRecords && commitHistory.waitedMs < maxUncertaintyMs
+  return isPlausible && !hasGrown && !isYoung && !commitHistory.mayLagBeProcessed && !commitHistory.leftBacklog
 }

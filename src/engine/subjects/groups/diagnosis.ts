@@ -2,17 +2,17 @@
 import type { Commits } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
 import { lagTrendOf, type LagTrend } from './lag-trend.ts'
-import type { Past } from './pasts.ts'
+import type { CommitHistory } from './pasts.ts'
 import type { Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { brieflyMs, pollMs } from './times.ts'
-import { excusedMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUse } from './use.ts'
+import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from './use.ts'
 
 /** Worst first. An `idle` group has no consumers and is not missed, or is ignored. */
 export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
 export type GroupLevel = (typeof groupLevels)[number]
 
-interface Traits {
+interface DiagnosisTraits {
   readonly level: GroupLevel
   /** Absent if nothing is wrong, or if the facts do not show it. */
   readonly cause?: 'kafka' | 'application' | 'producer'
@@ -42,10 +42,10 @@ const table = {
   periodic: { level: 'ok' },
   no_consumers: { level: 'idle' },
   keeping_up: { level: 'ok' },
-} as const satisfies Record<string, Traits>
+} as const satisfies Record<string, DiagnosisTraits>
 
 export type DiagnosisKind = keyof typeof table
-export const diagnosisTraits: Readonly<Record<DiagnosisKind, Traits>> = table
+export const diagnosisTraits: Readonly<Record<DiagnosisKind, DiagnosisTraits>> = table
 export const diagnosisKinds = Object.keys(table) as DiagnosisKind[]
 export const rankOf = Object.fromEntries(diagnosisKinds.map((kind, i) => [kind, i])) as Record<DiagnosisKind, number>
 
@@ -61,7 +61,7 @@ export interface OfPartition {
   readonly topic: string
   readonly partitions: number
   readonly worst: {
-    readonly past: Readonly<Past>
+    readonly commitHistory: Readonly<CommitHistory>
     /** The partition's member works off a backlog, here or in other partitions. */
     readonly isInBacklog: boolean
   }
@@ -103,14 +103,14 @@ export interface PollFacts {
 }
 
 /** What a group as a whole is doing. */
-export interface Activity {
+export interface GroupActivity {
   /** For how long the exporter has seen no offset advance. */
   readonly idleMs: number
   readonly rebalancingMs: number
   /** For too long to be a deployment, and without a commit. */
   readonly isRebalancing: boolean
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
-  readonly excusedMs: number
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  readonly graceMs: number
   readonly hasOffsets: boolean
   readonly hadMembers: boolean
   readonly hasAdvanced: boolean
@@ -128,23 +128,23 @@ export interface Activity {
   readonly trend: LagTrend | undefined
 }
 
-export function activityOf(use: GroupUse): Activity {
-  const { resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs, rebalances, seenAt: nowMs } = use
-  const idleMs = idleMsOf(use, nowMs)
-  const isGone = hasNoConsumers(use, nowMs)
-  const movedAfter = use.topics.reduce((last, topic) => Math.max(last, topic.movedAfter ?? last), -Infinity)
+export function activityOf(usage: GroupUsage): GroupActivity {
+  const { resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs, rebalances, seenAt: nowMs } = usage
+  const idleMs = idleMsOf(usage, nowMs)
+  const isGone = hasNoConsumers(usage, nowMs)
+  const movedAfter = usage.topics.reduce((last, topic) => Math.max(last, topic.movedAfter ?? last), -Infinity)
   return {
     idleMs,
     rebalancingMs: rebalances === undefined ? 0 : rebalances.lastAt - rebalances.since,
     isRebalancing: isEndless(rebalances),
-    excusedMs: excusedMsOf(use.gap, nowMs),
-    hasOffsets: use.topics.some(({ partitions, expiredAt }) => partitions > 0 && expiredAt === undefined),
-    hadMembers: use.hadMembers,
-    hasAdvanced: use.advancedAt !== undefined,
-    advancedAt: Math.min(use.advancedAt ?? -Infinity, movedAfter === -Infinity ? Infinity : movedAfter + pollMs),
+    graceMs: graceMsOf(usage.gap, nowMs),
+    hasOffsets: usage.topics.some(({ partitions, expiredAt }) => partitions > 0 && expiredAt === undefined),
+    hadMembers: usage.hadMembers,
+    hasAdvanced: usage.advancedAt !== undefined,
+    advancedAt: Math.min(usage.advancedAt ?? -Infinity, movedAfter === -Infinity ? Infinity : movedAfter + pollMs),
     hasNoConsumers: isGone,
-    isInactive: use.advancedAt === undefined ? use.isIdle : isGone && (use.hadMembers || idleMs >= brieflyMs),
+    isInactive: usage.advancedAt === undefined ? usage.isIdle : isGone && (usage.hadMembers || idleMs >= brieflyMs),
     isBetweenRuns: isGone && usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= 1.5 * lastIdleMs,
-    trend: lagTrendOf(use.marks),
+    trend: lagTrendOf(usage.marks),
   }
 }

@@ -3,19 +3,22 @@
  * which is the default, they start at the log end, and their first commit erases every trace of the unread records.
  */
 import { topicsByName, type Offsets } from '../../../model/facts/topology.ts'
-import { readPast, type Past, type PastRows } from './pasts.ts'
+import { readCommitHistory, type CommitHistory, type CommitHistoryRows } from './pasts.ts'
 import type { Position, Skip } from './skips.ts'
 import { maxBatchMs, settledMs } from './times.ts'
 
 /** By partition. */
-export function commitsIn({ pasts, firstRow, endRow }: PastRows): ReadonlyMap<number, Past> {
-  const rows = Array.from({ length: endRow - firstRow }, (_, i) => readPast(pasts, firstRow + i))
-  return new Map(rows.filter(({ offset }) => !Number.isNaN(offset)).map((past) => [past.partition, past]))
+export function commitsIn({ pasts, firstRow, endRow }: CommitHistoryRows): ReadonlyMap<number, CommitHistory> {
+  const rows = Array.from({ length: endRow - firstRow }, (_, i) => readCommitHistory(pasts, firstRow + i))
+  return new Map(
+    rows.filter(({ offset }) => !Number.isNaN(offset)).map((commitHistory) => [commitHistory.partition, commitHistory]),
+  )
 }
 
-const positionOf = ({ partition, offset }: Past): Position => ({ partition, offset })
+const positionOf = ({ partition, offset }: CommitHistory): Position => ({ partition, offset })
 
-export const positionsIn = (rows: PastRows): readonly Position[] => [...commitsIn(rows).values()].map(positionOf)
+export const positionsIn = (rows: CommitHistoryRows): readonly Position[] =>
+  [...commitsIn(rows).values()].map(positionOf)
 
 /**
  * The offsets that have expired one by one while records were waiting. That of a quiet partition also expires under a
@@ -25,7 +28,11 @@ export const positionsIn = (rows: PastRows): readonly Position[] => [...commitsI
  * record was a minute old. The full 7 days would miss a commit that predates the first poll. Much less would count
  * offsets that were deleted on purpose.
  */
-export function vanishedPositions(before: PastRows, now: PastRows, offsetsRetentionMs: number): readonly Position[] {
+export function vanishedPositions(
+  before: CommitHistoryRows,
+  now: CommitHistoryRows,
+  offsetsRetentionMs: number,
+): readonly Position[] {
   const commits = commitsIn(now)
   return [...commitsIn(before).values()]
     .filter(({ partition }) => !commits.has(partition))
@@ -55,7 +62,7 @@ export interface Resumption {
 /**
  * A consumer that reads the whole log again before its first commit looks the same as one that skips it. So a skip is
  * only inferred: not where no record was waiting, and not after a gap that is longer than any batch, which hides the
- * first commit. `unseenMs` is the time since a poll last showed the offsets missing.
+ * first commit. `unobservedMs` is the time since a poll last showed the offsets missing.
  *
  * Example: offset 1,000 has expired, and the log ended at 5,000 before the consumers returned. A first commit of 5,020
  * counts as a skip of 4,020 records. One of 3,000 shows that the consumers read the old records.
@@ -63,8 +70,8 @@ export interface Resumption {
 export function resumptionOf(
   topic: string,
   expired: readonly Position[],
-  rows: PastRows,
-  unseenMs: number,
+  rows: CommitHistoryRows,
+  unobservedMs: number,
 ): Resumption {
   const commits = commitsIn(rows)
   const pending: Position[] = []
@@ -75,7 +82,7 @@ export function resumptionOf(
     if (offset < Math.max(position.offset, position.end ?? 0) || ageMs >= settledMs)
       return { pending: [], skip: undefined, readsOldRecords: true }
     if (Number.isNaN(offset) || Number.isNaN(ageMs)) pending.push(position)
-    else if (Math.min(offset, position.end ?? offset) > position.offset && unseenMs <= maxBatchMs) {
+    else if (Math.min(offset, position.end ?? offset) > position.offset && unobservedMs <= maxBatchMs) {
       passed.push({ ...position, end: position.end ?? offset })
       records += offset - position.offset
     }
@@ -90,7 +97,7 @@ export function resumptionOf(
  *
  * Example: after a skip from 1,000 to 5,000, a commit of 4,998 or less undoes it.
  */
-export function withoutUndone<Run extends Skip>(skip: Run, rows: PastRows): Run | undefined {
+export function withoutUndone<Run extends Skip>(skip: Run, rows: CommitHistoryRows): Run | undefined {
   const commits = commitsIn(rows)
   const expired: Position[] = []
   let { records } = skip

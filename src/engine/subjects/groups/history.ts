@@ -4,7 +4,7 @@
  */
 import type { Configs } from '../../../model/facts/configs.ts'
 import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
-import { isUnsettled, type Group, type Groups } from '../../../model/facts/groups.ts'
+import { isRebalancingOrNotReady, type Group, type Groups } from '../../../model/facts/groups.ts'
 import type { Observed, View } from '../../../model/view.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { resumptionOf, vanishedPositions, withoutUndone, type Resumption } from './expired-offsets.ts'
@@ -19,7 +19,7 @@ import {
 } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { detached } from './pasts.ts'
-import { noProgress, Progress, type Movement } from './progress.ts'
+import { noProgress, CommitTracker, type Movement } from './progress.ts'
 import { nextResets, type Reset } from './resets.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
@@ -28,20 +28,20 @@ import { keepSkippedMs, maxBatchMs, newsMs, pausedMs, pollMs, settledMs } from '
 import {
   asHidden,
   ifExpired,
-  nextTopicUse,
+  nextTopicUsage,
   withoutAssignment,
   withoutGroup,
   type TopicFacts,
-  type TopicUse,
+  type TopicUsage,
 } from './topic-use.ts'
 import {
-  excusedMsOf,
+  graceMsOf,
   isEndless,
   isRegular,
   isRetired,
   neverUsed,
-  type GroupUse,
-  type GroupUses,
+  type GroupUsage,
+  type GroupUsages,
   type Period,
   type Rebalances,
   type Skipped,
@@ -53,7 +53,7 @@ const maxExpiredGroups = 1_000
 const defaultOffsetsRetentionMinutes = 7 * 24 * 60
 
 interface Poll extends TopicFacts {
-  readonly progress: Progress
+  readonly progress: CommitTracker
   readonly configs: Configs | undefined
   readonly limits: GroupLimits
   readonly stalled: ReadonlySet<string>
@@ -69,31 +69,31 @@ interface Polled {
 }
 
 /** Call for each new fact. */
-export function nextGroupUses(
-  before: GroupUses,
+export function nextGroupUsages(
+  before: GroupUsages,
   view: View,
   isNewPoll: boolean,
   stalled: readonly StalledGroup[] = [],
-): GroupUses {
+): GroupUsages {
   if (view.groups !== undefined) return isNewPoll ? afterPoll(before, view.groups, view, stalled) : before
   if (before.commits === undefined) return before
-  return { byId: new Map([...before.byId].map(([id, use]) => [id, inGap(use)])), hasListed: before.hasListed }
+  return { byId: new Map([...before.byId].map(([id, usage]) => [id, inGap(usage)])), hasListed: before.hasListed }
 }
 
 /** The new poll as every output must show it. */
-export function corrected(groups: View['groups'], { commits }: GroupUses): View['groups'] {
+export function corrected(groups: View['groups'], { commits }: GroupUsages): View['groups'] {
   if (groups === undefined || commits === undefined || commits === groups.value.commits) return groups
   return { ...groups, value: { ...groups.value, commits } }
 }
 
 function afterPoll(
-  before: GroupUses,
+  before: GroupUsages,
   { value: groups, at }: Observed<Groups>,
   view: View,
   stalled: readonly StalledGroup[],
-): GroupUses {
+): GroupUsages {
   const nowMs = at.mono
-  const progress = new Progress(groups.commits, view.transactions?.value.blocked)
+  const progress = new CommitTracker(groups.commits, view.transactions?.value.blocked)
   const poll: Poll = {
     progress,
     commits: progress.commits,
@@ -108,27 +108,27 @@ function afterPoll(
   const { ids, groupOf } = groups.commits.layout
   const limitsOf = limitsOfAll(ids, poll.limits)
   const first = { ...neverUsed, observedSince: nowMs, seenAt: nowMs, createdAt: before.hasListed ? nowMs : undefined }
-  const byId = new Map<string, GroupUse>()
+  const byId = new Map<string, GroupUsage>()
   let endRow = 0
   groups.groups.forEach((group, index) => {
     const { id } = group
     const firstRow = endRow
     while (groupOf[endRow] === index) endRow++
-    const use = before.byId.get(id) ?? { ...first, stem: stemOf(id) }
+    const usage = before.byId.get(id) ?? { ...first, stem: stemOf(id) }
     const limitOf = limitsOf[index] ?? limitsOfGroup(poll.limits, id)
     byId.set(
       id,
-      group.areOffsetsUnknown === true ? inGap(use) : nextUse(use, { group, firstRow, endRow, limitOf }, poll),
+      group.areOffsetsUnknown === true ? inGap(usage) : nextUsage(usage, { group, firstRow, endRow, limitOf }, poll),
     )
   })
   let expiredGroups = 0
-  before.byId.forEach((use, id) => {
+  before.byId.forEach((usage, id) => {
     if (byId.has(id)) return
     if (!isGroupAbsent(groups, id)) {
-      byId.set(id, inGap(use))
+      byId.set(id, inGap(usage))
       return
     }
-    const expired = ifGroupExpired(id, use, poll)
+    const expired = ifGroupExpired(id, usage, poll)
     if (expired !== undefined && expiredGroups++ < maxExpiredGroups) byId.set(id, expired)
   })
   linkSuccessors(byId, nowMs)
@@ -136,37 +136,37 @@ function afterPoll(
   return { byId, hasListed, commits: progress.isCorrected ? progress.commits : groups.commits }
 }
 
-function inGap(use: GroupUse): GroupUse {
-  if (use.gap?.lastAt === Infinity) return use
-  const topics = use.topics.map((topic) => ({ ...topic, ...detached(topic) }))
-  return { ...use, topics, gap: { since: use.seenAt, lastAt: Infinity } }
+function inGap(usage: GroupUsage): GroupUsage {
+  if (usage.gap?.lastAt === Infinity) return usage
+  const topics = usage.topics.map((topic) => ({ ...topic, ...detached(topic) }))
+  return { ...usage, topics, gap: { since: usage.seenAt, lastAt: Infinity } }
 }
 
 /** For a group that no longer exists. undefined if it was deleted on purpose, or will not be missed. */
-function ifGroupExpired(id: string, use: GroupUse, poll: Poll): GroupUse | undefined {
+function ifGroupExpired(id: string, usage: GroupUsage, poll: Poll): GroupUsage | undefined {
   const limitOf = limitsOfGroup(poll.limits, id)
-  const topics = use.topics.flatMap((topic) => ifExpired(withoutGroup(topic, poll.nowMs), use.type, poll) ?? [])
+  const topics = usage.topics.flatMap((topic) => ifExpired(withoutGroup(topic, poll.nowMs), usage.type, poll) ?? [])
   // An earlier process may have fired an alert for a group that this one has never seen in use.
-  const mayAlert = topics.some(({ topic }) => use.usedAt === undefined || isRegular(use, limitOf(topic)))
-  if (!mayAlert || isRetired(id, use)) return undefined
+  const mayAlert = topics.some(({ topic }) => usage.usedAt === undefined || isRegular(usage, limitOf(topic)))
+  if (!mayAlert || isRetired(id, usage)) return undefined
   return {
-    ...use,
+    ...usage,
     topics,
     isIdle: true,
     gap: undefined,
     lost: 0,
     resets: [],
-    skipped: nextSkipped(use.skipped, [], poll.nowMs),
+    skipped: nextSkipped(usage.skipped, [], poll.nowMs),
   }
 }
 
-function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
+function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
   const { nowMs } = poll
   const { group, limitOf } = polled
   const { members = 0 } = group
   const gap = nextGap(before, poll.stalled.has(group.id), nowMs)
-  const excusedMs = excusedMsOf(gap, nowMs)
-  const moved = followTopics(before, polled, excusedMs, poll)
+  const graceMs = graceMsOf(gap, nowMs)
+  const moved = followTopics(before, polled, graceMs, poll)
   const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
   const mustCommit = expectedGroups(poll.limits).has(group.id) || isEndless(rebalances)
@@ -200,14 +200,14 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     rebalances,
     stem: before.stem,
     successor: isUsed ? undefined : before.successor,
-    topics: withBreaches(topics, { nowMs, excusedMs, mustCommit, limitOf }),
+    topics: withBreaches(topics, { nowMs, graceMs, mustCommit, limitOf }),
     skipped: nextSkipped(notUndone, skips, nowMs),
     skippedTotal: skips.reduce((sum, { records }) => sum + records, before.skippedTotal),
     resets: nextResets(before.resets, moved.resets, topics, nowMs),
     lost,
     lostAt: lost > before.lost ? nowMs : before.lostAt,
     // A commit that is first seen after a failover may be from before it, and so not the low point of the lag.
-    marks: hasAdvanced && excusedMs === 0 ? withMark(marks, moved, nowMs) : marks,
+    marks: hasAdvanced && graceMs === 0 ? withMark(marks, moved, nowMs) : marks,
   }
 }
 
@@ -215,38 +215,38 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
  * What remains of a skip after expired offsets. undefined once a reset to those offsets would be wrong advice: the
  * group's offsets in the topic are deleted, the topic is recreated, or the group reads the old records after all.
  */
-function stillSkipped(run: Skipped, before: GroupUse, { topics, reread }: GroupMovement): Skipped | undefined {
+function stillSkipped(run: Skipped, before: GroupUsage, { topics, reread }: GroupMovement): Skipped | undefined {
   const { topic } = run
-  const [earlier, now] = [before.topics, topics].map((uses) => uses.find((use) => use.topic === topic))
+  const [earlier, now] = [before.topics, topics].map((usages) => usages.find((usage) => usage.topic === topic))
   if (now === undefined || now.partitions === 0 || reread.includes(topic)) return undefined
   const isSameTopic = now.topicId === undefined || (earlier?.topicId ?? now.topicId) === now.topicId
   return isSameTopic ? withoutUndone(run, now) : undefined
 }
 
-function nextGap({ gap, seenAt }: GroupUse, isStalled: boolean, nowMs: number): Period | undefined {
+function nextGap({ gap, seenAt }: GroupUsage, isStalled: boolean, nowMs: number): Period | undefined {
   if (isStalled || gap?.lastAt === Infinity) return { since: gap?.since ?? seenAt, lastAt: nowMs }
-  return excusedMsOf(gap, nowMs) > 0 ? gap : undefined
+  return graceMsOf(gap, nowMs) > 0 ? gap : undefined
 }
 
 interface GroupMovement extends Pick<
   Movement,
   'hasAdvanced' | 'hasRewound' | 'hasResumed' | 'passedAgeMs' | 'intervalMs' | 'skips'
 > {
-  readonly topics: readonly TopicUse[]
+  readonly topics: readonly TopicUsage[]
   /** The topics in which a first commit shows that the consumers did not start at the log end. */
   readonly reread: readonly string[]
   readonly resets: readonly Reset[]
 }
 
-function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll: Poll): GroupMovement {
+function followTopics(before: GroupUsage, polled: Polled, graceMs: number, poll: Poll): GroupMovement {
   const { group, limitOf } = polled
   const { nowMs, progress, commits } = poll
   const { partitions, partitionOf } = commits.layout
   const topicAt = (row: number): number => partitions.topicOf[partitionOf[row] ?? -1] ?? -1
-  const remaining = new Map<string, TopicUse>()
-  for (const use of before.topics) remaining.set(use.topic, use)
+  const remaining = new Map<string, TopicUsage>()
+  for (const usage of before.topics) remaining.set(usage.topic, usage)
   const found = {
-    topics: [] as TopicUse[],
+    topics: [] as TopicUsage[],
     hasAdvanced: false,
     hasResumed: false,
     passedAgeMs: 0,
@@ -269,7 +269,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
       topic: name,
       nowMs,
       elapsedMs: Math.max(0, nowMs - before.seenAt),
-      excusedMs,
+      graceMs,
       groupIntervalMs: before.intervalMs ?? Number.NaN,
       observedMs: nowMs - (earlier?.observedSince ?? nowMs),
       hasNewCoordinator: (before.coordinator ?? group.coordinator) !== group.coordinator,
@@ -282,22 +282,22 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     const resumption = earlier && followExpired(earlier, movement, totals.known + totals.unknown, poll)
     const expired = resumption?.pending
     const isExpected = expectedGroups(poll.limits).has(group.id) && expectsTopic(limitOf(name), name)
-    const use = nextTopicUse(
+    const usage = nextTopicUsage(
       earlier,
       { group, topicId: id, totals, isExpected, movement, expired, lastSeenAt: before.seenAt },
       poll,
     )
-    found.topics.push(use)
+    found.topics.push(usage)
     // The sum also shows a first commit, and progress in partitions for which the state file had no room.
     found.hasAdvanced ||=
       movement.hasAdvanced ||
-      use.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
+      usage.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
     found.hasResumed ||= movement.hasResumed
     found.passedAgeMs = Math.max(found.passedAgeMs, movement.passedAgeMs)
     found.hasRewound ||= movement.hasRewound || resumption?.readsOldRecords === true
     if (resumption?.readsOldRecords === true) found.reread.push(name)
     if (movement.rewind !== undefined) found.resets.push({ ...movement.rewind, topic: name, kind: 'rewind', at: nowMs })
-    if (!use.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
+    if (!usage.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
     for (const skip of movement.skips) found.skips.push(skip)
     if (resumption?.skip === undefined) continue
     const { records, expired: former = [] } = resumption.skip
@@ -319,12 +319,12 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
  * out: consumers that use assign(), because this group has had members, and members that came and left between two
  * polls, because they would have given the group a protocol type.
  */
-function isSetByTool({ hadMembers, isIdle }: GroupUse, { members, protocolType = '' }: Group): boolean {
+function isSetByTool({ hadMembers, isIdle }: GroupUsage, { members, protocolType = '' }: Group): boolean {
   return hadMembers && isIdle && members === 0 && protocolType === ''
 }
 
 /** undefined if no offset of the topic has expired. They expire one by one, except in an empty classic group. */
-function followExpired(before: TopicUse, movement: Movement, commits: number, poll: Poll): Resumption | undefined {
+function followExpired(before: TopicUsage, movement: Movement, commits: number, poll: Poll): Resumption | undefined {
   const { topic, expired = [], partitions, missingAt = poll.nowMs } = before
   if (expired.length === 0 && commits >= partitions) return undefined
   const vanished = vanishedPositions(before, movement, poll.offsetsRetentionMs)
@@ -332,12 +332,12 @@ function followExpired(before: TopicUse, movement: Movement, commits: number, po
 }
 
 /** Notes which topics are over their limit, because the loss of their members must not pass for a recovery. */
-function withBreaches(topics: readonly TopicUse[], facts: LimitFacts): readonly TopicUse[] {
-  return measureTopics(topics, facts).map(({ use, totals, isOverLimit }) => {
-    const wasOverLimit = use.wasOverLimit
+function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonly TopicUsage[] {
+  return measureTopics(topics, facts).map(({ usage, totals, isOverLimit }) => {
+    const wasOverLimit = usage.wasOverLimit
       ? isOverLimit || totals.unknown + totals.undated > 0
-      : isOverLimit && use.wasAssigned && !use.isDropped
-    return wasOverLimit === use.wasOverLimit ? use : { ...use, wasOverLimit }
+      : isOverLimit && usage.wasAssigned && !usage.isDropped
+    return wasOverLimit === usage.wasOverLimit ? usage : { ...usage, wasOverLimit }
   })
 }
 
@@ -348,19 +348,19 @@ function withBreaches(topics: readonly TopicUse[], facts: LimitFacts): readonly 
  * The run ends with a commit, after 60 s of Stable, or if the group is Empty 10 min after its last rebalance. That is
  * twice the 5 min for which Kubernetes may by default delay the restart of a consumer that keeps crashing.
  */
-function nextRebalances(use: GroupUse, group: Group, hasAdvanced: boolean, nowMs: number): Rebalances | undefined {
-  const before = hasAdvanced ? undefined : use.rebalances
+function nextRebalances(usage: GroupUsage, group: Group, hasAdvanced: boolean, nowMs: number): Rebalances | undefined {
+  const before = hasAdvanced ? undefined : usage.rebalances
   // Joining an empty group is a rebalance, too, but too short for the polls. It counts only if records are waiting,
   // because a healthy job with nothing to read also joins and leaves without a commit.
-  const hasRejoined = !hasAdvanced && use.isIdle && (group.members ?? 0) > 0 && use.topics.some(hasWaitingRecords)
-  if (isUnsettled(group) || hasRejoined) return { since: before?.since ?? nowMs, lastAt: nowMs }
+  const hasRejoined = !hasAdvanced && usage.isIdle && (group.members ?? 0) > 0 && usage.topics.some(hasWaitingRecords)
+  if (isRebalancingOrNotReady(group) || hasRejoined) return { since: before?.since ?? nowMs, lastAt: nowMs }
   const stableMs = before?.stableMs ?? 0
   if (before === undefined || stableMs >= settledMs) return undefined
   if (group.members === 0) return nowMs - before.lastAt < 2 * maxBatchMs ? before : undefined
-  return { ...before, stableMs: stableMs + Math.min(pollMs, nowMs - use.seenAt) }
+  return { ...before, stableMs: stableMs + Math.min(pollMs, nowMs - usage.seenAt) }
 }
 
-const hasWaitingRecords = ({ isDropped, records, partitions, uncommitted }: TopicUse): boolean =>
+const hasWaitingRecords = ({ isDropped, records, partitions, uncommitted }: TopicUsage): boolean =>
   !isDropped && (partitions === 0 ? uncommitted.length : records) > 0
 
 function withMark(

@@ -1,6 +1,6 @@
 /** Sums the consumer lag of each group and topic over its partitions. */
 import type { Commits } from '../../../model/facts/groups.ts'
-import { Past, readPast, type PastRows } from './pasts.ts'
+import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './pasts.ts'
 import { settledMs } from './times.ts'
 
 /** The totals of some rows of `Commits`. */
@@ -107,20 +107,20 @@ interface Polled {
   readonly isValid?: (row: number) => boolean
 }
 
-const cursor = new Past()
+const cursor = new CommitHistory()
 
 /** The rows are those of one group in one topic. */
-export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: PastRows): TopicTotals {
+export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: CommitHistoryRows): TopicTotals {
   const { partitions, partitionOf } = poll.commits.layout
   const topic = partitions.topics[partitions.topicOf[partitionOf[firstRow] ?? -1] ?? -1]
   const totals = emptyTotals(topic?.name, firstRow, topic?.count)
   totals.endRow = endRow
-  for (let row = firstRow; row < endRow; row++) addRow(totals, poll, row, readPast(pasts, row, cursor))
+  for (let row = firstRow; row < endRow; row++) addRow(totals, poll, row, readCommitHistory(pasts, row, cursor))
   return totals
 }
 
 /** Changes `totals` in place, because there may be half a million rows. */
-function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void {
+function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: CommitHistory): void {
   const { commits, nowMs } = poll
   const isValid = poll.isValid?.(row) !== false
   const lag = commits.lag[row] ?? Number.NaN
@@ -135,9 +135,9 @@ function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void 
     return
   }
   totals.committed += commits.committed[row] ?? 0
-  if (past.isPeriodic) totals.periodic++
-  totals.deleted += past.deleted
-  if (past.isLost) totals.lost += past.deleted
+  if (commitHistory.isPeriodic) totals.periodic++
+  totals.deleted += commitHistory.deleted
+  if (commitHistory.isLost) totals.lost += commitHistory.deleted
   if (!isValid || Number.isNaN(lag)) {
     totals.unknown++
     return
@@ -147,11 +147,11 @@ function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void 
   if (lag <= 0) return
   totals.records += lag
   const writtenAt = commits.writtenAt[row] ?? Number.NaN
-  if (past.mayTrail) {
+  if (commitHistory.mayLagBeProcessed) {
     if (!(nowMs - writtenAt < settledMs)) totals.trailing++
     return
   }
-  if (writtenAt !== Infinity && !past.mayBeAborted) totals.readable += lag
+  if (writtenAt !== Infinity && !commitHistory.mayBeAborted) totals.readable += lag
   if (Number.isNaN(writtenAt)) totals.undated++
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
 }

@@ -1,6 +1,6 @@
 /** Finds the committed offsets at which a Fetch fails with OFFSET_OUT_OF_RANGE. */
 import type { Diagnosis, DiagnosisKind } from './diagnosis.ts'
-import { Past, readPast } from './pasts.ts'
+import { CommitHistory, readCommitHistory } from './pasts.ts'
 import type { GroupVerdict } from './verdict.ts'
 
 export interface OutsideLog {
@@ -20,16 +20,16 @@ const sides: Readonly<Partial<Record<DiagnosisKind, OutsideLog['side']>>> = {
 }
 
 /** For the topic of the diagnosis. */
-export function commitsOutsideLog(diagnosis: Diagnosis, { topics, use }: GroupVerdict): OutsideLog | undefined {
+export function commitsOutsideLog(diagnosis: Diagnosis, { topics, usage }: GroupVerdict): OutsideLog | undefined {
   const side = sides[diagnosis.kind]
   // Kafka itself moves the start offset of a share group.
-  if (side === undefined || !('topic' in diagnosis) || use.type === 'share') return undefined
-  const rows = topics.find(({ topic }) => topic === diagnosis.topic)?.use
+  if (side === undefined || !('topic' in diagnosis) || usage.type === 'share') return undefined
+  const rows = topics.find(({ topic }) => topic === diagnosis.topic)?.usage
   if (rows === undefined || rows.expiredAt !== undefined) return undefined
   const partitions: number[] = []
-  const past = new Past()
+  const commitHistory = new CommitHistory()
   for (let row = rows.firstRow; row < rows.endRow; row++) {
-    const { partition, deleted, lag } = readPast(rows.pasts, row, past)
+    const { partition, deleted, lag } = readCommitHistory(rows.pasts, row, commitHistory)
     if (side === 'before_start' ? deleted > 0 : lag < 0) partitions.push(partition)
   }
   return partitions.length === 0 ? undefined : { side, partitions }

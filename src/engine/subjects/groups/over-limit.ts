@@ -4,12 +4,12 @@ import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
 import { expectsTopic } from '../../../model/settings/limit-matching.ts'
 import { pollMs, settledMs } from './times.ts'
-import type { TopicUse } from './topic-use.ts'
+import type { TopicUsage } from './topic-use.ts'
 
 export interface TopicMeasure {
   readonly topic: string
   readonly totals: TopicTotals
-  readonly use: TopicUse
+  readonly usage: TopicUsage
   readonly limit: GroupLimit
   /** The group no longer consumes the topic, and is not expected to. Its lag does not count. */
   readonly isAbandoned: boolean
@@ -18,13 +18,13 @@ export interface TopicMeasure {
   readonly records: number
   readonly isOverLimit: boolean
   /** The topic seems to be over its limit, but the group's next commit may refute that. */
-  readonly isAgeInDoubt: boolean
+  readonly isAgeUncertain: boolean
 }
 
 export interface LimitFacts {
   readonly nowMs: number
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
-  readonly excusedMs: number
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  readonly graceMs: number
   /**
    * A missing first commit counts as lag, because the group is expected or keeps rebalancing. Others may never commit.
    */
@@ -39,8 +39,8 @@ type Draft = { -readonly [Key in keyof TopicMeasure]: TopicMeasure[Key] } & { di
  * with more than an equal share. Example: with a limit of 1,000, lags of 900 and 200 exceed it, and only the first is
  * over 500.
  */
-export function measureTopics(topics: readonly TopicUse[], facts: LimitFacts): readonly Draft[] {
-  const measures = topics.map((use) => measureAge(use, facts))
+export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts): readonly Draft[] {
+  const measures = topics.map((usage) => measureAge(usage, facts))
   if (!measures.some(countsRecords)) return measures
   for (const [{ maxRecords = Infinity }, ofLimit] of groupBy(measures.filter(countsRecords), ({ limit }) => limit)) {
     if (ofLimit.reduce((sum, { records }) => sum + records, 0) <= maxRecords) continue
@@ -56,43 +56,43 @@ export function isBlockedTooLong(durationMs: number, { maxLagMs }: Pick<GroupLim
 
 const countsRecords = ({ limit, isAbandoned }: TopicMeasure): boolean => limit.maxRecords !== undefined && !isAbandoned
 
-function measureAge(use: TopicUse, { nowMs, excusedMs, mustCommit, limitOf }: LimitFacts): Draft {
-  const { topic, totals } = use
+function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: LimitFacts): Draft {
+  const { topic, totals } = usage
   const limit = limitOf(topic)
-  const isAbandoned = use.isDropped && !use.wasOverLimit && !expectsTopic(limit, topic)
-  const records = use.expiredAt === undefined ? totals.readable : use.records
-  const oldestAt = use.expiredAt === undefined ? totals.oldestAt : (use.oldestAt ?? Infinity)
-  const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(use, limit, mustCommit)))
+  const isAbandoned = usage.isDropped && !usage.wasOverLimit && !expectsTopic(limit, topic)
+  const records = usage.expiredAt === undefined ? totals.readable : usage.records
+  const oldestAt = usage.expiredAt === undefined ? totals.oldestAt : (usage.oldestAt ?? Infinity)
+  const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(usage, limit, mustCommit)))
   const counts = !isAbandoned && !limit.isIgnored
   const isTooOld = counts && ageMs > limit.maxLagMs
   // At first an age rests on the producer's timestamps alone, so a replay of last week's events looks a week behind.
   // The group gets 22.5 s to commit past them. The alert's wait counts toward that: a wait of 10 s leaves 12.5 s, and
   // the default wait leaves nothing.
-  const isUnverified = nowMs - use.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
+  const isUnverified = nowMs - usage.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
   // An outage starts no breach and resolves none. With a limit of 60 s, an age of 80 s with 30 s excused is only in
   // doubt.
-  const isOverLimit = isTooOld && (use.wasOverLimit || (!isUnverified && ageMs - excusedMs > limit.maxLagMs))
-  const isAgeInDoubt = isTooOld ? !isOverLimit : counts && totals.trailing > 0 && use.movedAfter === undefined
+  const isOverLimit = isTooOld && (usage.wasOverLimit || (!isUnverified && ageMs - graceMs > limit.maxLagMs))
+  const isAgeUncertain = isTooOld ? !isOverLimit : counts && totals.trailing > 0 && usage.movedAfter === undefined
   return {
     topic,
     totals,
-    use,
+    usage,
     limit,
     isAbandoned,
     ageMs,
     records,
     isOverLimit,
-    isAgeInDoubt,
+    isAgeUncertain,
     diagnosis: undefined,
     findings: [],
   }
 }
 
 /** Since when records have waited in a partition without an offset that the group has to read. Infinity: in none. */
-function uncommittedSince(use: TopicUse, limit: GroupLimit, mustCommit: boolean): number {
-  if (use.uncommitted.length === 0) return Infinity
+function uncommittedSince(usage: TopicUsage, limit: GroupLimit, mustCommit: boolean): number {
+  if (usage.uncommitted.length === 0) return Infinity
   // Some applications never commit, and some read one partition for each group.
-  const isSubscribed = use.wasAssigned && (use.partitions > 0 || mustCommit)
-  if (!isSubscribed && !use.wasComplete && !expectsTopic(limit, use.topic)) return Infinity
-  return use.uncommitted.reduce((oldest, { since = Infinity }) => Math.min(oldest, since), Infinity)
+  const isSubscribed = usage.wasAssigned && (usage.partitions > 0 || mustCommit)
+  if (!isSubscribed && !usage.wasComplete && !expectsTopic(limit, usage.topic)) return Infinity
+  return usage.uncommitted.reduce((oldest, { since = Infinity }) => Math.min(oldest, since), Infinity)
 }

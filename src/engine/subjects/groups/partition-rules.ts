@@ -3,13 +3,13 @@
  * No alert depends on which rule that is, because a group alerts by its limit. So in doubt a rule does not hold.
  */
 import { membersOf, topicNameAt, type Group, type Member } from '../../../model/facts/groups.ts'
-import type { Activity, PartitionKind, PollFacts } from './diagnosis.ts'
+import type { GroupActivity, PartitionKind, PollFacts } from './diagnosis.ts'
 import type { TopicMeasure } from './over-limit.ts'
-import { Past, readPast } from './pasts.ts'
+import { CommitHistory, readCommitHistory } from './pasts.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
-import type { GroupUse } from './use.ts'
+import type { GroupUsage } from './use.ts'
 
-type Rule = readonly [PartitionKind, (partition: Partition, group: Activity) => boolean]
+type Rule = readonly [PartitionKind, (partition: Partition, group: GroupActivity) => boolean]
 
 const rules: readonly Rule[] = [
   // 1. No consumer can work around an outage. But Kafka's recovery would not bring consumers back.
@@ -19,7 +19,7 @@ const rules: readonly Rule[] = [
   // 3. A young lag is normal.
   ['keeping_up', (p) => p.isCurrent],
   // 4. The rules below need a lag that is known to be old.
-  ['unknown', (p) => p.isInDoubt],
+  ['unknown', (p) => p.isUncertain],
   // 5 to 8. Kafka itself shows these causes.
   ['consumers_gone', (p) => p.hasLostConsumers],
   ['rebalancing', (_, group) => group.isRebalancing],
@@ -40,7 +40,7 @@ const rules: readonly Rule[] = [
 
 /** The terms that the rules use. Each is worked out only when a rule asks, because most partitions keep up. */
 export class Partition {
-  readonly past = new Past()
+  readonly commitHistory = new CommitHistory()
   readonly #judge: PartitionJudge
   readonly #topic: TopicMeasure
   #row = -1
@@ -53,7 +53,7 @@ export class Partition {
   /** Turns to a row of the topic. */
   at(row: number): this {
     this.#row = row
-    readPast(this.#topic.use.pasts, row, this.past)
+    readCommitHistory(this.#topic.usage.pasts, row, this.commitHistory)
     return this
   }
 
@@ -86,18 +86,22 @@ export class Partition {
   }
 
   get isCurrent(): boolean {
-    return this.ageMs < Math.min(settledMs, this.#topic.limit.maxLagMs) && !this.isOverLimit && !this.past.mayHaveLost
+    return (
+      this.ageMs < Math.min(settledMs, this.#topic.limit.maxLagMs) &&
+      !this.isOverLimit &&
+      !this.commitHistory.mayHaveLost
+    )
   }
 
-  get isInDoubt(): boolean {
+  get isUncertain(): boolean {
     const { activity, poll } = this.#judge
-    const { limit, use } = this.#topic
+    const { limit, usage } = this.#topic
     // The lag may have built up while Kafka took no commits.
-    const isOld = this.ageMs - activity.excusedMs >= Math.min(settledMs, limit.maxLagMs)
+    const isOld = this.ageMs - activity.graceMs >= Math.min(settledMs, limit.maxLagMs)
     // At first, only the producer's timestamps say that the partition is behind.
-    const isNew = poll.nowMs - use.observedSince < pausedMs
-    if (this.past.mayTrail || this.past.mayBeAborted) return true
-    return !this.isOverLimit && (!isOld || isNew || this.past.mayHaveLost)
+    const isNew = poll.nowMs - usage.observedSince < pausedMs
+    if (this.commitHistory.mayLagBeProcessed || this.commitHistory.mayBeAborted) return true
+    return !this.isOverLimit && (!isOld || isNew || this.commitHistory.mayHaveLost)
   }
 
   /**
@@ -114,16 +118,16 @@ export class Partition {
   /** A transaction that starts at 101 also blocks a commit of 100, which may be the previous transaction's marker. */
   get isAtOpenTransaction(): boolean {
     const { blocked, commits } = this.#judge.poll
-    const { offset, partition } = this.past
+    const { offset, partition } = this.commitHistory
     const open = blocked.find((each) => each.topic === this.#topic.topic && each.partition === partition)
     return commits.atOpenTransaction?.has(this.#row) === true || open?.start === offset || open?.start === offset + 1
   }
 
   get isUnassigned(): boolean {
     const { assignment } = this.#judge.group
-    if (assignment === undefined || this.past.waitedMs < pausedMs) return false
+    if (assignment === undefined || this.commitHistory.waitedMs < pausedMs) return false
     const assigned = assignment.get(this.#topic.topic) ?? []
-    return assigned.length < this.#topic.totals.known && !assigned.includes(this.past.partition)
+    return assigned.length < this.#topic.totals.known && !assigned.includes(this.commitHistory.partition)
   }
 
   /**
@@ -133,8 +137,8 @@ export class Partition {
    */
   get isInUsualPause(): boolean {
     if (this.#judge.activity.isBetweenRuns) return true
-    const isUsual = this.past.isUsualPause(this.#waitedMs) && !isLaterThan(this.#intervalMs, this.#waitedMs)
-    return isUsual && isLaterThan(this.past.usualWaitMs, this.#work.sinceBusyMs)
+    const isUsual = this.commitHistory.isUsualPause(this.#waitedMs) && !isLaterThan(this.#intervalMs, this.#waitedMs)
+    return isUsual && isLaterThan(this.commitHistory.usualWaitMs, this.#work.sinceBusyMs)
   }
 
   /**
@@ -143,7 +147,7 @@ export class Partition {
    * Example: in a group that commits every 60 s, this holds for 150 s after a commit of the member that left a backlog.
    */
   get isInBacklog(): boolean {
-    return !isLaterThan(this.#judge.use.intervalMs ?? 0, this.#work.sinceBusyMs)
+    return !isLaterThan(this.#judge.usage.intervalMs ?? 0, this.#work.sinceBusyMs)
   }
 
   /** The commit is overdue. Until the partition has shown a rhythm, only the user's limit can say so. */
@@ -152,7 +156,7 @@ export class Partition {
     if (Number.isNaN(this.#intervalMs)) return hasOutlastedLimit
     // The consumer of a retry topic holds each record until it is due, so its commits are as irregular as the records.
     // If it last committed a record at an age of 600 s, the next record is overdue at 640 s.
-    const isDue = !(this.ageMs < this.past.dueAgeMs + pausedMs)
+    const isDue = !(this.ageMs < this.commitHistory.dueAgeMs + pausedMs)
     return isLaterThan(this.#intervalMs, this.#waitedMs) && (isDue || hasOutlastedLimit)
   }
 
@@ -165,14 +169,14 @@ export class Partition {
    */
   get isLeftBehind(): boolean {
     const { activity, poll } = this.#judge
-    const { waitedMs, usualWaitMs, intervalMs } = this.past
+    const { waitedMs, usualWaitMs, intervalMs } = this.commitHistory
     // The partitions of a sink commit in turn, so they also stop in turn.
     const turnMs = Math.min(usualWaitMs, intervalMs) + pollMs || 0
     return activity.advancedAt - (poll.nowMs - waitedMs) >= Math.max(pausedMs, turnMs)
   }
 
   get isOnlyOneWithLag(): boolean {
-    return this.past.hasMoved && this.#judge.topics.length === 1 && this.#topic.totals.readable === this.lag
+    return this.commitHistory.hasMoved && this.#judge.topics.length === 1 && this.#topic.totals.readable === this.lag
   }
 
   /**
@@ -186,19 +190,21 @@ export class Partition {
    * A consumer that commits less often must both pause for 5 min and be over its limit.
    */
   get isBlocked(): boolean {
-    const isPrompt = this.past.expectedIntervalMs(this.#judge.use.intervalMs) < pausedMs
+    const isPrompt = this.commitHistory.expectedIntervalMs(this.#judge.usage.intervalMs) < pausedMs
     if (this.#waitedMs >= maxBatchMs) return isPrompt || this.isOverLimit
     return isPrompt && this.isOverLimit && this.#waitedMs - this.#work.sinceCommitMs >= pausedMs
   }
 
   /** Without the time in which Kafka took no commits, or the partition was queued. */
   get #waitedMs(): number {
-    return Math.min(this.past.waitedMs - this.#judge.activity.excusedMs, this.#work.sinceBusyMs)
+    return Math.min(this.commitHistory.waitedMs - this.#judge.activity.graceMs, this.#work.sinceBusyMs)
   }
 
   /** NaN until the partition has shown a rhythm. */
   get #intervalMs(): number {
-    return this.past.hasMoved ? this.past.expectedIntervalMs(this.#judge.use.intervalMs) : Number.NaN
+    return this.commitHistory.hasMoved
+      ? this.commitHistory.expectedIntervalMs(this.#judge.usage.intervalMs)
+      : Number.NaN
   }
 
   get #work(): Work {
@@ -218,17 +224,23 @@ const noWork: Readonly<Work> = { sinceCommitMs: Infinity, sinceBusyMs: Infinity 
 export class PartitionJudge {
   readonly poll: PollFacts
   readonly group: Group
-  readonly use: GroupUse
-  readonly activity: Activity
+  readonly usage: GroupUsage
+  readonly activity: GroupActivity
   /** Without the abandoned ones. */
   readonly topics: readonly TopicMeasure[]
   #owners: Owners | undefined
   #workByRow: ReadonlyMap<number, Work> | undefined
 
-  constructor(poll: PollFacts, group: Group, use: GroupUse, activity: Activity, topics: readonly TopicMeasure[]) {
+  constructor(
+    poll: PollFacts,
+    group: Group,
+    usage: GroupUsage,
+    activity: GroupActivity,
+    topics: readonly TopicMeasure[],
+  ) {
     this.poll = poll
     this.group = group
-    this.use = use
+    this.usage = usage
     this.activity = activity
     this.topics = topics
   }
@@ -247,14 +259,14 @@ export class PartitionJudge {
   #findWork(): ReadonlyMap<number, Work> {
     const byMember = new Map<Member | undefined, Work>()
     const byRow = new Map<number, Work>()
-    const past = new Past()
-    for (const { use } of this.topics) {
-      for (let row = use.firstRow; row < use.endRow; row++) {
+    const commitHistory = new CommitHistory()
+    for (const { usage } of this.topics) {
+      for (let row = usage.firstRow; row < usage.endRow; row++) {
         const member = this.memberAt(row)
         const work = byMember.get(member) ?? { ...noWork }
-        readPast(use.pasts, row, past)
-        work.sinceCommitMs = Math.min(work.sinceCommitMs, past.sinceCommitMs)
-        work.sinceBusyMs = Math.min(work.sinceBusyMs, past.sinceBusyMs)
+        readCommitHistory(usage.pasts, row, commitHistory)
+        work.sinceCommitMs = Math.min(work.sinceCommitMs, commitHistory.sinceCommitMs)
+        work.sinceBusyMs = Math.min(work.sinceBusyMs, commitHistory.sinceBusyMs)
         byMember.set(member, work)
         byRow.set(row, work)
       }

@@ -9,7 +9,7 @@
 import { pausedMs, pollMs } from './times.ts'
 
 /** One group in one partition. Durations are as of the last poll that showed the group. NaN: not known. */
-export class Past {
+export class CommitHistory {
   partition = -1
   offset = Number.NaN
   lag = Number.NaN
@@ -19,7 +19,7 @@ export class Past {
   /**
    * If that change was first seen after a gap in the polls, the gap's length. The commit came at any time within it.
    */
-  unseenMs = 0
+  pollGapMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
   /** How long records usually wait for a commit. Known from the first commit on. */
@@ -43,10 +43,10 @@ export class Past {
   /** A usual pause has been long enough to put the partition behind, and no prompt commit has followed. */
   isPeriodic = false
   /**
-   * The lag may consist of records that the consumer has processed and will not commit. See `followTrail` in
+   * The lag may consist of records that the consumer has processed and will not commit. See `followProcessedLag` in
    * progress.ts.
    */
-  mayTrail = false
+  mayLagBeProcessed = false
   /** The lag may consist of aborted records. See aborted.ts. */
   mayBeAborted = false
   /** The facts show that the deleted records were not read. */
@@ -63,7 +63,7 @@ export class Past {
 
   /** The age of the oldest record that the last commit left unread. */
   get backlogMs(): number {
-    return Math.max(0, this.ageMs - this.waitedMs - this.unseenMs)
+    return Math.max(0, this.ageMs - this.waitedMs - this.pollGapMs)
   }
 
   get hasMoved(): boolean {
@@ -111,13 +111,13 @@ export class Past {
   }
 
   /** One late commit may have ended a hang, so it does not establish a rhythm. */
-  get hasRhythm(): boolean {
+  get hasCommitInterval(): boolean {
     return !Number.isNaN(this.intervalMs) && !this.wasLate
   }
 
   /** The partition's own interval, or else `ofGroup`, the longest one among the group's partitions. */
   expectedIntervalMs(ofGroup = Number.NaN): number {
-    return this.hasRhythm || Number.isNaN(ofGroup) ? this.intervalMs : Math.max(ofGroup, this.usualWaitMs || 0)
+    return this.hasCommitInterval || Number.isNaN(ofGroup) ? this.intervalMs : Math.max(ofGroup, this.usualWaitMs || 0)
   }
 }
 
@@ -134,14 +134,14 @@ const cell = {
   deleted: 8,
   sinceFailoverMs: 9,
   flags: 10,
-  unseenMs: 11,
+  pollGapMs: 11,
   dueAgeMs: 12,
   sinceBacklogMs: 13,
 } as const
 const flag = {
   isDated: 1,
   wasLate: 2,
-  mayTrail: 4,
+  mayLagBeProcessed: 4,
   isLost: 8,
   isLossCertain: 16,
   isPeriodic: 32,
@@ -150,91 +150,96 @@ const flag = {
 } as const
 export const cellsPerRow = Object.keys(cell).length
 
-/** There may be half a million rows, so a `Past` is only a cursor that one row after the other is read into. */
-export interface Pasts {
+/** There may be half a million rows, so a `CommitHistory` is only a cursor that one row after the other is read into. */
+export interface CommitHistories {
   readonly offsets: Float64Array
   readonly cells: Float32Array
 }
 
 /** The rows of one group in one topic, by ascending partition. */
-export interface PastRows {
-  readonly pasts: Pasts
+export interface CommitHistoryRows {
+  readonly pasts: CommitHistories
   readonly firstRow: number
   readonly endRow: number
 }
 
-export function pastsFor(offsets: Float64Array): Pasts {
+export function commitHistoriesFor(offsets: Float64Array): CommitHistories {
   return { offsets, cells: new Float32Array(offsets.length * cellsPerRow) }
 }
 
-export const noPasts = pastsFor(new Float64Array())
+export const noCommitHistories = commitHistoriesFor(new Float64Array())
 
 /** A copy, so that a group that is no longer reported does not keep the arrays of a whole poll alive. */
-export function detached({ pasts, firstRow, endRow }: PastRows): PastRows {
+export function detached({ pasts, firstRow, endRow }: CommitHistoryRows): CommitHistoryRows {
   if (endRow - firstRow === pasts.offsets.length) return { pasts, firstRow, endRow }
   const offsets = pasts.offsets.slice(firstRow, endRow)
   const cells = pasts.cells.slice(firstRow * cellsPerRow, endRow * cellsPerRow)
   return { pasts: { offsets, cells }, firstRow: 0, endRow: offsets.length }
 }
 
-export const partitionAt = ({ cells }: Pasts, row: number): number => cells[row * cellsPerRow + cell.partition] ?? -1
+export const partitionAt = ({ cells }: CommitHistories, row: number): number =>
+  cells[row * cellsPerRow + cell.partition] ?? -1
 
-const blank = new Past()
+const blank = new CommitHistory()
 
 /** A row that does not exist reads as a partition without a past. */
-export function readPast({ offsets, cells }: Pasts, row: number, past = new Past()): Past {
+export function readCommitHistory(
+  { offsets, cells }: CommitHistories,
+  row: number,
+  commitHistory = new CommitHistory(),
+): CommitHistory {
   // A single read out of bounds would make V8 allocate for every number that it reads here.
-  if (row < 0 || row >= offsets.length) return Object.assign(past, blank)
+  if (row < 0 || row >= offsets.length) return Object.assign(commitHistory, blank)
   const at = row * cellsPerRow
   const flags = cells[at + cell.flags] ?? 0
-  past.partition = cells[at + cell.partition] ?? -1
-  past.offset = offsets[row] ?? Number.NaN
-  past.lag = cells[at + cell.lag] ?? Number.NaN
-  past.leader = cells[at + cell.leader] ?? -1
-  past.unmovedMs = cells[at + cell.unmovedMs] ?? 0
-  past.unseenMs = cells[at + cell.unseenMs] ?? 0
-  past.ageMs = cells[at + cell.ageMs] ?? Number.NaN
-  past.usualWaitMs = cells[at + cell.usualWaitMs] ?? Number.NaN
-  past.intervalMs = cells[at + cell.intervalMs] ?? Number.NaN
-  past.pace = cells[at + cell.pace] ?? Number.NaN
-  past.deleted = cells[at + cell.deleted] ?? 0
-  past.sinceFailoverMs = cells[at + cell.sinceFailoverMs] ?? Number.NaN
-  past.dueAgeMs = cells[at + cell.dueAgeMs] ?? Number.NaN
-  past.sinceBacklogMs = cells[at + cell.sinceBacklogMs] ?? Number.NaN
-  past.isPeriodic = (flags & flag.isPeriodic) !== 0
-  past.isDated = (flags & flag.isDated) !== 0
-  past.wasLate = (flags & flag.wasLate) !== 0
-  past.mayTrail = (flags & flag.mayTrail) !== 0
-  past.mayBeAborted = (flags & flag.mayBeAborted) !== 0
-  past.isLost = (flags & flag.isLost) !== 0
-  past.isLossCertain = (flags & flag.isLossCertain) !== 0
-  past.wasAtRetention = (flags & flag.wasAtRetention) !== 0
-  return past
+  commitHistory.partition = cells[at + cell.partition] ?? -1
+  commitHistory.offset = offsets[row] ?? Number.NaN
+  commitHistory.lag = cells[at + cell.lag] ?? Number.NaN
+  commitHistory.leader = cells[at + cell.leader] ?? -1
+  commitHistory.unmovedMs = cells[at + cell.unmovedMs] ?? 0
+  commitHistory.pollGapMs = cells[at + cell.pollGapMs] ?? 0
+  commitHistory.ageMs = cells[at + cell.ageMs] ?? Number.NaN
+  commitHistory.usualWaitMs = cells[at + cell.usualWaitMs] ?? Number.NaN
+  commitHistory.intervalMs = cells[at + cell.intervalMs] ?? Number.NaN
+  commitHistory.pace = cells[at + cell.pace] ?? Number.NaN
+  commitHistory.deleted = cells[at + cell.deleted] ?? 0
+  commitHistory.sinceFailoverMs = cells[at + cell.sinceFailoverMs] ?? Number.NaN
+  commitHistory.dueAgeMs = cells[at + cell.dueAgeMs] ?? Number.NaN
+  commitHistory.sinceBacklogMs = cells[at + cell.sinceBacklogMs] ?? Number.NaN
+  commitHistory.isPeriodic = (flags & flag.isPeriodic) !== 0
+  commitHistory.isDated = (flags & flag.isDated) !== 0
+  commitHistory.wasLate = (flags & flag.wasLate) !== 0
+  commitHistory.mayLagBeProcessed = (flags & flag.mayLagBeProcessed) !== 0
+  commitHistory.mayBeAborted = (flags & flag.mayBeAborted) !== 0
+  commitHistory.isLost = (flags & flag.isLost) !== 0
+  commitHistory.isLossCertain = (flags & flag.isLossCertain) !== 0
+  commitHistory.wasAtRetention = (flags & flag.wasAtRetention) !== 0
+  return commitHistory
 }
 
 /** The offset is not written, because `offsets` is the poll's own column. */
-export function writePast({ cells }: Pasts, row: number, past: Past): void {
+export function writeCommitHistory({ cells }: CommitHistories, row: number, commitHistory: CommitHistory): void {
   const at = row * cellsPerRow
-  cells[at + cell.partition] = past.partition
-  cells[at + cell.lag] = past.lag
-  cells[at + cell.leader] = past.leader
-  cells[at + cell.unmovedMs] = past.unmovedMs
-  cells[at + cell.unseenMs] = past.unseenMs
-  cells[at + cell.ageMs] = past.ageMs
-  cells[at + cell.usualWaitMs] = past.usualWaitMs
-  cells[at + cell.intervalMs] = past.intervalMs
-  cells[at + cell.pace] = past.pace
-  cells[at + cell.deleted] = past.deleted
-  cells[at + cell.sinceFailoverMs] = past.sinceFailoverMs
-  cells[at + cell.dueAgeMs] = past.dueAgeMs
-  cells[at + cell.sinceBacklogMs] = past.sinceBacklogMs
+  cells[at + cell.partition] = commitHistory.partition
+  cells[at + cell.lag] = commitHistory.lag
+  cells[at + cell.leader] = commitHistory.leader
+  cells[at + cell.unmovedMs] = commitHistory.unmovedMs
+  cells[at + cell.pollGapMs] = commitHistory.pollGapMs
+  cells[at + cell.ageMs] = commitHistory.ageMs
+  cells[at + cell.usualWaitMs] = commitHistory.usualWaitMs
+  cells[at + cell.intervalMs] = commitHistory.intervalMs
+  cells[at + cell.pace] = commitHistory.pace
+  cells[at + cell.deleted] = commitHistory.deleted
+  cells[at + cell.sinceFailoverMs] = commitHistory.sinceFailoverMs
+  cells[at + cell.dueAgeMs] = commitHistory.dueAgeMs
+  cells[at + cell.sinceBacklogMs] = commitHistory.sinceBacklogMs
   cells[at + cell.flags] =
-    (past.isPeriodic ? flag.isPeriodic : 0) |
-    (past.isDated ? flag.isDated : 0) |
-    (past.wasLate ? flag.wasLate : 0) |
-    (past.mayTrail ? flag.mayTrail : 0) |
-    (past.mayBeAborted ? flag.mayBeAborted : 0) |
-    (past.isLost ? flag.isLost : 0) |
-    (past.wasAtRetention ? flag.wasAtRetention : 0) |
-    (past.isLossCertain ? flag.isLossCertain : 0)
+    (commitHistory.isPeriodic ? flag.isPeriodic : 0) |
+    (commitHistory.isDated ? flag.isDated : 0) |
+    (commitHistory.wasLate ? flag.wasLate : 0) |
+    (commitHistory.mayLagBeProcessed ? flag.mayLagBeProcessed : 0) |
+    (commitHistory.mayBeAborted ? flag.mayBeAborted : 0) |
+    (commitHistory.isLost ? flag.isLost : 0) |
+    (commitHistory.wasAtRetention ? flag.wasAtRetention : 0) |
+    (commitHistory.isLossCertain ? flag.isLossCertain : 0)
 }

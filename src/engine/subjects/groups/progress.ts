@@ -5,8 +5,17 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isPurgedBy, type Commits, type Group } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
-import { hasCounted, mayHaveReadAll, rowsInDoubt } from './aborted.ts'
-import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
+import { hasCounted, mayHaveReadAll, uncertainRows } from './aborted.ts'
+import {
+  noCommitHistories,
+  partitionAt,
+  CommitHistory,
+  commitHistoriesFor,
+  readCommitHistory,
+  writeCommitHistory,
+  type CommitHistoryRows,
+  type CommitHistories,
+} from './pasts.ts'
 import {
   hasBacklog,
   isAtRetention,
@@ -14,14 +23,14 @@ import {
   jumpOf,
   skipOf,
   type Jump,
-  type LossFacts,
+  type SkipFacts,
   type Position,
   type Skip,
 } from './skips.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
 
 /** What is kept of a group's progress in one topic. */
-export interface TopicProgress extends PastRows {
+export interface TopicProgress extends CommitHistoryRows {
   /** A commit has reached the end of a log, so the consumers commit the next offset, as Kafka expects. */
   readonly commitsExactly: boolean
   /** These wait for a newer log start offset, which comes from another source. */
@@ -43,7 +52,7 @@ export interface Movement extends TopicProgress {
   readonly skips: readonly Skip[]
 }
 
-export interface ProgressFacts extends LossFacts {
+export interface ProgressFacts extends SkipFacts {
   readonly group: Group
   readonly topic: string
   /** For how long the exporter has seen the group's offsets in this topic. */
@@ -56,7 +65,13 @@ export interface ProgressFacts extends LossFacts {
 type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
 type MovementDraft = Draft<Movement> & { readonly jumps: Jump[]; readonly skips: Skip[] }
 
-export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 0, commitsExactly: false, jumps: [] }
+export const noProgress: TopicProgress = {
+  pasts: noCommitHistories,
+  firstRow: 0,
+  endRow: 0,
+  commitsExactly: false,
+  jumps: [],
+}
 /**
  * The share of the usual pause that remains after a shorter pause. Example: a sink commits every 300 s, and once after
  * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. At 0.4 or less,
@@ -67,20 +82,20 @@ const yearMs = 365 * 86_400_000
 /** An age from a timestamp alone is not believed beyond this. A timestamp in seconds instead of ms dates from 1970. */
 const maxCredibleAgeMs = 10 * yearMs
 
-export class Progress {
+export class CommitTracker {
   /** The poll's columns, in which the ages and losses that the past refutes are corrected. */
   readonly commits: Draft<Commits>
-  readonly pasts: Pasts
+  readonly pasts: CommitHistories
   isCorrected = false
   readonly #polled: Commits
-  readonly #past = new Past()
-  readonly #rowsInDoubt: ReadonlySet<number>
+  readonly #commitHistory = new CommitHistory()
+  readonly #uncertainRows: ReadonlySet<number>
 
   constructor(polled: Commits, blocked: readonly BlockedPartition[] | undefined) {
-    this.#rowsInDoubt = rowsInDoubt(polled, blocked)
+    this.#uncertainRows = uncertainRows(polled, blocked)
     this.#polled = polled
     this.commits = { ...polled }
-    this.pasts = pastsFor(polled.committed)
+    this.pasts = commitHistoriesFor(polled.committed)
   }
 
   /** Follows the poll's rows of one group in one topic. */
@@ -106,71 +121,80 @@ export class Progress {
       const partition = partitions.partition[partitionOf[row] ?? -1] ?? -1
       while (earlier < before.endRow && partitionAt(before.pasts, earlier) < partition) earlier++
       const isKnown = earlier < before.endRow && partitionAt(before.pasts, earlier) === partition
-      const past = readPast(isKnown ? before.pasts : noPasts, earlier, this.#past)
-      past.partition = partition
+      const commitHistory = readCommitHistory(isKnown ? before.pasts : noCommitHistories, earlier, this.#commitHistory)
+      commitHistory.partition = partition
       for (const jump of pending?.get(partition) ?? noProgress.jumps) this.#settle(jump, row, movement, facts)
-      this.#followRow(past, row, movement, facts)
-      writePast(pasts, row, past)
-      if (past.hasRhythm) movement.intervalMs = Math.max(movement.intervalMs, past.intervalMs)
+      this.#followRow(commitHistory, row, movement, facts)
+      writeCommitHistory(pasts, row, commitHistory)
+      if (commitHistory.hasCommitInterval) movement.intervalMs = Math.max(movement.intervalMs, commitHistory.intervalMs)
     }
     return movement
   }
 
-  #followRow(past: Past, row: number, movement: MovementDraft, facts: ProgressFacts): void {
+  #followRow(commitHistory: CommitHistory, row: number, movement: MovementDraft, facts: ProgressFacts): void {
     const { committed, lag: lags, answeredBy } = this.#polled
     const lag = lags[row] ?? Number.NaN
-    const step = (committed[row] ?? Number.NaN) - past.offset
+    const step = (committed[row] ?? Number.NaN) - commitHistory.offset
     const leader = Math.fround(answeredBy[row] ?? -1)
-    const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
-    past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
-    if (facts.hasFirstMembers && past.deleted > 0) past.isLost = past.isLossCertain = true
+    const isFailover = facts.hasNewCoordinator || (commitHistory.leader >= 0 && leader !== commitHistory.leader)
+    commitHistory.sinceFailoverMs =
+      isFailover && commitHistory.waitedMs < pausedMs ? 0 : commitHistory.sinceFailoverMs + facts.elapsedMs
+    if (facts.hasFirstMembers && commitHistory.deleted > 0) commitHistory.isLost = commitHistory.isLossCertain = true
     if (step < 0) movement.hasRewound = true
-    if (step > 0) this.#advance(past, row, step, movement, facts)
-    if (step !== 0) past.unseenMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
-    past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
-    if (step !== 0 || !Number.isNaN(lag)) followTrail(past, step, lag, movement, facts)
+    if (step > 0) this.#advance(commitHistory, row, step, movement, facts)
+    if (step !== 0) commitHistory.pollGapMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
+    commitHistory.unmovedMs = step === 0 ? commitHistory.unmovedMs + facts.elapsedMs : 0
+    if (step !== 0 || !Number.isNaN(lag)) followProcessedLag(commitHistory, step, lag, movement, facts)
     // A consumer that wakes up first commits the batch that it had fetched. If that is 500 of 10,000 deleted records,
     // the other 9,500 are still lost.
-    past.isLost &&= step >= 0 && step < past.deleted
-    const wasDeleted = past.deleted > 0
-    const formerAgeMs = past.ageMs
-    this.#countDeleted(past, row, step, facts)
-    const isInDoubt = this.#rowsInDoubt.has(row) && !(step > 0) && !hasCounted(past, facts.maxLagMs)
-    this.#date(past, row, step, facts)
-    if (!Number.isNaN(lag)) past.mayBeAborted = isInDoubt && mayHaveReadAll(past, lag)
-    if (past.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)
+    commitHistory.isLost &&= step >= 0 && step < commitHistory.deleted
+    const wasDeleted = commitHistory.deleted > 0
+    const formerAgeMs = commitHistory.ageMs
+    this.#countDeleted(commitHistory, row, step, facts)
+    const isUncertain = this.#uncertainRows.has(row) && !(step > 0) && !hasCounted(commitHistory, facts.maxLagMs)
+    this.#date(commitHistory, row, step, facts)
+    if (!Number.isNaN(lag)) commitHistory.mayBeAborted = isUncertain && mayHaveReadAll(commitHistory, lag)
+    if (commitHistory.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)
     // The age goes on growing after the deletion, so only the first poll that shows the deletion can judge it.
-    if (past.deleted === 0) past.wasAtRetention = false
-    else if (!wasDeleted) past.wasAtRetention = isAtRetention(Math.max(past.ageMs || 0, formerAgeMs || 0), facts)
-    this.#judgeDeleted(past, row, facts)
+    if (commitHistory.deleted === 0) commitHistory.wasAtRetention = false
+    else if (!wasDeleted)
+      commitHistory.wasAtRetention = isAtRetention(Math.max(commitHistory.ageMs || 0, formerAgeMs || 0), facts)
+    this.#judgeDeleted(commitHistory, row, facts)
     // A late commit after a rebalance also goes back, but only by one record or a few seconds.
-    if (step < -1 && !(past.isDated && past.ageMs < settledMs)) {
+    if (step < -1 && !(commitHistory.isDated && commitHistory.ageMs < settledMs)) {
       movement.rewind ??= { records: 0, former: [] }
       movement.rewind.records -= step
-      movement.rewind.former.push({ partition: past.partition, offset: past.offset })
+      movement.rewind.former.push({ partition: commitHistory.partition, offset: commitHistory.offset })
     }
-    past.sinceBacklogMs = step > 0 && past.leftBacklog ? 0 : past.sinceBacklogMs + facts.elapsedMs
-    past.leader = leader
-    if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
+    commitHistory.sinceBacklogMs =
+      step > 0 && commitHistory.leftBacklog ? 0 : commitHistory.sinceBacklogMs + facts.elapsedMs
+    commitHistory.leader = leader
+    if (step !== 0 || !Number.isNaN(lag)) commitHistory.lag = lag
   }
 
-  #advance(past: Past, row: number, step: number, movement: MovementDraft, facts: ProgressFacts): void {
-    const jump = jumpOf(past, step, facts)
+  #advance(
+    commitHistory: CommitHistory,
+    row: number,
+    step: number,
+    movement: MovementDraft,
+    facts: ProgressFacts,
+  ): void {
+    const jump = jumpOf(commitHistory, step, facts)
     const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
     // The polled log start may predate the deletion. So records that were older than the retention count as deleted.
-    const hasJumpedAtRetention = jump !== undefined && past.ageMs >= (facts.retentionMs ?? Infinity)
-    const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > past.offset
-    const mayHaveSkipped = hasBacklog(past, facts) && isPassed
+    const hasJumpedAtRetention = jump !== undefined && commitHistory.ageMs >= (facts.retentionMs ?? Infinity)
+    const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > commitHistory.offset
+    const mayHaveSkipped = hasBacklog(commitHistory, facts) && isPassed
     // If a skip of a million records counted as the consumer's pace, the next such skip would look like reading.
-    if (!hasSkipped && !mayHaveSkipped) learnPace(past, step, facts.elapsedMs)
-    learnPeriod(past, facts)
-    learnRhythm(past, facts)
-    const passedAgeMs = past.ageMs + Math.min(facts.elapsedMs, pollMs)
+    if (!hasSkipped && !mayHaveSkipped) learnPace(commitHistory, step, facts.elapsedMs)
+    learnPeriod(commitHistory, facts)
+    learnCommitInterval(commitHistory, facts)
+    const passedAgeMs = commitHistory.ageMs + Math.min(facts.elapsedMs, pollMs)
     // The end of a hang says nothing about the age at which records are due.
-    past.dueAgeMs = past.wasLate ? Math.min(past.dueAgeMs, passedAgeMs) : passedAgeMs
+    commitHistory.dueAgeMs = commitHistory.wasLate ? Math.min(commitHistory.dueAgeMs, passedAgeMs) : passedAgeMs
     movement.passedAgeMs = Math.max(movement.passedAgeMs, passedAgeMs)
     movement.hasAdvanced = true
-    movement.hasResumed ||= past.wasLate && past.backlogMs < pausedMs
+    movement.hasResumed ||= commitHistory.wasLate && commitHistory.backlogMs < pausedMs
     movement.commitsExactly ||= this.#polled.lag[row] === 0
   }
 
@@ -196,18 +220,21 @@ export class Progress {
    * also ends at 150, the 50 count only with a sign that they were real records (`hadRecords`), such as a lag that has
    * grown.
    */
-  #countDeleted(past: Past, row: number, step: number, { group, topic }: ProgressFacts): void {
+  #countDeleted(commitHistory: CommitHistory, row: number, step: number, { group, topic }: ProgressFacts): void {
     const { lost, lag, start, end } = this.#polled
     const records = lost[row] ?? 0
     if (Number.isNaN(records) && step === 0) return
-    if (!(records > 1) || past.mayTrail || isPurgedBy(group.id, topic)) {
-      past.deleted = 0
+    if (!(records > 1) || commitHistory.mayLagBeProcessed || isPurgedBy(group.id, topic)) {
+      commitHistory.deleted = 0
       return
     }
     const hadRecords = Number.isNaN(step)
       ? group.members === 0
-      : step !== 0 || past.deleted > 0 || past.ageMs > 0 || Math.fround(lag[row] ?? 0) > past.lag
-    past.deleted = hadRecords || (start[row] ?? 0) < (end[row] ?? 0) ? records : 0
+      : step !== 0 ||
+        commitHistory.deleted > 0 ||
+        commitHistory.ageMs > 0 ||
+        Math.fround(lag[row] ?? 0) > commitHistory.lag
+    commitHistory.deleted = hadRecords || (start[row] ?? 0) < (end[row] ?? 0) ? records : 0
   }
 
   /**
@@ -220,36 +247,41 @@ export class Progress {
    * Without an earlier age, one of over a year is unknown until the group has had 22.5 s to commit past the record.
    * One of over ten years is never believed, and the age counts from this poll instead.
    */
-  #date(past: Past, row: number, step: number, { nowMs, elapsedMs, observedMs }: ProgressFacts): void {
+  #date(
+    commitHistory: CommitHistory,
+    row: number,
+    step: number,
+    { nowMs, elapsedMs, observedMs }: ProgressFacts,
+  ): void {
     const lag = this.#polled.lag[row] ?? Number.NaN
-    const boundMs = step >= 0 ? past.ageMs + elapsedMs : Number.NaN
+    const boundMs = step >= 0 ? commitHistory.ageMs + elapsedMs : Number.NaN
     // Of a lag that may trail, only the records that have arrived since the last move have an age.
-    const grownMs = step === 0 && (past.ageMs > 0 || lag > past.lag) ? boundMs : 0
+    const grownMs = step === 0 && (commitHistory.ageMs > 0 || lag > commitHistory.lag) ? boundMs : 0
     const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
-    const reportedMs = past.mayTrail ? grownMs : polledMs
+    const reportedMs = commitHistory.mayLagBeProcessed ? grownMs : polledMs
     if (reportedMs > yearMs && Number.isNaN(boundMs) && (observedMs < 1.5 * pollMs || reportedMs > maxCredibleAgeMs)) {
       this.#correct('writtenAt', row, Number.NaN)
-      past.isDated = false
-      past.ageMs = reportedMs > maxCredibleAgeMs ? 0 : Number.NaN
+      commitHistory.isDated = false
+      commitHistory.ageMs = reportedMs > maxCredibleAgeMs ? 0 : Number.NaN
       return
     }
-    const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
+    const isSameRecord = step === 0 && commitHistory.isDated && commitHistory.ageMs > 0
     // The earlier age may have been an estimate. Without the margin, one that was too low could never be corrected.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs
     const isUnknown = Number.isNaN(reportedMs)
-    const isDeleted = step === 0 && (past.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
+    const isDeleted = step === 0 && (commitHistory.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
     if (isRefuted || (isUnknown && isSameRecord && lag > 0 && !isDeleted))
       this.#correct('writtenAt', row, nowMs - boundMs)
-    past.isDated = !isUnknown || isSameRecord
-    past.ageMs = isRefuted || isUnknown || (isDeleted && boundMs > reportedMs) ? boundMs : reportedMs
+    commitHistory.isDated = !isUnknown || isSameRecord
+    commitHistory.ageMs = isRefuted || isUnknown || (isDeleted && boundMs > reportedMs) ? boundMs : reportedMs
   }
 
-  #judgeDeleted(past: Past, row: number, facts: ProgressFacts): void {
-    const isDeleted = past.deleted > 0
-    const wasLost = past.isLost
-    past.isLossCertain = isDeleted && (wasLost ? past.isLossCertain : facts.haveMembersLeft)
-    past.isLost = isDeleted && (wasLost || isUnread(past, facts))
-    if (isDeleted && !past.isLost && past.hasMoved) this.#correct('lost', row, Number.NaN)
+  #judgeDeleted(commitHistory: CommitHistory, row: number, facts: ProgressFacts): void {
+    const isDeleted = commitHistory.deleted > 0
+    const wasLost = commitHistory.isLost
+    commitHistory.isLossCertain = isDeleted && (wasLost ? commitHistory.isLossCertain : facts.haveMembersLeft)
+    commitHistory.isLost = isDeleted && (wasLost || isUnread(commitHistory, facts))
+    if (isDeleted && !commitHistory.isLost && commitHistory.hasMoved) this.#correct('lost', row, Number.NaN)
   }
 
   /** Few polls need a correction, so a column is copied only at its first one. */
@@ -261,40 +293,53 @@ export class Progress {
 }
 
 /**
- * Decides whether the commit may trail the consumer, so that the lag consists of processed records. `past` still has
+ * Decides whether the commit may trail the consumer, so that the lag consists of processed records. `commitHistory` still has
  * the lag and the age of the last poll.
  *
  * Example: a client processes the last record, 99, and commits 99 instead of 100. On a quiet topic, its lag of 1 ages
  * for ever and must not alert. A lag of 2 is real. So is a lag of 1 once a commit in this topic has reached a log end.
  */
-function followTrail(past: Past, step: number, lag: number, movement: Movement, { group }: ProgressFacts): void {
-  const maxTrail = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
+function followProcessedLag(
+  commitHistory: CommitHistory,
+  step: number,
+  lag: number,
+  movement: Movement,
+  { group }: ProgressFacts,
+): void {
+  const maxUncommitted = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
   // A real lag that is a minute old stays real after a step that leaves more than it took, as from 100 records to 90.
-  const isStillBehind = !past.mayTrail && past.ageMs >= settledMs && step > 0 && lag > step
-  const growsUnread = past.mayTrail && step === 0 && group.members === 0 && lag > past.lag
-  if (growsUnread) past.ageMs = 0
-  past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail) && !isStillBehind && !growsUnread
+  const isStillBehind = !commitHistory.mayLagBeProcessed && commitHistory.ageMs >= settledMs && step > 0 && lag > step
+  const growsUnread = commitHistory.mayLagBeProcessed && step === 0 && group.members === 0 && lag > commitHistory.lag
+  if (growsUnread) commitHistory.ageMs = 0
+  commitHistory.mayLagBeProcessed =
+    (step !== 0 || commitHistory.mayLagBeProcessed) &&
+    lag !== 0 &&
+    !(lag > maxUncommitted) &&
+    !isStillBehind &&
+    !growsUnread
 }
 
 /**
  * Averages the pace over about 15 s, because faster polls see whole commits or none. Example: at 100 records/s, a step
  * of 600 records in 3 s (200/s) has the weight 3/15, and gives 120/s. A step after 15 s or more replaces the pace.
  */
-function learnPace(past: Past, step: number, elapsedMs: number): void {
-  const sinceLastMs = past.unmovedMs + elapsedMs
+function learnPace(commitHistory: CommitHistory, step: number, elapsedMs: number): void {
+  const sinceLastMs = commitHistory.unmovedMs + elapsedMs
   if (!(sinceLastMs > 0)) return
-  const weight = Number.isNaN(past.intervalMs) ? 1 : Math.min(1, sinceLastMs / pollMs)
-  past.pace = (1 - weight) * (past.pace || 0) + (weight * step) / sinceLastMs
+  const weight = Number.isNaN(commitHistory.intervalMs) ? 1 : Math.min(1, sinceLastMs / pollMs)
+  commitHistory.pace = (1 - weight) * (commitHistory.pace || 0) + (weight * step) / sinceLastMs
 }
 
 /**
  * A partition becomes periodic when its records reach an age of 60 s in a usual pause, and stays so while its usual
  * pauses last 40 s. With one threshold, a sink whose records reach 55 s and 65 s in turn would flip its diagnosis.
  */
-function learnPeriod(past: Past, { elapsedMs }: ProgressFacts): void {
-  const isLongPause = past.unmovedMs + past.unseenMs + elapsedMs >= pausedMs && past.isUsualPause(past.waitedMs)
-  const wasBehind = past.ageMs >= settledMs && !past.leftBacklog && !past.wasLate
-  past.isPeriodic = isLongPause && (past.isPeriodic || wasBehind)
+function learnPeriod(commitHistory: CommitHistory, { elapsedMs }: ProgressFacts): void {
+  const isLongPause =
+    commitHistory.unmovedMs + commitHistory.pollGapMs + elapsedMs >= pausedMs &&
+    commitHistory.isUsualPause(commitHistory.waitedMs)
+  const wasBehind = commitHistory.ageMs >= settledMs && !commitHistory.leftBacklog && !commitHistory.wasLate
+  commitHistory.isPeriodic = isLongPause && (commitHistory.isPeriodic || wasBehind)
 }
 
 /**
@@ -305,28 +350,29 @@ function learnPeriod(past: Past, { elapsedMs }: ProgressFacts): void {
  * - If it comes after 15 s, the pause was a hang, and `intervalMs` returns to 15 s.
  * - If it comes after 300 s again, that is the new rhythm, and `usualWaitMs` rises to 300 s.
  */
-function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
+function learnCommitInterval(commitHistory: CommitHistory, { elapsedMs, graceMs }: ProgressFacts): void {
   // A gap can hide any number of commits, and shows nothing about their rhythm.
-  const isGap = elapsedMs > 1.5 * pollMs || past.unseenMs > 0 || excusedMs > 0
-  const waitMs = past.waitedMs + Math.min(elapsedMs, pollMs)
-  if (!past.hasMoved) {
+  const isGap = elapsedMs > 1.5 * pollMs || commitHistory.pollGapMs > 0 || graceMs > 0
+  const waitMs = commitHistory.waitedMs + Math.min(elapsedMs, pollMs)
+  if (!commitHistory.hasMoved) {
     // The pause began before the first poll. The age of its first record shows when.
-    past.usualWaitMs = waitMs + (past.backlogMs || 0)
+    commitHistory.usualWaitMs = waitMs + (commitHistory.backlogMs || 0)
     return
   }
   const kept = isGap ? 1 : decay
-  const sinceLastMs = past.unmovedMs + elapsedMs
+  const sinceLastMs = commitHistory.unmovedMs + elapsedMs
   // Hours without records say nothing about the time between commits.
-  const shownMs = Math.min(sinceLastMs + past.unseenMs, waitMs + maxBatchMs)
+  const shownMs = Math.min(sinceLastMs + commitHistory.pollGapMs, waitMs + maxBatchMs)
   // A prompt commit shows that the late one before it has ended a hang.
-  if (past.wasLate && !isLaterThan(past.usualWaitMs, past.waitedMs))
-    past.intervalMs = Math.min(past.intervalMs, Math.max(shownMs, past.usualWaitMs))
-  past.wasLate = isLaterThan(past.intervalMs, past.waitedMs)
-  const unseenWaitMs = Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
-  if (!past.wasLate) past.usualWaitMs = Math.max(waitMs + unseenWaitMs, kept * past.usualWaitMs)
+  if (commitHistory.wasLate && !isLaterThan(commitHistory.usualWaitMs, commitHistory.waitedMs))
+    commitHistory.intervalMs = Math.min(commitHistory.intervalMs, Math.max(shownMs, commitHistory.usualWaitMs))
+  commitHistory.wasLate = isLaterThan(commitHistory.intervalMs, commitHistory.waitedMs)
+  const unobservedWaitMs = Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
+  if (!commitHistory.wasLate)
+    commitHistory.usualWaitMs = Math.max(waitMs + unobservedWaitMs, kept * commitHistory.usualWaitMs)
   // A time without records does not lengthen the interval.
-  const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
-  const firstMs = Math.max(shownMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
+  const intervalMs = Math.min(commitHistory.intervalMs, Math.max(sinceLastMs, kept * commitHistory.intervalMs))
+  const firstMs = Math.max(shownMs, commitHistory.backlogMs < pausedMs ? commitHistory.usualWaitMs : 0)
   // Only a wait with unread records lengthens the interval, less the time in which Kafka may have refused commits.
-  past.intervalMs = Math.max(waitMs - excusedMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
+  commitHistory.intervalMs = Math.max(waitMs - graceMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

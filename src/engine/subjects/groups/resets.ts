@@ -1,6 +1,6 @@
 /** Remembers that a group's offsets were moved other than by consuming. That explains a lag or its end, and raises no alert. */
 import { commitsIn } from './expired-offsets.ts'
-import type { PastRows } from './pasts.ts'
+import type { CommitHistoryRows } from './pasts.ts'
 import type { Position } from './skips.ts'
 import { keepSkippedMs, newsMs } from './times.ts'
 
@@ -15,7 +15,7 @@ export interface Reset {
   readonly at: number
 }
 
-type Topics = readonly (PastRows & { readonly topic: string })[]
+type Topics = readonly (CommitHistoryRows & { readonly topic: string })[]
 
 /** At most one for each topic. */
 export function nextResets(

@@ -3,7 +3,7 @@
  * a consumer has read at least what it committed, so a deletion beyond the commit proves no loss by itself. A consumer
  * that finds its position deleted jumps to the start or the end of the log, and its next commit erases every trace.
  */
-import type { Past } from './pasts.ts'
+import type { CommitHistory } from './pasts.ts'
 import { brieflyMs, isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
 
 export interface Position {
@@ -58,12 +58,12 @@ export interface Jump {
 }
 
 /** What a group's partitions in one topic have in common. */
-export interface LossFacts {
+export interface SkipFacts {
   readonly nowMs: number
   /** Since the last poll that showed the group. */
   readonly elapsedMs: number
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
-  readonly excusedMs: number
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  readonly graceMs: number
   readonly groupIntervalMs: number
   readonly haveMembersLeft: boolean
   readonly maxLagMs: number
@@ -80,7 +80,7 @@ const segmentMs = 7 * 86_400_000
  *
  * Example: with a retention of 1 h, this holds from an age of about 54 min up to 7 days and 2 h.
  */
-export function isAtRetention(ageMs: number, { retentionMs = Infinity }: LossFacts): boolean {
+export function isAtRetention(ageMs: number, { retentionMs = Infinity }: SkipFacts): boolean {
   return ageMs + pollMs >= 0.9 * retentionMs && ageMs <= 2 * retentionMs + segmentMs
 }
 
@@ -92,9 +92,12 @@ export function isAtRetention(ageMs: number, { retentionMs = Infinity }: LossFac
  * plus one interval it reads 4,500 records. More than twice as many deleted ones, 9,000, are a loss. Without the factor
  * 2, a burst of speed would raise a false alarm. A larger factor reports a real loss later.
  */
-export function isUnread(past: Past, facts: LossFacts): boolean {
-  if (facts.haveMembersLeft || hasStopped(past, past.waitedMs, facts)) return true
-  return hasBacklog(past, facts) && past.deleted > 2 * past.pace * (past.unmovedMs + past.intervalMs)
+export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolean {
+  if (facts.haveMembersLeft || hasStopped(commitHistory, commitHistory.waitedMs, facts)) return true
+  return (
+    hasBacklog(commitHistory, facts) &&
+    commitHistory.deleted > 2 * commitHistory.pace * (commitHistory.unmovedMs + commitHistory.intervalMs)
+  )
 }
 
 /**
@@ -103,19 +106,26 @@ export function isUnread(past: Past, facts: LossFacts): boolean {
  * Example: with a commit every 60 s, that takes 150 s. With no commit seen yet, it takes 40 s, and the oldest record
  * must be older than 15 min or than the group's limit.
  */
-function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, maxLagMs }: LossFacts): boolean {
-  const expectedMs = past.expectedIntervalMs(groupIntervalMs)
+function hasStopped(
+  commitHistory: CommitHistory,
+  waitedMs: number,
+  { groupIntervalMs, graceMs, maxLagMs }: SkipFacts,
+): boolean {
+  const expectedMs = commitHistory.expectedIntervalMs(groupIntervalMs)
   // Without a known rhythm, only the limit (2 h by default) says which pause is too long. But a retention of 1 h
   // deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains it.
-  const isTooOld = Number.isNaN(expectedMs) && past.ageMs > brieflyMs && isLaterThan(past.usualWaitMs || 0, past.ageMs)
-  const usualMs = isTooOld || (past.ageMs > maxLagMs && !past.hasRhythm) ? 0 : expectedMs
+  const isTooOld =
+    Number.isNaN(expectedMs) &&
+    commitHistory.ageMs > brieflyMs &&
+    isLaterThan(commitHistory.usualWaitMs || 0, commitHistory.ageMs)
+  const usualMs = isTooOld || (commitHistory.ageMs > maxLagMs && !commitHistory.hasCommitInterval) ? 0 : expectedMs
   // A commit that was first seen after a gap may date from the gap's start. Once the next commit is due and missing,
   // the gap counts toward the pause, as far back as the oldest unread record has existed.
-  const unseenMs =
-    past.unmovedMs >= 0.9 * Math.max(pollMs, past.intervalMs)
-      ? Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
+  const unobservedMs =
+    commitHistory.unmovedMs >= 0.9 * Math.max(pollMs, commitHistory.intervalMs)
+      ? Math.min(commitHistory.pollGapMs, commitHistory.ageMs - commitHistory.waitedMs || 0)
       : 0
-  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unseenMs - excusedMs)
+  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unobservedMs - graceMs)
 }
 
 /**
@@ -124,48 +134,55 @@ function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, 
  * Example: with a commit every 15 s, "old" is 40 s. Under a retention of 60 s it is half of that, 30 s, so that the
  * backlog shows before it is deleted. With a commit every 10 min, it is half of the interval, 5 min.
  */
-export function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
+export function hasBacklog({ backlogMs, intervalMs }: CommitHistory, { retentionMs = Infinity }: SkipFacts): boolean {
   // Ages are no more exact than the polls, however short the retention is.
   if (backlogMs < pollMs) return false
   return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
 }
 
 /**
- * `past` is from before the commit, which has advanced by `step` records.
+ * `commitHistory` is from before the commit, which has advanced by `step` records.
  *
  * - A stopped consumer: 5,000 records after its commit were deleted. A step of 5,000 or more has jumped over them.
  * - A slow consumer with a backlog: at 100 records/s, a step of 1,500 is expected after 15 s. A step of over 3,000 is a
  *   jump. If the consumer was already at the log start, where a skip is likely, over 2,250 is enough. Smaller margins
  *   would take an extra commit between two polls for a jump, and larger ones would miss small skips.
  */
-export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undefined {
+export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFacts): Jump | undefined {
   const { elapsedMs, retentionMs = 0 } = facts
-  const wasOvertaken = past.deleted > 0
+  const wasOvertaken = commitHistory.deleted > 0
   // In a long gap, the consumer may have read the records before their deletion.
   const isLongGap = elapsedMs > settledMs
   // A consumer may itself delete what it has read. Retention spares such young records.
-  if (!wasOvertaken && (isLongGap || past.ageMs + elapsedMs + pollMs < retentionMs)) return undefined
-  if (past.isLossCertain || hasStopped(past, past.waitedMs + Math.min(elapsedMs, pollMs), facts)) {
-    if (wasOvertaken) return step >= past.deleted ? jumpFrom(past, past.deleted, false, facts) : undefined
-    return retentionMs > 0 ? jumpFrom(past, step, false, facts) : undefined
+  if (!wasOvertaken && (isLongGap || commitHistory.ageMs + elapsedMs + pollMs < retentionMs)) return undefined
+  if (
+    commitHistory.isLossCertain ||
+    hasStopped(commitHistory, commitHistory.waitedMs + Math.min(elapsedMs, pollMs), facts)
+  ) {
+    if (wasOvertaken)
+      return step >= commitHistory.deleted ? jumpFrom(commitHistory, commitHistory.deleted, false, facts) : undefined
+    return retentionMs > 0 ? jumpFrom(commitHistory, step, false, facts) : undefined
   }
-  if (past.isLost && (isLongGap || !hasBacklog(past, facts)))
-    return step >= past.deleted ? jumpFrom(past, past.deleted, false, facts) : undefined
+  if (commitHistory.isLost && (isLongGap || !hasBacklog(commitHistory, facts)))
+    return step >= commitHistory.deleted ? jumpFrom(commitHistory, commitHistory.deleted, false, facts) : undefined
   // A consumer that has just resumed catches up faster than its usual pace.
-  if (isLongGap || !hasBacklog(past, facts) || (past.wasLate && !wasOvertaken)) return undefined
+  if (isLongGap || !hasBacklog(commitHistory, facts) || (commitHistory.wasLate && !wasOvertaken)) return undefined
   // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
-  const expected = past.pace * (past.unmovedMs + elapsedMs)
+  const expected = commitHistory.pace * (commitHistory.unmovedMs + elapsedMs)
   const excess = Math.round(step - expected)
-  const wasAtLogStart = wasOvertaken || (retentionMs > 0 && past.ageMs >= retentionMs)
+  const wasAtLogStart = wasOvertaken || (retentionMs > 0 && commitHistory.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
   // A step of 7,500 from a lag of 10,000 counts as a reset to the log end, which may have come before the last poll,
   // when the log was shorter. A smaller share would take more resets to the log start for resets to its end.
-  return isJump ? jumpFrom(past, excess, step >= 0.75 * past.lag, facts) : undefined
+  return isJump ? jumpFrom(commitHistory, excess, step >= 0.75 * commitHistory.lag, facts) : undefined
 }
 
-function jumpFrom(past: Past, excess: number, isToEnd: boolean, facts: LossFacts): Jump {
-  const { partition, offset, isLossCertain } = past
-  const wasAtRetention = past.deleted > 0 ? past.wasAtRetention : isAtRetention(past.ageMs + facts.elapsedMs, facts)
+function jumpFrom(commitHistory: CommitHistory, excess: number, isToEnd: boolean, facts: SkipFacts): Jump {
+  const { partition, offset, isLossCertain } = commitHistory
+  const wasAtRetention =
+    commitHistory.deleted > 0
+      ? commitHistory.wasAtRetention
+      : isAtRetention(commitHistory.ageMs + facts.elapsedMs, facts)
   return { partition, from: offset, excess, isToEnd, isInferred: !isLossCertain, wasAtRetention, at: facts.nowMs }
 }
 

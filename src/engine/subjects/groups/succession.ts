@@ -1,6 +1,6 @@
 /** Recognizes the groups of an application that generates a new id at each start, and which of them are replaced. */
 import { brieflyMs } from './times.ts'
-import { hasNoConsumers, type GroupUse } from './use.ts'
+import { hasNoConsumers, type GroupUsage } from './use.ts'
 
 const generatedPart = new RegExp(
   [
@@ -26,32 +26,32 @@ export function stemOf(id: string): string | undefined {
 }
 
 /** Names the successor of each group that has one. It has the same stem, and has committed in one of the same topics. */
-export function linkSuccessors(byId: Map<string, GroupUse>, nowMs: number): void {
-  const newest = new Map<string, { readonly id: string; readonly use: GroupUse }>()
-  const stopped: (readonly [string, GroupUse])[] = []
-  byId.forEach((use, id) => {
-    if (use.stem === undefined || use.successor !== undefined) return
-    if (hasNoConsumers(use, nowMs)) stopped.push([id, use])
-    if (use.usedAt === undefined) return
-    for (const key of keysOf(use)) {
-      if (use.observedSince > (newest.get(key)?.use.observedSince ?? -Infinity)) newest.set(key, { id, use })
+export function linkSuccessors(byId: Map<string, GroupUsage>, nowMs: number): void {
+  const newest = new Map<string, { readonly id: string; readonly usage: GroupUsage }>()
+  const stopped: (readonly [string, GroupUsage])[] = []
+  byId.forEach((usage, id) => {
+    if (usage.stem === undefined || usage.successor !== undefined) return
+    if (hasNoConsumers(usage, nowMs)) stopped.push([id, usage])
+    if (usage.usedAt === undefined) return
+    for (const key of keysOf(usage)) {
+      if (usage.observedSince > (newest.get(key)?.usage.observedSince ?? -Infinity)) newest.set(key, { id, usage })
     }
   })
-  for (const [id, use] of stopped) {
-    const next = keysOf(use)
+  for (const [id, usage] of stopped) {
+    const next = keysOf(usage)
       .map((key) => newest.get(key))
-      .find((candidate) => candidate !== undefined && replaces(candidate.use, use))
+      .find((candidate) => candidate !== undefined && replaces(candidate.usage, usage))
     if (next === undefined) continue
-    byId.set(id, { ...use, successor: next.id })
+    byId.set(id, { ...usage, successor: next.id })
     // The successor inherits the creation time. Otherwise, a release that crashes after a minute would fail
     // `isRegular`.
-    const successor = byId.get(next.id) ?? next.use
-    if (use.usedAt !== undefined && (use.createdAt ?? -Infinity) < (successor.createdAt ?? -Infinity))
-      byId.set(next.id, { ...successor, createdAt: use.createdAt })
+    const successor = byId.get(next.id) ?? next.usage
+    if (usage.usedAt !== undefined && (usage.createdAt ?? -Infinity) < (successor.createdAt ?? -Infinity))
+      byId.set(next.id, { ...successor, createdAt: usage.createdAt })
   }
 }
 
-function keysOf({ stem = '', topics }: GroupUse): readonly string[] {
+function keysOf({ stem = '', topics }: GroupUsage): readonly string[] {
   return topics.filter(({ partitions }) => partitions > 0).map(({ topic }) => `${topic} ${stem}`)
 }
 
@@ -63,7 +63,7 @@ function keysOf({ stem = '', topics }: GroupUse): readonly string[] {
  * them beside `next`, is not. A larger allowance would hide a dead instance, and a smaller one would alert after
  * deployments.
  */
-function replaces(next: GroupUse, { usedAt, createdAt = -Infinity, observedSince }: GroupUse): boolean {
+function replaces(next: GroupUsage, { usedAt, createdAt = -Infinity, observedSince }: GroupUsage): boolean {
   const isNewer = next.observedSince > observedSince || (next.createdAt ?? -Infinity) > createdAt
   if (!isNewer || usedAt === undefined) return isNewer
   const overlapMs = usedAt - next.observedSince

@@ -17,7 +17,7 @@ export interface Uncommitted {
 }
 
 /** Times are in `mono` ms. */
-export interface TopicUse extends TopicProgress {
+export interface TopicUsage extends TopicProgress {
   readonly topic: string
   readonly topicId?: string | undefined
   /** As of the last poll that showed the group. */
@@ -76,7 +76,7 @@ interface PolledTopic {
   readonly lastSeenAt: number
 }
 
-export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, facts: TopicFacts): TopicUse {
+export function nextTopicUsage(before: TopicUsage | undefined, polled: PolledTopic, facts: TopicFacts): TopicUsage {
   const { group, topicId, totals, movement, expired, lastSeenAt } = polled
   const { assignment, members = 0 } = group
   const { topic, committed, known, unknown, readable, oldestAt } = totals
@@ -117,7 +117,11 @@ export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, 
   }
 }
 
-function nextUncommitted(before: TopicUse | undefined, polled: PolledTopic, facts: TopicFacts): readonly Uncommitted[] {
+function nextUncommitted(
+  before: TopicUsage | undefined,
+  polled: PolledTopic,
+  facts: TopicFacts,
+): readonly Uncommitted[] {
   const { group, totals, isExpected } = polled
   const { commits, offsets, nowMs } = facts
   const { partitions, partitionOf } = commits.layout
@@ -162,7 +166,7 @@ function nextUncommitted(before: TopicUse | undefined, polled: PolledTopic, fact
  * Example: a classic group with unread records became empty on day 0, and the retention is 7 days. Offsets that vanish
  * on day 2 were deleted. From one poll before day 7, they have expired.
  */
-export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts): TopicUse | undefined {
+export function ifExpired(before: TopicUsage, type: GroupType, facts: TopicFacts): TopicUsage | undefined {
   const { commits, offsetsRetentionMs, nowMs } = facts
   const { topic, topicId, expiredAt, usedAt, movedAfter, isDropped, uncommitted } = before
   const current = topicsByName(commits.layout.partitions).get(topic)
@@ -176,7 +180,7 @@ export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts):
   const lastCommitAt = movedAfter ?? Math.min(oldestAt, before.observedSince, usedAt ?? Infinity)
   const from = type === 'classic' && !isDropped ? (usedAt ?? lastCommitAt) : lastCommitAt
   if (type === 'share' || records === 0 || nowMs - from < offsetsRetentionMs - pollMs) return undefined
-  const use = {
+  const usage = {
     ...before,
     ...noProgress,
     totals: noTopicTotals,
@@ -186,29 +190,34 @@ export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts):
     expiredAt: nowMs,
     expired: [...(before.expired ?? []), ...positionsIn(before)],
   }
-  return stillMissing(use, facts)
+  return stillMissing(usage, facts)
 }
 
 /** OffsetFetch omits a topic that an ACL hides, without an error. The offsets are then unknown, and not deleted. */
-export function asHidden(use: TopicUse): TopicUse {
-  return { ...use, ...noProgress, totals: { ...noTopicTotals, unknown: use.partitions }, uncommitted: noneUncommitted }
+export function asHidden(usage: TopicUsage): TopicUsage {
+  return {
+    ...usage,
+    ...noProgress,
+    totals: { ...noTopicTotals, unknown: usage.partitions },
+    uncommitted: noneUncommitted,
+  }
 }
 
 /** For a group that no longer exists. If its consumers left before their first commit, its offsets are still expired. */
-export function withoutGroup(use: TopicUse, nowMs: number): TopicUse {
-  if (use.expiredAt !== undefined || use.partitions > 0 || !use.expired?.length) return use
-  return { ...use, ...noProgress, totals: noTopicTotals, expiredAt: nowMs }
+export function withoutGroup(usage: TopicUsage, nowMs: number): TopicUsage {
+  if (usage.expiredAt !== undefined || usage.partitions > 0 || !usage.expired?.length) return usage
+  return { ...usage, ...noProgress, totals: noTopicTotals, expiredAt: nowMs }
 }
 
 /**
  * For a topic without a commit, while the group rebalances or is empty. Members may already have chosen their positions,
  * so only an empty group's log ends are updated.
  */
-export function withoutAssignment(before: TopicUse, { members }: Group, facts: TopicFacts): TopicUse {
-  const use = { ...before, ...noProgress, totals: noTopicTotals, missingAt: before.expired && facts.nowMs }
-  return members === 0 && use.expired !== undefined ? stillMissing(use, facts) : use
+export function withoutAssignment(before: TopicUsage, { members }: Group, facts: TopicFacts): TopicUsage {
+  const usage = { ...before, ...noProgress, totals: noTopicTotals, missingAt: before.expired && facts.nowMs }
+  return members === 0 && usage.expired !== undefined ? stillMissing(usage, facts) : usage
 }
 
-function stillMissing(use: TopicUse, { offsets, nowMs }: TopicFacts): TopicUse {
-  return { ...use, expired: use.expired && withLogEnds(use.expired, use.topic, offsets), missingAt: nowMs }
+function stillMissing(usage: TopicUsage, { offsets, nowMs }: TopicFacts): TopicUsage {
+  return { ...usage, expired: usage.expired && withLogEnds(usage.expired, usage.topic, offsets), missingAt: nowMs }
 }

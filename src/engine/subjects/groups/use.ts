@@ -8,7 +8,7 @@ import type { LagMarks } from './lag-trend.ts'
 import type { Reset } from './resets.ts'
 import type { Skip } from './skips.ts'
 import { groupAbandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
-import type { TopicUse } from './topic-use.ts'
+import type { TopicUsage } from './topic-use.ts'
 
 /** A run of skips in one topic. `partition` and `at` are those of the last one. */
 export interface Skipped extends Skip {
@@ -27,7 +27,7 @@ export interface Rebalances extends Period {
 }
 
 /** Times are in `mono` ms. A group is used while it has members or commits. */
-export interface GroupUse {
+export interface GroupUsage {
   readonly type: GroupType
   readonly coordinator?: number | undefined
   /** The first and the last poll that showed the group's offsets. */
@@ -52,7 +52,7 @@ export interface GroupUse {
   readonly stem?: string | undefined
   readonly successor?: string | undefined
   /** In the order of the poll's rows, and followed by the topics whose offsets have expired. */
-  readonly topics: readonly TopicUse[]
+  readonly topics: readonly TopicUsage[]
   readonly skipped: readonly Skipped[]
   readonly skippedTotal: number
   readonly resets: readonly Reset[]
@@ -62,17 +62,17 @@ export interface GroupUse {
   readonly marks?: LagMarks | undefined
 }
 
-export interface GroupUses {
-  readonly byId: ReadonlyMap<string, GroupUse>
+export interface GroupUsages {
+  readonly byId: ReadonlyMap<string, GroupUsage>
   /** This process has had a complete list of groups. */
   readonly hasListed: boolean
   /** The last poll, with the ages and losses that the history has corrected. Absent once it is stale. */
   readonly commits?: Commits | undefined
 }
 
-export const noGroupUses: GroupUses = { byId: new Map(), hasListed: false }
+export const noGroupUsages: GroupUsages = { byId: new Map(), hasListed: false }
 
-export const neverUsed: GroupUse = {
+export const neverUsed: GroupUsage = {
   type: 'classic',
   observedSince: Infinity,
   seenAt: -Infinity,
@@ -93,12 +93,12 @@ export const neverUsed: GroupUse = {
  * Example: the group was last seen at 0 s, and is seen again at 60 s. That poll excuses 60 s, and one at 62 s excuses
  * 62 s. From 73.5 s on, nothing is excused.
  */
-export function excusedMsOf(gap: Period | undefined, nowMs: number): number {
+export function graceMsOf(gap: Period | undefined, nowMs: number): number {
   return gap !== undefined && nowMs - gap.lastAt < 0.9 * pollMs ? nowMs - gap.since : 0
 }
 
 /** For how long the exporter has seen no offset advance. */
-export function idleMsOf({ advancedAt = -Infinity, resumedAt = -Infinity, observedSince }: GroupUse, nowMs: number) {
+export function idleMsOf({ advancedAt = -Infinity, resumedAt = -Infinity, observedSince }: GroupUsage, nowMs: number) {
   return nowMs - Math.max(advancedAt, resumedAt, observedSince)
 }
 
@@ -110,35 +110,35 @@ export const isEndless = (rebalances: Rebalances | undefined): boolean =>
  * as without consumers once a commit is late: after 150 s if it commits every 60 s, after 37.5 min (2.5 * `brieflyMs`)
  * if its interval is not known yet, and after 40 s if no commit was seen.
  */
-export function hasNoConsumers(use: GroupUse, nowMs: number): boolean {
-  const { isIdle, hadMembers, advancedAt, intervalMs = brieflyMs } = use
+export function hasNoConsumers(usage: GroupUsage, nowMs: number): boolean {
+  const { isIdle, hadMembers, advancedAt, intervalMs = brieflyMs } = usage
   if (!isIdle) return false
   // In an endless rebalance, one poll can find all members evicted.
-  if (isEndless(use.rebalances) && nowMs - (use.usedAt ?? -Infinity) < 1.5 * pollMs) return false
+  if (isEndless(usage.rebalances) && nowMs - (usage.usedAt ?? -Infinity) < 1.5 * pollMs) return false
   // An empty group that has committed in the last 7.5 s may have a consumer that uses assign(). A later poll decides.
   if (hadMembers) return nowMs - (advancedAt ?? -Infinity) >= pollMs / 2
-  return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(use, nowMs))
+  return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(usage, nowMs))
 }
 
 /** The names that Kafka's own tools use unless they are given one. */
 const isOfTool = (id: string): boolean => /^(?:console|perf)-(?:consumer-\d+|share-consumer(?:-\d+)?)$/.test(id)
 
 /** Whether no application depends on the group. */
-export const isRetired = (id: string, use: GroupUse): boolean => use.successor !== undefined || isOfTool(id)
+export const isRetired = (id: string, usage: GroupUsage): boolean => usage.successor !== undefined || isOfTool(id)
 
 /** Whether the group's consumers are running or will be missed. An expected group counts without this. */
-export function isInUse(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
-  const { usedAt = -Infinity } = use
-  if (!use.isIdle) return true
-  if (isRetired(id, use) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false
-  return (!use.hadMembers && nowMs - usedAt < pausedMs) || isRegular(use, limit)
+export function isInUse(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
+  const { usedAt = -Infinity } = usage
+  if (!usage.isIdle) return true
+  if (isRetired(id, usage) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false
+  return (!usage.hadMembers && nowMs - usedAt < pausedMs) || isRegular(usage, limit)
 }
 
 /** Whether the page says that the group's consumers are gone, and not just that it has none. */
-export function isMissed(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
-  if (!use.isIdle) return true
-  if (use.usedAt === undefined || isRetired(id, use)) return false
-  return isRegular(use, limit) || nowMs - use.usedAt < limit.maxLagMs
+export function isMissed(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
+  if (!usage.isIdle) return true
+  if (usage.usedAt === undefined || isRetired(id, usage)) return false
+  return isRegular(usage, limit) || nowMs - usage.usedAt < limit.maxLagMs
 }
 
 /**
@@ -146,7 +146,7 @@ export function isMissed(id: string, use: GroupUse, limit: GroupLimit, nowMs: nu
  * was seen in use, or it was still in use 15 min after its creation (sooner with a shorter limit). Example: under the
  * default limit, a group that a person creates to read a topic for 5 min is not regular.
  */
-export function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUse, limit: GroupLimit): boolean {
+export function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUsage, limit: GroupLimit): boolean {
   const isSelected = limit.groups.some((pattern) => pattern !== '*')
   return isSelected || usedAt - createdAt >= Math.min(brieflyMs, limit.maxLagMs)
 }

@@ -1,19 +1,19 @@
 /** Judges one consumer group: its diagnosis is the worst of its own (`rules`), its partitions' and its losses. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
-import { isUnsettled, readsTopics, type Group } from '../../../model/facts/groups.ts'
+import { isRebalancingOrNotReady, readsTopics, type Group } from '../../../model/facts/groups.ts'
 import { activityOf, diagnosisTraits, rankOf } from './diagnosis.ts'
-import type { Activity, Diagnosis, GroupLevel, PollFacts, UnknownReason } from './diagnosis.ts'
+import type { GroupActivity, Diagnosis, GroupLevel, PollFacts, UnknownReason } from './diagnosis.ts'
 import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.ts'
 import type { Bounds, LimitOf } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
-import { Past, readPast, type PastRows } from './pasts.ts'
+import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './pasts.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { isLaterThan, newsMs, pausedMs, settledMs } from './times.ts'
-import type { TopicUse } from './topic-use.ts'
-import { isMissed, isRetired, type GroupUse } from './use.ts'
+import type { TopicUsage } from './topic-use.ts'
+import { isMissed, isRetired, type GroupUsage } from './use.ts'
 
 export interface TopicVerdict extends TopicMeasure {
   /** What is wrong in the topic, worst first. `diagnosis` is the first. */
@@ -25,7 +25,7 @@ export interface GroupVerdict {
   readonly id: string
   /** Absent if the group does not exist, or while its coordinator does not respond. */
   readonly group: Group | undefined
-  readonly use: GroupUse
+  readonly usage: GroupUsage
   readonly level: GroupLevel
   readonly diagnosis: Diagnosis
   /** The next worst diagnosis of another kind. */
@@ -34,7 +34,7 @@ export interface GroupVerdict {
   readonly totals: Readonly<LagTotals>
   readonly lag: Lag
   readonly topics: readonly TopicVerdict[]
-  readonly losses: readonly Loss[]
+  readonly losses: readonly SkippedRecords[]
   /** The entries that apply, at least one. */
   readonly limits: readonly GroupLimit[]
   /** The entry that names the group exactly. */
@@ -49,13 +49,13 @@ export interface GroupVerdict {
   readonly awaitsAssignment: boolean
 }
 
-export type Loss = Extract<Diagnosis, { kind: 'records_skipped' }> & { readonly limit: GroupLimit }
+export type SkippedRecords = Extract<Diagnosis, { kind: 'records_skipped' }> & { readonly limit: GroupLimit }
 
 export interface GroupFacts {
   readonly id: string
   readonly group: Group | undefined
   readonly isAbsent: boolean
-  readonly use: GroupUse
+  readonly usage: GroupUsage
   readonly stall: StalledGroup | undefined
   readonly expectedBy: GroupLimit | undefined
   readonly limitOf: LimitOf
@@ -63,7 +63,7 @@ export interface GroupFacts {
 
 const unknown = (reason: UnknownReason): Diagnosis => ({ kind: 'unknown', reason })
 
-type Rule = readonly [Diagnosis, (group: Group, activity: Activity, totals: Readonly<LagTotals>) => boolean]
+type Rule = readonly [Diagnosis, (group: Group, activity: GroupActivity, totals: Readonly<LagTotals>) => boolean]
 
 /** What a group shows apart from its partitions. The first rule that holds gives the answer, or else `keeping_up`. */
 const rules: readonly Rule[] = [
@@ -85,7 +85,7 @@ const rules: readonly Rule[] = [
   // 5. Between the rounds of an endless rebalance the group is Stable. Only a commit shows that it works.
   [
     unknown('rebalance'),
-    (group, { rebalancingMs }, { readable }) => isUnsettled(group) || (rebalancingMs > 0 && readable > 0),
+    (group, { rebalancingMs }, { readable }) => isRebalancingOrNotReady(group) || (rebalancingMs > 0 && readable > 0),
   ],
   // 6. A group that commits rarely stays `periodic` just after a commit, or each commit would flip it to `keeping_up`.
   [
@@ -98,7 +98,7 @@ const rules: readonly Rule[] = [
 
 /** False only if all of the group's partitions have a committed offset within their logs, and a young lag. */
 export function isSuspect(
-  { skipped, rebalances, topics }: GroupUse,
+  { skipped, rebalances, topics }: GroupUsage,
   { maxLagMs, maxRecords }: Bounds,
   nowMs: number,
 ): boolean {
@@ -112,18 +112,18 @@ export function isSuspect(
 
 /** `poll` is undefined without current data on groups. */
 export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs: number): GroupVerdict {
-  const { id, group, use, expectedBy, limitOf, stall } = facts
+  const { id, group, usage, expectedBy, limitOf, stall } = facts
   const isReported = facts.isAbsent || (group !== undefined && group.areOffsetsUnknown !== true)
-  const activity = activityOf(use)
+  const activity = activityOf(usage)
   const topics = isReported && poll !== undefined ? judgeTopics(facts, activity, poll) : []
   const counted = withoutAbandoned(topics)
   const totals = sumOf(counted.map((topic) => topic.totals))
-  const losses = use.skipped.length + totals.deleted === 0 ? [] : recordLossesOf(facts, counted, nowMs)
-  const limits = [...new Set((isReported ? counted : use.topics).map(({ topic }) => limitOf(topic)))]
+  const losses = usage.skipped.length + totals.deleted === 0 ? [] : recordLossesOf(facts, counted, nowMs)
+  const limits = [...new Set((isReported ? counted : usage.topics).map(({ topic }) => limitOf(topic)))]
   if (limits.length === 0) limits.push(expectedBy ?? limitOf(''))
   const isIgnored = limits.every((limit) => limit.isIgnored)
-  const isWanted = expectedBy !== undefined || limits.some((limit) => isMissed(id, use, limit, nowMs))
-  const counts = ({ limit }: Loss | TopicVerdict): boolean => isWanted && limit.isIgnored === isIgnored
+  const isWanted = expectedBy !== undefined || limits.some((limit) => isMissed(id, usage, limit, nowMs))
+  const counts = ({ limit }: SkippedRecords | TopicVerdict): boolean => isWanted && limit.isIgnored === isIgnored
 
   const ofGroup = !isReported ? unknown('unreported') : diagnoseGroup(isWanted ? group : undefined, activity, totals)
   const hasNotStarted = !activity.hasOffsets && ['not_ready', 'rebalancing'].includes(ofGroup.kind)
@@ -139,7 +139,7 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   return {
     id,
     group,
-    use,
+    usage,
     level: isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level,
     diagnosis,
     // A group that is not ready only seems to be rebalancing.
@@ -152,8 +152,8 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     expectedBy,
     isMissing,
     isReported,
-    isRetired: expectedBy === undefined && isRetired(id, use),
-    awaitsAssignment: awaitsAssignment(group, use, nowMs),
+    isRetired: expectedBy === undefined && isRetired(id, usage),
+    awaitsAssignment: awaitsAssignment(group, usage, nowMs),
   }
 }
 
@@ -164,14 +164,17 @@ function readsNothing({ members, assignment }: Partial<Group> = {}): boolean {
 
 const worstFirst = (a: Diagnosis, b: Diagnosis): number => rankOf[a.kind] - rankOf[b.kind]
 
-function diagnoseGroup(group: Group | undefined, activity: Activity, totals: Readonly<LagTotals>): Diagnosis {
+function diagnoseGroup(group: Group | undefined, activity: GroupActivity, totals: Readonly<LagTotals>): Diagnosis {
   if (group === undefined) return { kind: 'no_consumers' }
   return rules.find(([, holds]) => holds(group, activity, totals))?.[0] ?? { kind: 'keeping_up' }
 }
 
-function awaitsAssignment(group: Group | undefined, use: GroupUse, nowMs: number): boolean {
-  if (group === undefined || nowMs - use.observedSince >= pausedMs) return false
-  return (isUnsettled(group) || group.members === undefined) && !use.topics.some(({ wasAssigned }) => wasAssigned)
+function awaitsAssignment(group: Group | undefined, usage: GroupUsage, nowMs: number): boolean {
+  if (group === undefined || nowMs - usage.observedSince >= pausedMs) return false
+  return (
+    (isRebalancingOrNotReady(group) || group.members === undefined) &&
+    !usage.topics.some(({ wasAssigned }) => wasAssigned)
+  )
 }
 
 export function withoutAbandoned(topics: readonly TopicVerdict[]): readonly TopicVerdict[] {
@@ -185,27 +188,27 @@ export function worstTopicFirst(a: TopicVerdict, b: TopicVerdict): number {
 
 type Draft = { -readonly [Key in keyof TopicVerdict]: TopicVerdict[Key] }
 
-function judgeTopics(facts: GroupFacts, activity: Activity, poll: PollFacts): readonly TopicVerdict[] {
-  const { group, use, expectedBy, limitOf, stall } = facts
+function judgeTopics(facts: GroupFacts, activity: GroupActivity, poll: PollFacts): readonly TopicVerdict[] {
+  const { group, usage, expectedBy, limitOf, stall } = facts
   // While Kafka stalls a group, its owners still need to hear that it is over its limit.
-  const excusedMs = stall === undefined ? activity.excusedMs : 0
-  const current = poll.areAllValid ? use.topics : use.topics.map((topic) => withValidTotals(topic, poll))
+  const graceMs = stall === undefined ? activity.graceMs : 0
+  const current = poll.areAllValid ? usage.topics : usage.topics.map((topic) => withValidTotals(topic, poll))
   const mustCommit = expectedBy !== undefined || activity.isRebalancing
-  const topics: readonly Draft[] = measureTopics(current, { nowMs: poll.nowMs, excusedMs, mustCommit, limitOf })
-  const judge = group && new PartitionJudge(poll, group, use, activity, withoutAbandoned(topics))
+  const topics: readonly Draft[] = measureTopics(current, { nowMs: poll.nowMs, graceMs, mustCommit, limitOf })
+  const judge = group && new PartitionJudge(poll, group, usage, activity, withoutAbandoned(topics))
   for (const topic of topics) {
     topic.findings = diagnoseTopic(topic, judge, poll)
     topic.diagnosis = topic.findings[0]
   }
-  return topics.filter(({ isAbandoned, use }) => !isAbandoned || use.expiredAt === undefined)
+  return topics.filter(({ isAbandoned, usage }) => !isAbandoned || usage.expiredAt === undefined)
 }
 
 /** Leaves out what a broker has reported that has died since the poll. */
-function withValidTotals(use: TopicUse, poll: PollFacts): TopicUse {
-  for (let row = use.firstRow; row < use.endRow; row++) {
-    if (!poll.isValid(row)) return { ...use, totals: totalsOf(poll, use) }
+function withValidTotals(usage: TopicUsage, poll: PollFacts): TopicUsage {
+  for (let row = usage.firstRow; row < usage.endRow; row++) {
+    if (!poll.isValid(row)) return { ...usage, totals: totalsOf(poll, usage) }
   }
-  return use
+  return usage
 }
 
 /** Worst first. */
@@ -214,18 +217,18 @@ function diagnoseTopic(
   judge: PartitionJudge | undefined,
   poll: PollFacts,
 ): readonly Diagnosis[] {
-  const { topic, use, totals, limit, isAbandoned, isOverLimit, ageMs, records } = measure
-  if (use.expiredAt !== undefined) return [{ kind: 'offsets_expired', topic, records, expired: use.expired }]
+  const { topic, usage, totals, limit, isAbandoned, isOverLimit, ageMs, records } = measure
+  if (usage.expiredAt !== undefined) return [{ kind: 'offsets_expired', topic, records, expired: usage.expired }]
   const isBehind = isOverLimit || ageMs >= Math.min(settledMs, limit.maxLagMs)
-  if (use.isDropped) {
+  if (usage.isDropped) {
     // A service that has died looks like a topic that was dropped on purpose. For a day, the page shows both.
-    const isShown = isBehind && (!isAbandoned || poll.nowMs - (use.usedAt ?? -Infinity) < newsMs)
+    const isShown = isBehind && (!isAbandoned || poll.nowMs - (usage.usedAt ?? -Infinity) < newsMs)
     return isShown ? [{ kind: 'unread_partitions', topic, reason: 'unassigned', numbers: [] }] : []
   }
   if (judge === undefined) return []
   const mayHaveFault = isBehind || totals.beyondEnd > 0 || poll.isUnwritable !== undefined
   const found = mayHaveFault ? diagnosePartitions(measure, judge) : []
-  if (use.uncommitted.length === 0 || found.some(({ kind }) => rankOf[kind] <= rankOf.catching_up)) return found
+  if (usage.uncommitted.length === 0 || found.some(({ kind }) => rankOf[kind] <= rankOf.catching_up)) return found
   return [...diagnoseUncommitted(measure, judge), ...found]
 }
 
@@ -234,14 +237,14 @@ function diagnoseTopic(
  * commits every 60 s. A partition that has had new records since 0 s is reported once another one advances at 150 s or
  * later, or once its wait exceeds the limit. While the group catches up, such partitions are only queued.
  */
-function diagnoseUncommitted({ topic, use, limit, isOverLimit }: TopicMeasure, judge: PartitionJudge): Diagnosis[] {
+function diagnoseUncommitted({ topic, usage, limit, isOverLimit }: TopicMeasure, judge: PartitionJudge): Diagnosis[] {
   const { activity, poll } = judge
   const isLate = (since: number): boolean =>
     (isOverLimit && poll.nowMs - since > limit.maxLagMs) ||
-    (use.partitions > 0 && isLaterThan(judge.use.intervalMs ?? Number.NaN, activity.advancedAt - since))
-  const numbers = use.uncommitted.filter(({ since = Infinity }) => isLate(since)).map(({ partition }) => partition)
+    (usage.partitions > 0 && isLaterThan(judge.usage.intervalMs ?? Number.NaN, activity.advancedAt - since))
+  const numbers = usage.uncommitted.filter(({ since = Infinity }) => isLate(since)).map(({ partition }) => partition)
   if (numbers.length === 0 || activity.trend?.direction === 'shrinking') return []
-  if (use.expired?.length) return [{ kind: 'offsets_expired', topic, records: 0, expired: use.expired }]
+  if (usage.expired?.length) return [{ kind: 'offsets_expired', topic, records: 0, expired: usage.expired }]
   return [
     activity.isRebalancing
       ? { kind: 'rebalancing' }
@@ -258,9 +261,10 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
   const found = [...groupBy(all, (row) => cursor.at(row).kind)].flatMap(([kind, rows]): Diagnosis | [] => {
     if (kind === 'keeping_up' || (kind === 'unknown' && rows.every((row) => Number.isNaN(committed[row])))) return []
     // The group's own rules name the other reasons.
-    if (kind === 'unknown') return unknown(judge.activity.excusedMs > 0 ? 'gap' : 'timestamps')
+    if (kind === 'unknown') return unknown(judge.activity.graceMs > 0 ? 'gap' : 'timestamps')
     if (kind === 'unread_partitions') {
-      const numbers = rows.length === totals.topicPartitions ? [] : rows.map((row) => cursor.at(row).past.partition)
+      const numbers =
+        rows.length === totals.topicPartitions ? [] : rows.map((row) => cursor.at(row).commitHistory.partition)
       return { kind, topic, reason: 'unassigned', numbers }
     }
     const oldest = rows.reduce((row, next) => ((writtenAt[next] ?? 0) < (writtenAt[row] ?? 0) ? next : row))
@@ -270,26 +274,31 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
 }
 
 /** What the group has skipped recently, and what it is bound to skip. A loss that has not grown for a day is old news. */
-function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
-  const { use, group, expectedBy, limitOf } = facts
+function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly SkippedRecords[] {
+  const { usage, group, expectedBy, limitOf } = facts
   // If the group was never seen in use, every deleted record counts as lost. No proof is needed, as it starts no alert.
-  const isUnused = use.isIdle && use.usedAt === undefined && expectedBy === undefined
-  const isNews = nowMs - (use.lostAt ?? use.observedSince) < newsMs
+  const isUnused = usage.isIdle && usage.usedAt === undefined && expectedBy === undefined
+  const isNews = nowMs - (usage.lostAt ?? usage.observedSince) < newsMs
   // Running consumers may have fetched the records before the deletion.
-  const isInferred = group?.members !== 0 || !use.hadMembers
-  const ahead = topics.flatMap(({ topic, totals, use: rows }): Skip | [] => {
+  const isInferred = group?.members !== 0 || !usage.hadMembers
+  const ahead = topics.flatMap(({ topic, totals, usage: rows }): Skip | [] => {
     const records = isUnused ? totals.deleted : totals.lost
     return isNews && records > 0
       ? { topic, partition: -1, records, isInferred, wasAtRetention: wasAnyAtRetention(rows) }
       : []
   })
-  return [...groupBy([...use.skipped, ...ahead], ({ topic }) => topic)]
-    .map(([topic, skips]): Loss => ({ ...skips.reduce(sumOfSkips), kind: 'records_skipped', limit: limitOf(topic) }))
+  return [...groupBy([...usage.skipped, ...ahead], ({ topic }) => topic)]
+    .map(([topic, skips]): SkippedRecords => ({
+      ...skips.reduce(sumOfSkips),
+      kind: 'records_skipped',
+      limit: limitOf(topic),
+    }))
     .sort((a, b) => b.records - a.records)
 }
 
-function wasAnyAtRetention({ pasts, firstRow, endRow }: PastRows): boolean {
-  const past = new Past()
-  for (let row = firstRow; row < endRow; row++) if (readPast(pasts, row, past).wasAtRetention) return true
+function wasAnyAtRetention({ pasts, firstRow, endRow }: CommitHistoryRows): boolean {
+  const commitHistory = new CommitHistory()
+  for (let row = firstRow; row < endRow; row++)
+    if (readCommitHistory(pasts, row, commitHistory).wasAtRetention) return true
   return false
 }

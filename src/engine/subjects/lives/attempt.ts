@@ -1,9 +1,9 @@
 /** Decides whether a start of a silent server is in progress. life.ts keeps the result in the server's record. */
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
-import type { Outage, Silence } from './life.ts'
+import type { ServerOutage, UnresponsiveServer } from './life.ts'
 
 /** A start that was not seen to end. */
-export interface Attempt {
+export interface StartAttempt {
   /** `mono` ms. */
   readonly since: number
   /** `nothing`: the log's lines are too old to show that the process still runs, or the log cannot be read. */
@@ -16,26 +16,35 @@ const loggedForMs = { broker: 900_000, controller: 120_000, zookeeper: 120_000, 
 /** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
 export const slowStartMs = 300_000
 
-export const isInProgress = (attempt: Attempt | undefined): boolean =>
+export const isInProgress = (attempt: StartAttempt | undefined): boolean =>
   attempt !== undefined && attempt.shownBy !== 'nothing'
 
 /** `outage` has the current port and cause, and the previous attempt. */
-export function nextAttempt(outage: Outage, silence: Silence, now: Instant): Attempt | undefined {
-  if (silence.isAlive === true) return undefined
-  const logged = loggedAttempt(outage, silence, now)
-  const hasOpenedPort = outage.port === 'reopened' && silence.port === 'open' && outage.cause?.cause !== 'port_taken'
-  if (silence.process !== 'new' && !hasOpenedPort) return logged
+export function nextAttempt(
+  outage: ServerOutage,
+  unresponsive: UnresponsiveServer,
+  now: Instant,
+): StartAttempt | undefined {
+  if (unresponsive.isAlive === true) return undefined
+  const logged = loggedAttempt(outage, unresponsive, now)
+  const hasOpenedPort =
+    outage.port === 'reopened' && unresponsive.port === 'open' && outage.cause?.cause !== 'port_taken'
+  if (unresponsive.process !== 'new' && !hasOpenedPort) return logged
   const seenSince = outage.attempt?.shownBy === 'process' ? outage.attempt.since : now.mono
-  return { since: logged?.since ?? silence.listensSince ?? seenSince, shownBy: 'process' }
+  return { since: logged?.since ?? unresponsive.listensSince ?? seenSince, shownBy: 'process' }
 }
 
 /** Newer brokers open no port while they load their logs. */
-function loggedAttempt({ closedAgainAt = -Infinity }: Outage, silence: Silence, now: Instant): Attempt | undefined {
-  const { phase, start, exit } = silence.log
+function loggedAttempt(
+  { closedAgainAt = -Infinity }: ServerOutage,
+  unresponsive: UnresponsiveServer,
+  now: Instant,
+): StartAttempt | undefined {
+  const { phase, start, exit } = unresponsive.log
   if (start === undefined || (phase !== 'starting' && phase !== 'started')) return undefined
-  const hasContainerExited = (silence.podReport?.at ?? -Infinity) >= wallOf(start.from, now)
+  const hasContainerExited = (unresponsive.podReport?.at ?? -Infinity) >= wallOf(start.from, now)
   const hasLoggedExit = phase === 'started' && exit !== undefined
   if (hasContainerExited || hasLoggedExit || closedAgainAt >= start.from) return undefined
-  const isRecent = now.mono - start.lastLineAt <= loggedForMs[phase === 'started' ? phase : silence.kind]
-  return { since: start.from, shownBy: isRecent && silence.isLogReadable ? 'log' : 'nothing' }
+  const isRecent = now.mono - start.lastLineAt <= loggedForMs[phase === 'started' ? phase : unresponsive.kind]
+  return { since: start.from, shownBy: isRecent && unresponsive.isLogReadable ? 'log' : 'nothing' }
 }

@@ -21,10 +21,10 @@ import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { isFailedStart, isShuttingDown, type ServerExit, type ExitEvidence } from '../brokers/exit-causes.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
-import { isInProgress, nextAttempt, type Attempt } from './attempt.ts'
+import { isInProgress, nextAttempt, type StartAttempt } from './attempt.ts'
 import type { LogEvidence } from './server-logs.ts'
 
-export interface Life extends Pick<Server, 'kind' | 'id'> {
+export interface ServerLifecycle extends Pick<Server, 'kind' | 'id'> {
   /** The node id, or ZooKeeper's myid. A ZooKeeper server that is down keeps the one that it last reported. */
   readonly nodeId: number | undefined
   readonly state: 'running' | 'stopping' | 'down' | 'starting' | 'cannot_start' | 'unknown'
@@ -35,16 +35,16 @@ export interface Life extends Pick<Server, 'kind' | 'id'> {
   /** The errors that have taken log directories offline since then. */
   readonly dirErrors: readonly ServerExit[]
   /** `mono` ms at which the server's last silence ended, whether or not it had exited. */
-  readonly silentUntil?: number | undefined
+  readonly unresponsiveUntil?: number | undefined
   /** `mono` ms of the last two returns from an exit or a long silence that was no maintenance. */
   readonly unplannedReturns?: readonly number[] | undefined
   /** Since when (`mono` ms) the state has been `starting`, through any number of attempts. */
   readonly startingSince?: number | undefined
-  readonly outage?: Outage | undefined
+  readonly outage?: ServerOutage | undefined
 }
 
 /** What has happened since the server's last response. */
-export interface Outage {
+export interface ServerOutage {
   /** `mono` ms. The outage is older than this unless `isDated`. */
   readonly since: number
   readonly isDated: boolean
@@ -57,7 +57,7 @@ export interface Outage {
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
   /** No proof of a clean stop can follow. */
   readonly isStopSettled?: boolean | undefined
-  readonly attempt?: Attempt | undefined
+  readonly attempt?: StartAttempt | undefined
   /** A start has followed one that failed, so a supervisor may begin the next at any time. */
   readonly isRetried?: boolean
   /** Something has failed, so this is no maintenance, however cleanly the server stopped. */
@@ -75,7 +75,7 @@ export interface Outage {
   /** `mono` ms at which a reopened port last closed. */
   readonly closedAgainAt?: number | undefined
   /** Kafka has listed the broker's new process. */
-  readonly wasRelisted?: boolean
+  readonly wasReregistered?: boolean
 }
 
 /** A cause from the server's log or disks. */
@@ -87,27 +87,27 @@ export interface OwnCause {
   readonly isUncertain?: boolean
 }
 
-/** By `lifeKey`. */
-export type Lives = ReadonlyMap<string, Life>
+/** By `lifecycleKey`. */
+export type ServerLifecycles = ReadonlyMap<string, ServerLifecycle>
 
-export const lifeKey = ({ kind, id }: Pick<Server, 'kind' | 'id'>): string => `${kind} ${id}`
+export const lifecycleKey = ({ kind, id }: Pick<Server, 'kind' | 'id'>): string => `${kind} ${id}`
 
-export type LifeEvidence = Pick<Life, 'kind' | 'id' | 'nodeId' | 'dirErrors'> &
+export type LifecycleEvidence = Pick<ServerLifecycle, 'kind' | 'id' | 'nodeId' | 'dirErrors'> &
   (
     | { readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence; readonly wasInMaintenance?: boolean }
-    | ({ readonly probe: 'silent' } & Silence)
+    | ({ readonly probe: 'silent' } & UnresponsiveServer)
   )
 
 /** What is seen now of a server that does not respond. */
-export interface Silence extends Pick<Life, 'kind'> {
+export interface UnresponsiveServer extends Pick<ServerLifecycle, 'kind'> {
   /** The outage so far, or a new one. */
-  readonly outage: Outage
+  readonly outage: ServerOutage
   /** From the lines that no response has disproved. */
   readonly log: LogEvidence
   readonly isLogReadable: boolean
   readonly ownCause: OwnCause | undefined
   readonly podReport: (PodReport & Pick<ServerExit, 'failedStartAt'>) | undefined
-  readonly stop: Outage['stop']
+  readonly stop: ServerOutage['stop']
   readonly isStopSettled?: boolean
   readonly isPortClosed: boolean
   /** Kafka shows that the broker runs. */
@@ -117,18 +117,22 @@ export interface Silence extends Pick<Life, 'kind'> {
   readonly listensSince?: number | undefined
   /** A port that a start opens long before the server responds. */
   readonly port?: 'open' | 'closed' | undefined
-  readonly isRelisted?: boolean
+  readonly isReregistered?: boolean
   /** Kafka does not list the broker, or writes wait for it. */
   readonly isMissed?: boolean
   readonly isQuorumLost: boolean
   readonly mayHaveOldSession?: boolean
 }
 
-export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: Instant): Life {
+export function nextLifecycle(
+  before: ServerLifecycle | undefined,
+  evidence: LifecycleEvidence,
+  now: Instant,
+): ServerLifecycle {
   const { kind, id, nodeId, dirErrors } = evidence
   const hasResponded = before?.hasResponded === true || evidence.probe === 'responds'
-  const wasSilent = before?.outage !== undefined && before.state !== 'unknown'
-  const silentUntil = wasSilent && evidence.probe !== 'silent' ? now.mono : before?.silentUntil
+  const wasUnresponsive = before?.outage !== undefined && before.state !== 'unknown'
+  const unresponsiveUntil = wasUnresponsive && evidence.probe !== 'silent' ? now.mono : before?.unresponsiveUntil
   const unplannedReturns = nextUnplannedReturns(before, evidence, now)
   const same = {
     kind,
@@ -136,14 +140,14 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
     nodeId,
     hasResponded,
     dirErrors,
-    silentUntil,
+    unresponsiveUntil,
     unplannedReturns,
     returnedAt: before?.returnedAt,
   }
   if (evidence.probe === 'unknown') return { state: 'unknown', outage: before?.outage, ...same }
   if (evidence.probe === 'silent') {
     const outage = nextOutage(evidence, now)
-    const state = silentState(outage, evidence)
+    const state = stateWhileUnresponsive(outage, evidence)
     const startingSince = state === 'starting' ? (before?.startingSince ?? outage.attempt?.since) : undefined
     return { state, startingSince, outage, ...same }
   }
@@ -154,21 +158,24 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
 }
 
 /** A shorter absence proves nothing: a new leader briefly reports every voter as missing, and a probe may be lost. */
-export const minAbsenceMs = 5_000
+export const minDowntimeMs = 5_000
 
 function nextUnplannedReturns(
-  before: Life | undefined,
-  evidence: LifeEvidence,
+  before: ServerLifecycle | undefined,
+  evidence: LifecycleEvidence,
   now: Instant,
-): Life['unplannedReturns'] {
+): ServerLifecycle['unplannedReturns'] {
   const { outage, unplannedReturns } = before ?? {}
   if (outage === undefined || evidence.probe !== 'responds' || evidence.wasInMaintenance === true)
     return unplannedReturns
-  const wasLost = outage.hasExited === true || now.mono - outage.since >= minAbsenceMs
-  return wasLost ? [...(unplannedReturns ?? []).slice(-1), now.mono] : unplannedReturns
+  const hadFailed = outage.hasExited === true || now.mono - outage.since >= minDowntimeMs
+  return hadFailed ? [...(unplannedReturns ?? []).slice(-1), now.mono] : unplannedReturns
 }
 
-function silentState({ failedStart, cause, attempt }: Outage, { process }: Silence): Life['state'] {
+function stateWhileUnresponsive(
+  { failedStart, cause, attempt }: ServerOutage,
+  { process }: UnresponsiveServer,
+): ServerLifecycle['state'] {
   const hasStartFailed = failedStart?.isEarly === false || (cause !== undefined && isFailedStart(cause.cause, cause))
   const retriesEarlyStart = failedStart?.isEarly === true && isInProgress(attempt)
   if (hasStartFailed && !retriesEarlyStart) return 'cannot_start'
@@ -176,45 +183,46 @@ function silentState({ failedStart, cause, attempt }: Outage, { process }: Silen
   return process === 'old' ? 'stopping' : 'down'
 }
 
-function nextOutage(silence: Silence, now: Instant): Outage {
-  const { log, podReport } = silence
-  const before = withoutRefutedCause(silence)
-  const ownCause = silence.ownCause ?? before.ownCause
+function nextOutage(unresponsive: UnresponsiveServer, now: Instant): ServerOutage {
+  const { log, podReport } = unresponsive
+  const before = withoutRefutedCause(unresponsive)
+  const ownCause = unresponsive.ownCause ?? before.ownCause
   const certainCause = ownCause?.isUncertain === true ? undefined : ownCause?.exit
   // If the container's exit already shows a failed start, even the first signal explains it.
   const signal = podReport !== undefined && log.phase === 'interrupted' ? log.clue : undefined
   const cause = betterCause(podReport, certainCause ?? signal)
-  const failedStart = newFailedStart(before, cause, silence, now) ?? before.failedStart
-  const wasRelisted = before.wasRelisted === true || silence.isRelisted === true
+  const failedStart = newFailedStart(before, cause, unresponsive, now) ?? before.failedStart
+  const wasReregistered = before.wasReregistered === true || unresponsive.isReregistered === true
   // A pod that waits for a node does not turn a drain into a failure.
   const hasCause = ownCause !== undefined || (cause !== undefined && cause.cause !== 'pod_waiting')
-  const isLostAgain = wasRelisted && silence.isMissed === true
-  const outage: Outage = {
+  const hasFailedAgain = wasReregistered && unresponsive.isMissed === true
+  const outage: ServerOutage = {
     since: before.since,
     isDated: before.isDated,
-    hasExited: before.hasExited === true || silence.isPortClosed,
-    stop: silence.stop,
-    isStopSettled: silence.isStopSettled,
+    hasExited: before.hasExited === true || unresponsive.isPortClosed,
+    stop: unresponsive.stop,
+    isStopSettled: unresponsive.isStopSettled,
     attempt: before.attempt,
-    hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || isLostAgain,
+    hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || hasFailedAgain,
     cause,
     ownCause,
     failedStart,
     phase: log.phase,
     retriedAt: log.retriedAt,
-    port: nextPort(before.port, silence.port),
-    closedAgainAt: hasClosedAgain(silence) ? now.mono : before.closedAgainAt,
-    wasRelisted,
+    port: nextPort(before.port, unresponsive.port),
+    closedAgainAt: hasClosedAgain(unresponsive) ? now.mono : before.closedAgainAt,
+    wasReregistered,
   }
-  const attempt = nextAttempt(outage, silence, now)
+  const attempt = nextAttempt(outage, unresponsive, now)
   const isNewAttempt = attempt !== undefined && attempt.since !== before.attempt?.since
   return { ...outage, attempt, isRetried: failedStart !== undefined && (before.isRetried === true || isNewAttempt) }
 }
 
-const hasClosedAgain = ({ outage, port }: Silence): boolean => outage.port === 'reopened' && port === 'closed'
+const hasClosedAgain = ({ outage, port }: UnresponsiveServer): boolean =>
+  outage.port === 'reopened' && port === 'closed'
 
 /** A cause outlasts its lines, which go with a replaced pod, unless there is evidence against it. */
-function withoutRefutedCause({ outage, log, isAlive }: Silence): Outage {
+function withoutRefutedCause({ outage, log, isAlive }: UnresponsiveServer): ServerOutage {
   // The exporter may be unable to reach a server that has started.
   const hasStarted = isAlive === true || (log.phase === 'started' && outage.phase !== 'started')
   const hasLaunched = log.phase === 'starting' && outage.ownCause?.exit.isLaunchError === true
@@ -225,21 +233,26 @@ function withoutRefutedCause({ outage, log, isAlive }: Silence): Outage {
   return wasAskedToStop || outage.ownCause?.isUncertain === true ? { ...outage, ownCause: undefined } : outage
 }
 
-function nextPort(before: Outage['port'], seen: Silence['port']): Outage['port'] {
+function nextPort(before: ServerOutage['port'], seen: UnresponsiveServer['port']): ServerOutage['port'] {
   if (seen !== 'open') return seen ?? before
   return before === undefined ? undefined : 'reopened'
 }
 
 /** Without a fatal line, a start has failed if its port closes again, or if the next start follows it. */
-function newFailedStart(before: Outage, cause: ServerExit | undefined, silence: Silence, now: Instant) {
-  const { isQuorumLost, mayHaveOldSession = false } = silence
+function newFailedStart(
+  before: ServerOutage,
+  cause: ServerExit | undefined,
+  unresponsive: UnresponsiveServer,
+  now: Instant,
+) {
+  const { isQuorumLost, mayHaveOldSession = false } = unresponsive
   const id = cause?.failedStartAt
   if (id === undefined) {
-    const hasDied = hasClosedAgain(silence) && silence.log.phase !== 'interrupted'
-    const { retriedAt = before.retriedAt } = silence.log
+    const hasDied = hasClosedAgain(unresponsive) && unresponsive.log.phase !== 'interrupted'
+    const { retriedAt = before.retriedAt } = unresponsive.log
     const isFollowedByStart = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
     // A voter waits for its quorum without exiting.
-    const isEarly = silence.kind === 'broker' && (isQuorumLost || mayHaveOldSession)
+    const isEarly = unresponsive.kind === 'broker' && (isQuorumLost || mayHaveOldSession)
     return hasDied || isFollowedByStart ? { id: now.wall, isEarly } : undefined
   }
   const wasEarly = before.failedStart?.id === id && before.failedStart.isEarly

@@ -9,7 +9,7 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { exitEvidenceIn, startedEvents, startEvents, type ExitEvidence } from '../brokers/exit-causes.ts'
 
-interface Line {
+interface ServerLogLine {
   /** Its `at` is that of the log's clock. */
   readonly event: LogEvent & { readonly at: number }
   /** `mono` ms. */
@@ -22,7 +22,7 @@ export interface ServerLog {
   readonly id: number | undefined
   /** See `LogEvent`. */
   readonly host: string | undefined
-  readonly lines: readonly Line[]
+  readonly lines: readonly ServerLogLine[]
 }
 
 export interface LogEvidence extends ExitEvidence {
@@ -72,7 +72,7 @@ const maxZoneGapMs = 26 * 3_600_000
  * A remote line may arrive days late, but it is dated by the exporter's clock. A new line of a local file is read at
  * once, and only seems old if the file has another time zone.
  */
-function ageOf({ at, host }: Line['event'], now: Instant, startedAt: number): number {
+function ageOf({ at, host }: ServerLogLine['event'], now: Instant, startedAt: number): number {
   const ageMs = Math.max(0, now.wall - at)
   const isReadAtOnce = host === undefined && now.mono - startedAt > backlogMs && ageMs <= maxZoneGapMs
   return isReadAtOnce ? 0 : ageMs
@@ -91,8 +91,8 @@ function ownersOf(events: readonly LogEvent[]): ReadonlyMap<string, number | und
 }
 
 /** A backlog is read file by file, so controller.log may bring an exit that precedes the last start in server.log. */
-function inOrder(lines: readonly Line[]): readonly Line[] {
-  let start: Line['event'] | undefined
+function inOrder(lines: readonly ServerLogLine[]): readonly ServerLogLine[] {
+  let start: ServerLogLine['event'] | undefined
   return lines.filter(({ event }) => {
     if (start !== undefined && start.file !== event.file && event.at < start.at) return false
     if (startedEvents.has(event.event)) start = event
@@ -105,7 +105,7 @@ const afterFatalLineMs = 10_000
 /** It may hand over its partitions for this long after a signal, or write a heap dump after an OutOfMemoryError. */
 const afterOtherLineMs = 120_000
 
-function isOutlived({ event, writtenAt }: Line, respondedAt: number): boolean {
+function isOutlived({ event, writtenAt }: ServerLogLine, respondedAt: number): boolean {
   const ranOnMs = respondedAt - writtenAt
   if (ranOnMs > afterOtherLineMs) return true
   if (startEvents.has(event.event)) return ranOnMs > 0
@@ -115,7 +115,7 @@ function isOutlived({ event, writtenAt }: Line, respondedAt: number): boolean {
 /** A process that is failing its start may give its first response just after the fatal line. */
 const beforeReturnMs = 1_000
 
-const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly Line[] =>
+const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly ServerLogLine[] =>
   lines.filter(({ writtenAt }) => writtenAt >= returnedAt - beforeReturnMs)
 
 /**
@@ -139,7 +139,8 @@ export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respon
 
 /** A start script may tolerate a tool's exception. One that was logged after `until` (`mono` ms) does not count yet. */
 export function withoutNewLaunchErrors(log: ServerLog, until: number): ServerLog {
-  const isNew = ({ event, writtenAt }: Line): boolean => writtenAt > until && event.text.startsWith(uncaughtException)
+  const isNew = ({ event, writtenAt }: ServerLogLine): boolean =>
+    writtenAt > until && event.text.startsWith(uncaughtException)
   return log.lines.some(isNew) ? { ...log, lines: log.lines.filter((line) => !isNew(line)) } : log
 }
 

@@ -90,7 +90,7 @@ export function eligibleReplicas(
 }
 
 /** Tracks which brokers of a KRaft cluster were stopped cleanly. */
-export interface Departures {
+export interface Deregistrations {
   /** Broker id -> `mono` ms at which Kafka stopped listing the broker, or undefined while the broker is listed. */
   readonly unlistedAt: ReadonlyMap<number, number | undefined>
   /** Id of an unresponsive broker -> `mono` ms at which Kafka listed it again, which shows that it was restarted. */
@@ -100,7 +100,7 @@ export interface Departures {
   readonly returning: Memo<Elr | undefined>
 }
 
-export const noDepartures: Departures = {
+export const noDeregistrations: Deregistrations = {
   unlistedAt: new Map(),
   relistedAt: new Map(),
   clean: new Set(),
@@ -110,7 +110,7 @@ export const noDepartures: Departures = {
 /** A broker that stops cleanly closes its connections within this time after it leaves the broker list. */
 const closingMs = 10_000
 
-interface DepartureInputs {
+interface DeregistrationInputs {
   /** The brokers of a newly arrived topology, and when that topology was requested. */
   readonly listed: { readonly ids: readonly number[]; readonly at: number } | undefined
   readonly brokers: BrokerVerdicts
@@ -123,10 +123,10 @@ interface DepartureInputs {
  * Detects clean stops from the order of events. A cleanly stopped broker leaves Kafka's broker list before it closes
  * its port. A killed broker stays in the list until it is fenced.
  */
-export function nextDepartures(
-  before: Departures,
-  { listed, brokers, responseTimes, configs, elr }: DepartureInputs,
-): Departures {
+export function nextDeregistrations(
+  before: Deregistrations,
+  { listed, brokers, responseTimes, configs, elr }: DeregistrationInputs,
+): Deregistrations {
   const unlistedAt = listed === undefined ? before.unlistedAt : nextUnlisted(before.unlistedAt, listed.ids, listed.at)
   const relistedAt = [...brokers].flatMap(([id, { state }]): readonly (readonly [number, number])[] => {
     const isListed = unlistedAt.has(id) && unlistedAt.get(id) === undefined
@@ -168,7 +168,11 @@ function returningOf({ elr, stopped }: { elr: Elr | undefined; stopped: Readonly
   return { partitions: new Map(partitions) }
 }
 
-function nextUnlisted(before: Departures['unlistedAt'], ids: readonly number[], at: number): Departures['unlistedAt'] {
+function nextUnlisted(
+  before: Deregistrations['unlistedAt'],
+  ids: readonly number[],
+  at: number,
+): Deregistrations['unlistedAt'] {
   const next = new Map<number, number | undefined>()
   for (const [id, unlistedAt = at] of before) next.set(id, unlistedAt)
   for (const id of ids) next.set(id, undefined)

@@ -77,9 +77,9 @@ export interface WriteEvidence {
   /** The brokers that replicate although they are down for the exporter. */
   readonly fetching: ReadonlySet<number>
   /** The brokers that run, although the exporter cannot connect to them. */
-  readonly unseen: ReadonlySet<number>
+  readonly runningUnreachable: ReadonlySet<number>
   /** The brokers that are down, but may have handed over their partitions or have just started (unsettled.ts). */
-  readonly unsettled: ReadonlySet<number>
+  readonly undecidedBrokers: ReadonlySet<number>
   /** The topics whose min ISR came to exceed their replication factor by a change. */
   readonly raisedTopics: ReadonlySet<string>
 }
@@ -88,8 +88,8 @@ export const noWriteEvidence: WriteEvidence = {
   stalls: undefined,
   notWriting: new Map(),
   fetching: new Set(),
-  unseen: new Set(),
-  unsettled: new Set(),
+  runningUnreachable: new Set(),
+  undecidedBrokers: new Set(),
   raisedTopics: new Set(),
 }
 
@@ -104,7 +104,7 @@ export interface HealthFacts {
 }
 
 /** What dates each state. */
-export interface HealthPast {
+export interface PreviousHealth {
   readonly before: PartitionHealth | undefined
   /** Each partition's previous index, or -1 if it is new. undefined: nothing changed. */
   readonly rowsBefore: Int32Array | undefined
@@ -119,11 +119,11 @@ export interface HealthPast {
  * No client depends on the partitions of `canary`, so they count as fine whatever the metadata and the probes say. Only a
  * stall that these do not explain counts, because on an idle cluster nothing else shows it.
  */
-export function judgePartitions(probed: HealthFacts, past: HealthPast): PartitionHealth {
-  const facts = withUnsettled(probed)
+export function judgePartitions(probed: HealthFacts, previous: PreviousHealth): PartitionHealth {
+  const facts = withUndecidedBrokers(probed)
   const { state, leaderless, unreachableLeader, unjudged } = judgeStates(facts)
-  const { known, since, unusableSince } = trackStates(facts, past, state)
-  const writes = trackWrites(facts, past, state, known)
+  const { known, since, unusableSince } = trackStates(facts, previous, state)
+  const writes = trackWrites(facts, previous, state, known)
   return {
     layout: facts.partitions.layout,
     state,
@@ -137,14 +137,14 @@ export function judgePartitions(probed: HealthFacts, past: HealthPast): Partitio
   }
 }
 
-function withUnsettled(facts: HealthFacts): HealthFacts {
-  const { unsettled } = facts.evidence
-  if (unsettled.size === 0) return facts
-  return { ...facts, reachOf: (id) => (unsettled.has(id) ? reach.unjudged : facts.reachOf(id)) }
+function withUndecidedBrokers(facts: HealthFacts): HealthFacts {
+  const { undecidedBrokers } = facts.evidence
+  if (undecidedBrokers.size === 0) return facts
+  return { ...facts, reachOf: (id) => (undecidedBrokers.has(id) ? reach.unjudged : facts.reachOf(id)) }
 }
 
-function hasUnsettledMember({ partitions, evidence: { unsettled } }: HealthFacts, row: number): boolean {
-  return unsettled.size > 0 && listOf(partitions.isr, row).some((id) => unsettled.has(id))
+function hasUndecidedMember({ partitions, evidence: { undecidedBrokers } }: HealthFacts, row: number): boolean {
+  return undecidedBrokers.size > 0 && listOf(partitions.isr, row).some((id) => undecidedBrokers.has(id))
 }
 
 function judgeStates(
@@ -161,21 +161,23 @@ function judgeStates(
     if (current === health.leaderless) leaderless++
     if (current === health.unreachableLeader) unreachableLeader++
     // Other brokers show that the ISR is too small, but not whether clients reach the leader.
-    const isUnseen = current === health.underMinIsr && reachOf(partitions.leader[row] ?? noLeader) === reach.unjudged
-    if (current === health.unjudged || isUnseen) unjudged++
+    const isLeaderUnjudged =
+      current === health.underMinIsr && reachOf(partitions.leader[row] ?? noLeader) === reach.unjudged
+    if (current === health.unjudged || isLeaderUnjudged) unjudged++
   }
   return { state, leaderless, unreachableLeader, unjudged }
 }
 
 function stateOfPartition({ partitions, reachOf, minIsr, evidence }: HealthFacts, row: number): number {
-  const { unseen, unsettled, refused, misrouted } = evidence
+  const { runningUnreachable, undecidedBrokers, refused, misrouted } = evidence
   const leader = partitions.leader[row] ?? noLeader
   if (leader === noLeader) return health.leaderless
   if (leader === hiddenLeader) return health.unjudged
   const reached = reachOf(leader)
   if (reached === reach.down || misrouted?.has(leader) === true || refused?.has(row) === true)
     return health.unreachableLeader
-  if (reached === reach.unjudged && !unseen.has(leader) && !unsettled.has(leader)) return health.unjudged
+  if (reached === reach.unjudged && !runningUnreachable.has(leader) && !undecidedBrokers.has(leader))
+    return health.unjudged
   // If min.insync.replicas is unknown (0 or less), the partition counts as healthy.
   if (listLength(partitions.isr, row) < neededInSync(minIsr, partitions, row)) return health.underMinIsr
   return reached === reach.up ? health.fine : health.unjudged
@@ -186,8 +188,8 @@ function stateOfPartition({ partitions, reachOf, minIsr, evidence }: HealthFacts
  * leader is known to run: the outage that was seen is then over.
  */
 function trackStates(
-  { partitions, minIsr, evidence: { unseen } }: HealthFacts,
-  { before, rowsBefore, wallMs }: HealthPast,
+  { partitions, minIsr, evidence: { runningUnreachable } }: HealthFacts,
+  { before, rowsBefore, wallMs }: PreviousHealth,
   state: Uint8Array,
 ): Pick<PartitionHealth, 'known' | 'since' | 'unusableSince'> {
   const known = state.slice()
@@ -198,7 +200,8 @@ function trackStates(
     const rowBefore = previousRow(rowsBefore, row)
     const previous = before.known[rowBefore]
     if (previous === undefined) continue
-    if (state[row] === health.unjudged && !unseen.has(partitions.leader[row] ?? noLeader)) known[row] = previous
+    if (state[row] === health.unjudged && !runningUnreachable.has(partitions.leader[row] ?? noLeader))
+      known[row] = previous
     if (state[row] === health.fine && previous === health.underMinIsr && mayBeUnderMinIsr(partitions, row, minIsr)) {
       known[row] = previous
     }
@@ -212,7 +215,7 @@ function trackStates(
 /** Decides which partitions take writes with acks=all, and records when the others stopped. */
 function trackWrites(
   facts: HealthFacts,
-  { before, rowsBefore, wallMs }: HealthPast,
+  { before, rowsBefore, wallMs }: PreviousHealth,
   state: Uint8Array,
   known: Uint8Array,
 ): Pick<PartitionHealth, 'writes' | 'unwritableSince' | 'waiting' | 'unreachableIsr' | 'blockingFollowers'> {
@@ -237,7 +240,7 @@ function trackWrites(
       const since = earlierUnwritableSince(before, rowsBefore, row)
       writes[row] = fault
       unwritableSince[row] = Number.isNaN(since) ? (failingSince ?? wallMs) : since
-    } else if (rejectsWrites(known[row]) || hasUnsettledMember(facts, row)) {
+    } else if (rejectsWrites(known[row]) || hasUndecidedMember(facts, row)) {
       // Nothing shows that the partition has recovered, so the start of its outage is kept.
       writes[row] = writeStates.unknown
       unwritableSince[row] = earlierUnwritableSince(before, rowsBefore, row)
@@ -264,7 +267,7 @@ function isExemptCanary(facts: HealthFacts, row: number): boolean {
 }
 
 function hasDownReplica({ partitions, reachOf, evidence }: HealthFacts, row: number): boolean {
-  return listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down || evidence.unsettled.has(id))
+  return listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down || evidence.undecidedBrokers.has(id))
 }
 
 /** What the ISRs have shown so far. One object is updated in place, so that a row allocates nothing. */

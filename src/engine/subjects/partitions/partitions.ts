@@ -16,7 +16,7 @@ import {
   noWriteEvidence,
   type PartitionHealth,
   type WriteEvidence,
-  type HealthPast,
+  type PreviousHealth,
 } from './health.ts'
 import { nextMinIsr, type MinIsr, type MinIsrValues } from './min-isr.ts'
 import { countOutOfSync, type OutOfSync } from './out-of-sync.ts'
@@ -74,7 +74,7 @@ export function nextPartitionVerdicts(
   )
   const adding = reassignments.adding.value
   const minIsr = nextMinIsr(before?.minIsr, partitions.layout, configs?.value, now.mono, inputs.restoredMinIsr)
-  const { stalls, notWriting, refused, misrouted, fetching, unseen, unsettled } =
+  const { stalls, notWriting, refused, misrouted, fetching, runningUnreachable, undecidedBrokers } =
     inputs.writeEvidence ?? noWriteEvidence
   const raisedTopics = new Set(minIsr.raised.keys())
   const current = {
@@ -86,12 +86,12 @@ export function nextPartitionVerdicts(
     refused,
     misrouted,
     fetching,
-    unseen,
-    unsettled,
+    runningUnreachable,
+    undecidedBrokers,
     raisedTopics,
     canary,
   }
-  const past = { before: before?.health.value, rowsBefore, wallMs: now.wall }
+  const previous = { before: before?.health.value, rowsBefore, wallMs: now.wall }
   return {
     partitions,
     memory,
@@ -101,7 +101,7 @@ export function nextPartitionVerdicts(
       before?.health,
       healthOf,
       { stalls: stalls?.rows.length === 0 ? undefined : stalls, ...current },
-      past,
+      previous,
     ),
     replication: derive(before?.replication, replicationOf, {
       partitions,
@@ -125,9 +125,9 @@ interface Inputs extends WriteEvidence, Pick<PartitionInputs, 'partitions' | 'br
 
 function healthOf(
   { partitions, brokers, minIsr, hasIsr, canary, ...evidence }: Omit<Inputs, 'adding' | 'memory' | 'elr'>,
-  past: HealthPast,
+  previous: PreviousHealth,
 ): PartitionHealth {
-  return judgePartitions({ partitions, reachOf: reachOf(brokers), minIsr, hasIsr, evidence, canary }, past)
+  return judgePartitions({ partitions, reachOf: reachOf(brokers), minIsr, hasIsr, evidence, canary }, previous)
 }
 
 function replicationOf({

@@ -47,10 +47,10 @@ export function nextLags(before: readonly LagSample[], view: View, arrived: Fact
   return [...recent, { at, behind: recordsBehind(replicas.value, topology.value.partitions) }]
 }
 
-export type LagTrend = 'shrinking' | 'not_shrinking' | 'unknown'
+export type ReplicaLagTrend = 'shrinking' | 'not_shrinking' | 'unknown'
 
 /** Whether the lag of a broker's out-of-sync replicas shrinks. */
-export function lagTrend(id: number, samples: readonly LagSample[]): LagTrend {
+export function lagTrend(id: number, samples: readonly LagSample[]): ReplicaLagTrend {
   const points = pointsOf(id, samples)
   const last = points.at(-1)
   if (last === undefined) return 'unknown'

@@ -72,7 +72,7 @@ export interface ProgressInputs {
   /** Whether the broker is registered, and its process has not exited. */
   readonly isMember: (broker: number) => boolean
   /** Whether a replica has a known reason to make no progress, such as a throttle. */
-  readonly isExcused: (row: number, follower: number, isInSync: boolean) => boolean
+  readonly isExempt: (row: number, follower: number, isInSync: boolean) => boolean
   /** Whether a controller can accept ISR changes. */
   readonly canChangeIsr: boolean
   readonly slow: SlowBrokerTimes
@@ -250,16 +250,16 @@ function isBehind({ end, leaderEnd }: Reading): boolean {
 }
 
 /** Whether a healthy replica would now copy records or rejoin the ISR. */
-function mustMove(reading: Reading, wasStuck: boolean, { isExcused, canChangeIsr }: ProgressInputs): boolean {
-  if (reading.isInSync && isExcused(reading.row, reading.follower, true)) return false
+function mustMove(reading: Reading, wasStuck: boolean, { isExempt, canChangeIsr }: ProgressInputs): boolean {
+  if (reading.isInSync && isExempt(reading.row, reading.follower, true)) return false
   if (reading.isInSync) return isBehind(reading) || (reading.isUncommitted && reading.isOnlyFollower)
   // A stuck replica stays stuck when it leaves the ISR, although a throttle applies to it from then on.
-  return (isBehind(reading) || canChangeIsr) && (wasStuck || !isExcused(reading.row, reading.follower, false))
+  return (isBehind(reading) || canChangeIsr) && (wasStuck || !isExempt(reading.row, reading.follower, false))
 }
 
 function nextKeepsUpSince(reading: Reading, earlier: Earlier | undefined, inputs: ProgressInputs): number {
   const { end, leaderEnd, isInSync, row, follower } = reading
-  if (isInSync || !inputs.canChangeIsr || inputs.isExcused(row, follower, false)) return Number.NaN
+  if (isInSync || !inputs.canChangeIsr || inputs.isExempt(row, follower, false)) return Number.NaN
   const hasKeptUp = earlier !== undefined && !Number.isNaN(earlier.keepsUpSince) && end >= earlier.leaderEnd
   if (hasKeptUp) return earlier.keepsUpSince
   return end >= leaderEnd ? inputs.at : Number.NaN
@@ -318,8 +318,8 @@ class LinkTally {
     return drafts
       .filter(({ follower, leader }) => isMember(follower) && isMember(leader))
       .map(({ follower, leader, copiedAfter, caughtUpAfter, stuck, waits, keepingUp }) => {
-        const silentWaits = waits.filter((since) => since > copiedAfter)
-        const failingSince = silentWaits.length === 0 ? undefined : earliest(silentWaits)
+        const unresponsiveWaits = waits.filter((since) => since > copiedAfter)
+        const failingSince = unresponsiveWaits.length === 0 ? undefined : earliest(unresponsiveWaits)
         const notAdmitted =
           keepingUp.length === 0 ? undefined : { partitions: keepingUp.length, since: earliest(keepingUp) }
         return {

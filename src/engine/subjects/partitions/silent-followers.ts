@@ -19,9 +19,9 @@ import type { Stalls } from './stalls.ts'
 type Follower = { readonly stage: 'silent' | 'dropped' } | { readonly stage: 'fetching'; readonly provenAt: number }
 
 /** Broker id -> what is known about each broker that is down. */
-export type SilentFollowers = ReadonlyMap<number, Follower>
+export type UnresponsiveFollowers = ReadonlyMap<number, Follower>
 
-export const noSilentFollowers: SilentFollowers = new Map()
+export const noUnresponsiveFollowers: UnresponsiveFollowers = new Map()
 
 /**
  * A follower that stops fetching again shows as a stall, or on idle partitions by the loss of its session. While stalls
@@ -46,10 +46,10 @@ interface Inputs {
   readonly now: number
 }
 
-export function nextSilentFollowers(before: SilentFollowers, inputs: Inputs): SilentFollowers {
+export function nextUnresponsiveFollowers(before: UnresponsiveFollowers, inputs: Inputs): UnresponsiveFollowers {
   const { current, brokers, now } = inputs
   const down = new Set([...brokers].flatMap(([id, { state }]) => (state === 'down' ? [id] : [])))
-  if (down.size === 0 || current.topology === undefined) return noSilentFollowers
+  if (down.size === 0 || current.topology === undefined) return noUnresponsiveFollowers
   const listed = new Set(current.topology.brokers.map(({ id }) => id))
   const { joined, removed } = isrChanges(inputs, down)
   const { resumed, blocking } = stallChanges(inputs, down)
@@ -59,15 +59,15 @@ export function nextSilentFollowers(before: SilentFollowers, inputs: Inputs): Si
     if (last.stage === 'dropped' && joined.has(id)) return { stage: 'fetching', provenAt: now }
     if (blocking.has(id)) return last.stage === 'fetching' ? { stage: 'silent' } : last
     if (resumed.has(id)) return { stage: 'fetching', provenAt: now }
-    const wouldNoticeLoss = current.stalls !== undefined && inputs.failsOver
-    const hasExpired = last.stage === 'fetching' && !wouldNoticeLoss && now - last.provenAt >= firstResponseMs
+    const wouldNoticeFailure = current.stalls !== undefined && inputs.failsOver
+    const hasExpired = last.stage === 'fetching' && !wouldNoticeFailure && now - last.provenAt >= firstResponseMs
     return hasExpired ? { stage: 'silent' } : last
   }
   return new Map([...down].map((id) => [id, next(id, before.get(id))]))
 }
 
 /** The brokers that are down, and for which writes do not wait. */
-export function fetchingFollowers(followers: SilentFollowers): ReadonlySet<number> {
+export function fetchingFollowers(followers: UnresponsiveFollowers): ReadonlySet<number> {
   return new Set([...followers].flatMap(([id, { stage }]) => (stage === 'fetching' ? [id] : [])))
 }
 
@@ -101,16 +101,16 @@ function stallChanges({ last, current, brokers, isKraft }: Inputs, down: Readonl
   if (current.stalls === undefined || current.stalls === last.stalls) return changes
   const [was, is] = [new Set(last.stalls?.rows), new Set(current.stalls.rows)]
   for (const row of is) {
-    const [only, other] = was.has(row) ? [] : silentInIsr(partitions, row, down)
+    const [only, other] = was.has(row) ? [] : unresponsiveInIsr(partitions, row, down)
     if (only !== undefined && other === undefined) changes.blocking.add(only)
   }
   for (const row of isKraft ? was : []) {
     if (is.has(row) || brokers.get(partitions.leader[row] ?? -1)?.state !== 'up') continue
-    for (const id of silentInIsr(partitions, row, down)) changes.resumed.add(id)
+    for (const id of unresponsiveInIsr(partitions, row, down)) changes.resumed.add(id)
   }
   return changes
 }
 
-function silentInIsr({ isr }: Partitions, row: number, down: ReadonlySet<number>): readonly number[] {
+function unresponsiveInIsr({ isr }: Partitions, row: number, down: ReadonlySet<number>): readonly number[] {
   return [...listOf(isr, row)].filter((id) => down.has(id))
 }

@@ -13,7 +13,7 @@ import {
   noLeader,
   pendingHighWatermark,
   replicaLogEndOf,
-  type Commits,
+  type CommitChecks,
   type Layout,
   type Offsets,
   type Partitions,
@@ -47,7 +47,7 @@ const maxUnreadMs = 5_000
 const maxProvingPolls = 5
 
 /** A partition whose leader is not down, but did not report its offsets. */
-interface Unread extends LedPartition {
+interface UnreadPartition extends LedPartition {
   /** `mono` ms. */
   readonly since: number
   /** When the leader first responded that it does not serve the partition (`mono` ms). */
@@ -59,7 +59,7 @@ interface Unread extends LedPartition {
 export interface StallHistory {
   /** Both lists are in ascending order of rows. */
   readonly backlogs: Backlogs
-  readonly unread: readonly Unread[]
+  readonly unread: readonly UnreadPartition[]
   /** Keeps its identity while the same partitions are stalled. undefined: there are no fresh offsets. */
   readonly stalls: Stalls | undefined
   /** Row -> Unix ms since which the leader has refused the partition. Keeps its identity while the rows are the same. */
@@ -130,7 +130,7 @@ function withCurrentLeaders(before: StallHistory, partitions: Partitions, inputs
   if (before.stalls === undefined) return before
   const reached = reachOf(brokers)
   const backlogs = new Backlogs(before.backlogs.length)
-  const unread: Unread[] = []
+  const unread: UnreadPartition[] = []
   const adapt = (backlog: Backlog, row: number): Backlog | undefined => {
     const hasFailedOver =
       backlog.leader !== partitions.leader[row] || isReleasedByShrink(backlog, row, partitions, inputs, reached)
@@ -213,7 +213,7 @@ function isUnavailable(leader: number, reached: ReachOf): boolean {
 }
 
 /** Uses a typed array, because filling a Map with 100,000 entries would block the event loop. */
-function indexByRow(entries: readonly Unread[]): (row: number) => Unread | undefined {
+function indexByRow(entries: readonly UnreadPartition[]): (row: number) => UnreadPartition | undefined {
   const indexes = new Int32Array((entries.at(-1)?.row ?? -1) + 1).fill(-1)
   entries.forEach(({ row }, i) => (indexes[row] = i))
   return (row) => {
@@ -224,7 +224,7 @@ function indexByRow(entries: readonly Unread[]): (row: number) => Unread | undef
 
 interface Poll {
   readonly offsets: Offsets
-  readonly commits: Commits
+  readonly commits: CommitChecks
   /** `mono` ms. */
   readonly startedAt: number
   /** When the metadata was requested, in `mono` ms. */
@@ -236,7 +236,7 @@ interface Poll {
   readonly slow: SlowBrokerTimes
 }
 
-function pollOf(offsets: Offsets, commits: Commits, { view, now, minIsr }: StallInputs): Poll {
+function pollOf(offsets: Offsets, commits: CommitChecks, { view, now, minIsr }: StallInputs): Poll {
   return {
     offsets,
     commits,
@@ -251,11 +251,11 @@ function pollOf(offsets: Offsets, commits: Commits, { view, now, minIsr }: Stall
 
 function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
   const { now } = poll
-  const { backlogs, unread, doubtedLeaders, isSuspect } = examinePoll(before, poll, partitions, reachOf(brokers))
+  const { backlogs, unread, suspectedLeaders, isSuspect } = examinePoll(before, poll, partitions, reachOf(brokers))
   const unprovenLeaders = nextUnprovenLeaders(
     before.unprovenLeaders,
-    silentLeaders(partitions, brokers),
-    doubtedLeaders,
+    unresponsiveLeaders(partitions, brokers),
+    suspectedLeaders,
   )
   const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
   const suspectedAt = isSuspect ? now.mono : before.suspectedAt
@@ -263,23 +263,23 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brok
 }
 
 /** What a poll has shown so far. One object is updated in place, so that a healthy row allocates nothing. */
-interface Findings {
+interface StallFindings {
   readonly backlogs: Backlogs
-  readonly unread: Unread[]
+  readonly unread: UnreadPartition[]
   /** The leaders with a partition that is unread, or suspected of a stall. */
-  readonly doubtedLeaders: Set<number>
+  readonly suspectedLeaders: Set<number>
   isSuspect: boolean
 }
 
-function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, reached: ReachOf): Findings {
+function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, reached: ReachOf): StallFindings {
   const { offsets, commits } = poll
   const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
   // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
   const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
-  const found: Findings = {
+  const found: StallFindings = {
     backlogs: new Backlogs(before.backlogs.length),
     unread: [],
-    doubtedLeaders: new Set(),
+    suspectedLeaders: new Set(),
     isSuspect: false,
   }
   for (let row = 0; row < partitions.leader.length; row++) {
@@ -294,7 +294,7 @@ function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, r
       continue
     }
 
-    if (polledRow >= 0) found.doubtedLeaders.add(leader)
+    if (polledRow >= 0) found.suspectedLeaders.add(leader)
     const known = unreadAt(row)
     if (known === undefined && isBetweenResponses(leader, poll, polledRow)) {
       if (last !== undefined) found.backlogs.push(last)
@@ -332,22 +332,22 @@ function mayStillFail(last: Backlog, current: Backlog | undefined, partitions: P
   return isStalled(last) && !isStalled(current) && mayBeUnderMinIsr(last, partitions, poll)
 }
 
-function addBacklog(found: Findings, backlog: Backlog, delayMs: number): void {
+function addBacklog(found: StallFindings, backlog: Backlog, delayMs: number): void {
   found.backlogs.push(backlog)
   if (!isStalled(backlog) && backlog.standstillMs >= suspectAfterMs + delayMs) {
     found.isSuspect = true
-    found.doubtedLeaders.add(backlog.leader)
+    found.suspectedLeaders.add(backlog.leader)
   }
 }
 
 /** A silent leader gets the full number of polls. One that responds again stays only while it is doubted and has polls left. */
 function nextUnprovenLeaders(
   before: StallHistory['unprovenLeaders'],
-  silent: readonly number[],
-  doubted: ReadonlySet<number>,
+  unresponsive: readonly number[],
+  suspected: ReadonlySet<number>,
 ): StallHistory['unprovenLeaders'] {
-  const next = new Map(silent.map((id) => [id, maxProvingPolls]))
-  for (const leader of doubted) {
+  const next = new Map(unresponsive.map((id) => [id, maxProvingPolls]))
+  for (const leader of suspected) {
     const pollsLeft = (before.get(leader) ?? 0) - 1
     if (pollsLeft > 0 && !next.has(leader)) next.set(leader, pollsLeft)
   }
@@ -355,9 +355,9 @@ function nextUnprovenLeaders(
 }
 
 /** The leaders that do not respond, although their process may run. */
-function silentLeaders({ leader }: Partitions, brokers: BrokerVerdicts): readonly number[] {
-  const silent = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
-  return silent.map(([id]) => id).filter((id) => leader.includes(id))
+function unresponsiveLeaders({ leader }: Partitions, brokers: BrokerVerdicts): readonly number[] {
+  const unresponsive = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
+  return unresponsive.map(([id]) => id).filter((id) => leader.includes(id))
 }
 
 /** Ends the stalls that were kept only until the replicas would rule out a shrunk ISR. */
@@ -383,7 +383,11 @@ function withoutEndedStalls(
 }
 
 /** A former leader refuses a partition too, until the metadata names the new one. */
-function withRefusal(unread: Unread, { commits, startedAt, topologyAt, now }: Poll, polledRow: number): Unread {
+function withRefusal(
+  unread: UnreadPartition,
+  { commits, startedAt, topologyAt, now }: Poll,
+  polledRow: number,
+): UnreadPartition {
   if (unread.isRefused === true || commits.refused?.has(polledRow) !== true) return unread
   const { refusedAt = now.mono } = unread
   return { ...unread, refusedAt, isRefused: Math.min(startedAt, topologyAt) - refusedAt >= maxUnreadMs }
@@ -391,7 +395,7 @@ function withRefusal(unread: Unread, { commits, startedAt, topologyAt, now }: Po
 
 function refusedRows(
   before: StallHistory['refused'],
-  unread: readonly Unread[],
+  unread: readonly UnreadPartition[],
   now: Instant,
 ): StallHistory['refused'] {
   const refused = unread.filter(({ isRefused }) => isRefused === true)
@@ -463,7 +467,7 @@ function nextBacklog(
 function summarize(
   before: StallHistory,
   backlogs: Backlogs,
-  unread: readonly Unread[],
+  unread: readonly UnreadPartition[],
   layout: Layout,
   now: Instant,
 ): StallHistory {

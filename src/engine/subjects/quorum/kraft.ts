@@ -27,7 +27,7 @@ import {
   since,
   unknownQuorum,
   type ElectionCount,
-  type Leadership,
+  type QuorumLeadership,
   type QuorumVerdict,
 } from './quorum.ts'
 
@@ -48,7 +48,7 @@ export interface KraftMemory {
   readonly answered: ReadonlySet<string>
   /** How many serving voters the exporter could not reach when the quorum last had a majority. */
   readonly unreached: number
-  readonly newest: Leadership | undefined
+  readonly newest: QuorumLeadership | undefined
   readonly elections: ElectionCount
   /** The time at which a majority of the controllers was first seen responding with no leader among them. */
   readonly leaderlessSince: number | undefined
@@ -84,7 +84,7 @@ const catchUpMs = 30_000
  * The quorum is reported as lost once DescribeQuorum requests sent through brokers have failed for this long. Brokers
  * need up to 27 s to find the new leader after a network failure.
  */
-const brokerSilenceMs = 30_000
+const maxForwardingFailureMs = 30_000
 
 /** How long an ordinary election may seem to take. A slow controller reports late that it has won. */
 function electionMs({ controllerResponseMs }: KraftQuorum): number {
@@ -371,7 +371,7 @@ function isBrokerWaitingTooLong({ undescribedSince }: KraftMemory, quorum: Kraft
     broker?.kind === 'not_leader' || (broker?.kind === 'silent' && ['timeout', 'hung'].includes(broker.reason))
   if (!waits) return false
   const first = broker.kind === 'silent' ? Math.min(broker.since, undescribedSince ?? now) : undescribedSince
-  return first !== undefined && now - first >= stretchedNoticeMs(brokerSilenceMs, brokerResponseMs)
+  return first !== undefined && now - first >= stretchedNoticeMs(maxForwardingFailureMs, brokerResponseMs)
 }
 
 function tooFewLive(memory: KraftMemory, quorum: KraftQuorum, majority: number, now: number): boolean {
@@ -471,7 +471,7 @@ export function descriptions({ controllers, broker }: KraftQuorum): readonly Quo
 /** The DescribeQuorum response with the highest epoch, ignoring responses from a deposed leader. */
 function bestOf(
   described: readonly QuorumDescription[],
-  newest: Leadership | undefined,
+  newest: QuorumLeadership | undefined,
   now: number,
 ): QuorumDescription | undefined {
   return newestDescription(described.filter(({ leaderEpoch }) => !isOlderEpoch(leaderEpoch, newest, now)))

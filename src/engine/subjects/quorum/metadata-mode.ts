@@ -23,7 +23,7 @@ import {
 import { nextMetadataLog } from './metadata-log.ts'
 import { sameQuorum, seemsAvailable, type QuorumKind, type QuorumVerdict, type QuorumVerdicts } from './quorum.ts'
 import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from './zookeeper.ts'
-import { runsUnseen, unseenFailureOf, type BrokerVerdicts } from '../brokers/brokers.ts'
+import { isRunningUnreachable, probeFailureIfRunning, type BrokerVerdicts } from '../brokers/brokers.ts'
 import type { CutHosts } from './zookeeper-unseen.ts'
 
 /** The state of the ZooKeeper ensemble and of the KRaft quorum. Each is undefined if it is not watched. */
@@ -123,7 +123,7 @@ const noHosts: CutHosts = new Map()
 function cutHostsOf({ knownBrokers }: View, brokers: BrokerVerdicts = new Map()): CutHosts {
   const hostOf = (id: number): string => knownBrokers.get(id)?.address?.host ?? ''
   const cut = [...brokers].flatMap(([id, verdict]) => {
-    const failure = runsUnseen(verdict) ? unseenFailureOf(verdict) : undefined
+    const failure = isRunningUnreachable(verdict) ? probeFailureIfRunning(verdict) : undefined
     return failure === undefined || isRejection(failure) ? [] : [[hostOf(id), failure.reason] as const]
   })
   if (cut.length === 0) return noHosts
@@ -149,9 +149,9 @@ export function judgeQuorums(
   now: number,
 ): QuorumVerdicts {
   const verdicts = new Map<QuorumKind, QuorumVerdict>()
-  const witnesses = { configs: view.configs?.value, cutHosts }
+  const independentEvidence = { configs: view.configs?.value, cutHosts }
   if (zookeeper !== undefined)
-    verdicts.set('zookeeper', judgeZookeeper(zookeeper, view.zookeeper?.value, now, witnesses))
+    verdicts.set('zookeeper', judgeZookeeper(zookeeper, view.zookeeper?.value, now, independentEvidence))
   if (kraft !== undefined) {
     const brokers = { ...brokersUp(view, liveness), exited }
     verdicts.set('kraft', judgeKraft(kraft, view.quorum?.value, brokers, now))

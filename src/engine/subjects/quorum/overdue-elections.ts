@@ -36,8 +36,8 @@ export const noOverdueElections: OverdueElections = { isQuorumOfCluster: false }
  * The time that the controller is allowed for electing leaders. A new controller needs a while, because it reads all
  * partitions first and notifies the brokers only after the last election.
  */
-const allowanceMs = 15_000
-const allowancePerPartitionMs = 1
+const electionTimeoutMs = 15_000
+const electionTimeoutPerPartitionMs = 1
 
 /** Used if `broker.session.timeout.ms` cannot be read. It is longer than any realistic value. */
 const maxSessionTimeoutMs = 60_000
@@ -73,7 +73,7 @@ export function nextOverdueElections(before: OverdueElections, inputs: ElectionI
   const electedBy = coordinator === 'zookeeper' ? view.znodes?.value.controller?.id : undefined
   const waitingSince = restartsWait(before, waiting.value, electedBy, alive, brokers) ? now : (before.since ?? now)
   const since = waiting.value === 0 ? undefined : waitingSince
-  const allowedMs = allowanceMs + partitions.leader.length * allowancePerPartitionMs
+  const allowedMs = electionTimeoutMs + partitions.leader.length * electionTimeoutPerPartitionMs
   // A KRaft quorum that returns gives every broker a new session, including those that fetch nothing.
   const possibleSince = quorumLostAt + (coordinator === 'kraft' ? kraftTimeoutMs(view.configs?.value) : 0)
   // Measure up to the last topology rather than `now`, because leaders may have been elected since.

@@ -40,7 +40,7 @@ export interface QuorumVerdict {
    */
   readonly absent: readonly string[]
   /** ZooKeeper: the servers (`host:port`) that do not respond to the exporter, which the other servers contradict. */
-  readonly unseen?: readonly string[]
+  readonly runningUnreachable?: readonly string[]
   /** ZooKeeper: the servers (`host:port`) that run standalone beside others. */
   readonly strays?: readonly string[]
   /** ZooKeeper: no server responds to the exporter, but a broker still reads from it. */
@@ -121,7 +121,7 @@ export function consistentMargin(available: boolean | undefined, margin: number 
 }
 
 /** A leader and its epoch. */
-export interface Leadership {
+export interface QuorumLeadership {
   readonly leader: string
   readonly epoch: number | undefined
   /** `mono` ms at which this leader was last seen. */
@@ -134,7 +134,7 @@ export interface Leadership {
  */
 const outdatedForMs = 60_000
 
-export function isOlderEpoch(epoch: number | undefined, newest: Leadership | undefined, now: number): boolean {
+export function isOlderEpoch(epoch: number | undefined, newest: QuorumLeadership | undefined, now: number): boolean {
   if (epoch === undefined || newest?.epoch === undefined) return false
   return epoch < newest.epoch && now - newest.at < outdatedForMs
 }
@@ -156,8 +156,8 @@ export const electionWindowMs = 300_000
 /** Adds the elections since the last poll. `leadership` is undefined while there is no leader. */
 export function countElections(
   { total, recent }: ElectionCount = { total: 0, recent: [] },
-  before: Leadership | undefined,
-  leadership: Leadership | undefined,
+  before: QuorumLeadership | undefined,
+  leadership: QuorumLeadership | undefined,
   now: number,
 ): ElectionCount {
   const count = leadership === undefined || before === undefined ? 0 : electionsBetween(before, leadership)
@@ -175,7 +175,7 @@ export function recentElections({ recent }: ElectionCount, now: number): number 
  * Counts the elections between two polls as the difference in epochs, because each election starts a new epoch. A lower
  * epoch means that the quorum was rebuilt, and is counted as one election.
  */
-function electionsBetween(before: Leadership, after: Leadership): number {
+function electionsBetween(before: QuorumLeadership, after: QuorumLeadership): number {
   if (before.epoch === undefined || after.epoch === undefined) return Number(before.leader !== after.leader)
   return after.epoch >= before.epoch ? after.epoch - before.epoch : 1
 }

@@ -3,7 +3,7 @@
  * voters. zookeeper.ts draws its verdict from this tally.
  */
 import { epochOf, type Ensemble, type EnsembleServer } from '../../../model/facts/zookeeper.ts'
-import { isOlderEpoch, majorityOf, type Leadership } from './quorum.ts'
+import { isOlderEpoch, majorityOf, type QuorumLeadership } from './quorum.ts'
 import { smallestQuorum, weightedMargin, type WeightedVoter } from './weighted-quorum.ts'
 import type { Voters } from './zookeeper-voters.ts'
 
@@ -43,7 +43,7 @@ interface WeightedTally {
   readonly states: ReadonlyMap<number, VoterState>
 }
 
-export interface Tally {
+export interface VoterTally {
   /** All voters of the ensemble or, if their number is unknown, the servers that the exporter is configured with. */
   readonly voters: readonly Voter[]
   readonly weighted: WeightedTally | undefined
@@ -74,10 +74,10 @@ export interface Tally {
 export function tallyOf(
   voters: Voters,
   ensemble: Ensemble,
-  newest: Leadership | undefined,
+  newest: QuorumLeadership | undefined,
   now: number,
   isBrokerWaiting = false,
-): Tally {
+): VoterTally {
   const addresses = ensemble.addresses.filter((address) => !voters.nonVoters.has(address))
   const { leader, claims } = findLeader(addresses, ensemble, voters.standalone.isEnsemble, newest, now)
   const stateOf = (address: string): VoterState => {
@@ -116,9 +116,9 @@ function findLeader(
   addresses: readonly string[],
   ensemble: Ensemble,
   isStandalone: boolean,
-  newest: Leadership | undefined,
+  newest: QuorumLeadership | undefined,
   now: number,
-): Pick<Tally, 'leader' | 'claims'> {
+): Pick<VoterTally, 'leader' | 'claims'> {
   const leading = isStandalone ? 'standalone' : 'leader'
   const claims = addresses.flatMap((address) => {
     const server = ensemble.servers.get(address)
@@ -132,7 +132,7 @@ function findLeader(
  * The quorum's margin, assuming that only the voters whose state passes `isIn` are serving. A negative result is the
  * number of additional voters that a quorum needs.
  */
-export function marginOfThose({ voters, weighted }: Tally, isIn: (state: VoterState) => boolean): number {
+export function marginOfThose({ voters, weighted }: VoterTally, isIn: (state: VoterState) => boolean): number {
   if (weighted === undefined) return marginOf(voters.filter(({ state }) => isIn(state)).length, voters.length)
   const ids = idsIn(weighted, isIn)
   return weightedMargin(weighted.voters, (id) => ids.has(id))
@@ -175,7 +175,7 @@ function statesById(voters: readonly Voter[], ids: Voters['ids']): WeightedTally
 /**
  * Whether every weighted voter has been matched to a configured server. Always true for an ensemble without weights.
  */
-export function isEachIdentified({ weighted }: Tally): boolean {
+export function isEachIdentified({ weighted }: VoterTally): boolean {
   return weighted?.voters.every(({ id }) => weighted.states.has(id)) ?? true
 }
 

@@ -4,10 +4,10 @@
  */
 import type { Ensemble } from '../../../model/facts/zookeeper.ts'
 import { majorityOf, type Uncounted } from './quorum.ts'
-import type { Tally, VoterState } from './zookeeper-tally.ts'
+import type { VoterTally, VoterState } from './zookeeper-tally.ts'
 
 /** `count` is the number of voters, if it is known. */
-export function judgeUncounted(tally: Tally, count: number | undefined, { servers }: Ensemble): Uncounted {
+export function judgeUncounted(tally: VoterTally, count: number | undefined, { servers }: Ensemble): Uncounted {
   const listedIn = (...states: readonly VoterState[]): readonly string[] =>
     tally.voters.flatMap(({ state, address }) => (address !== undefined && states.includes(state) ? [address] : []))
   // Followers prove a leader, also one that the exporter does not reach.

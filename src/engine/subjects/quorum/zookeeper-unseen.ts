@@ -3,12 +3,12 @@ import type { Ensemble } from '../../../model/facts/zookeeper.ts'
 import { zookeeperReadAt, type Configs } from '../../../model/facts/configs.ts'
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import type { FailureReason } from '../../../model/helpers/result.ts'
-import type { Tally } from './zookeeper-tally.ts'
+import type { VoterTally } from './zookeeper-tally.ts'
 
 /** Host -> how the exporter's connections fail to a broker on it that is known to run. No broker there responds. */
 export type CutHosts = ReadonlyMap<string, FailureReason>
 
-export interface Witnesses {
+export interface IndependentEvidence {
   readonly configs?: Configs | undefined
   readonly cutHosts?: CutHosts
 }
@@ -17,7 +17,11 @@ export interface Witnesses {
 const maxReadAgeMs = 40_000
 
 /** Whether a broker has read from ZooKeeper since all its servers fell silent. That needs a quorum. */
-export function isServingBrokers({ configs }: Witnesses, unheardSince: number | undefined, now: number): boolean {
+export function isServingBrokers(
+  { configs }: IndependentEvidence,
+  unheardSince: number | undefined,
+  now: number,
+): boolean {
   const readAt = (configs && zookeeperReadAt(configs)) ?? -Infinity
   const isRecent = readAt <= now && now - readAt < maxReadAgeMs
   return isRecent && readAt >= (unheardSince ?? Infinity) && configs?.unansweredSince === undefined
@@ -27,7 +31,12 @@ export function isServingBrokers({ configs }: Witnesses, unheardSince: number | 
  * The failing voters, if the leader counts all voters, or if all others follow a leader. Without the leader's count,
  * those that fail like the broker on their host, because the way to that host is the common cause.
  */
-export function unseenVoters(tally: Tally, { servers }: Ensemble, cutHosts: CutHosts | undefined, mustBeLed: boolean) {
+export function runningUnreachableVoters(
+  tally: VoterTally,
+  { servers }: Ensemble,
+  cutHosts: CutHosts | undefined,
+  mustBeLed: boolean,
+) {
   const { voters, leader, led } = tally
   const reasonAt = (address: string): FailureReason | undefined => servers.get(address)?.failure?.reason
   const failing = voters.flatMap(({ address }) => (address !== undefined && reasonAt(address) ? [address] : []))

@@ -15,7 +15,7 @@ import {
   since,
   unknownQuorum,
   type ElectionCount,
-  type Leadership,
+  type QuorumLeadership,
   type QuorumVerdict,
 } from './quorum.ts'
 import { smallestQuorum } from './weighted-quorum.ts'
@@ -27,17 +27,17 @@ import {
   marginOfThose,
   tallyOf,
   type Claim,
-  type Tally,
+  type VoterTally,
   type VoterState,
 } from './zookeeper-tally.ts'
 import { judgeUncounted } from './zookeeper-uncounted.ts'
-import { isServingBrokers, unseenVoters, type Witnesses } from './zookeeper-unseen.ts'
+import { isServingBrokers, runningUnreachableVoters, type IndependentEvidence } from './zookeeper-unseen.ts'
 import { nextVoters, type Voters } from './zookeeper-voters.ts'
 
 /** The state kept about a ZooKeeper ensemble between polls. Times are `mono` ms. */
 export interface ZookeeperMemory {
   readonly voters: Voters
-  readonly newest: Leadership | undefined
+  readonly newest: QuorumLeadership | undefined
   readonly elections: ElectionCount
   /** The time at which the responding servers were first seen with no leader or follower among them. */
   readonly leaderlessSince: number | undefined
@@ -81,7 +81,7 @@ export function judgeZookeeper(
   memory: ZookeeperMemory,
   ensemble: Ensemble | undefined,
   now: number,
-  witnesses: Witnesses = {},
+  independentEvidence: IndependentEvidence = {},
 ): QuorumVerdict {
   const { voters, elections } = memory
   const configured = {
@@ -92,11 +92,13 @@ export function judgeZookeeper(
   }
   if (ensemble === undefined) return { ...unknownQuorum, ...configured }
   const { strays } = voters.standalone
-  const isBrokerWaiting = hasLasted(witnesses.configs?.unansweredSince, brokerWaitMs, now)
+  const isBrokerWaiting = hasLasted(independentEvidence.configs?.unansweredSince, brokerWaitMs, now)
   const tally = tallyOf(voters, ensemble, memory.newest, now, isBrokerWaiting)
-  const isProvenByBroker = isServingBrokers(witnesses, memory.unheardSince, now)
+  const isProvenByBroker = isServingBrokers(independentEvidence, memory.unheardSince, now)
   const mustBeLed = voters.count !== undefined && hasLasted(memory.servedSince, stretchedFor(ensemble, servedMs), now)
-  const unseen = isProvenByBroker ? ensemble.addresses : unseenVoters(tally, ensemble, witnesses.cutHosts, mustBeLed)
+  const runningUnreachable = isProvenByBroker
+    ? ensemble.addresses
+    : runningUnreachableVoters(tally, ensemble, independentEvidence.cutHosts, mustBeLed)
   const available = isProvenByBroker || isAvailable(tally, memory, ensemble, now)
   const leader = available === false || tally.tooFewFollow ? undefined : tally.leader
   const nonServing = available === true && leader === undefined ? nonServingLeader(tally) : undefined
@@ -118,7 +120,7 @@ export function judgeZookeeper(
     epoch: leader && epochOfServer(leader.server),
     lag: leader === undefined ? new Map() : lags(leader, ensemble, name),
     absent: available === true ? absent(tally, name) : [],
-    ...(unseen.length > 0 && { unseen }),
+    ...(runningUnreachable.length > 0 && { runningUnreachable }),
     ...(strays.length > 0 && { strays }),
     ...(isProvenByBroker && { isProvenByBroker }),
     ...(tally.weighted && {
@@ -131,7 +133,7 @@ export function judgeZookeeper(
 function leaderIdOf(
   address: string | undefined,
   voters: Voters,
-  tally: Tally,
+  tally: VoterTally,
   available: boolean | undefined,
 ): number | undefined {
   if (address !== undefined) return voters.ids.get(address)
@@ -144,7 +146,7 @@ function votersNeeded({ count, weighted }: Voters): number | undefined {
 }
 
 /** With weighted groups: the ids of the serving voters, if they are known. */
-function servingIds(tally: Tally, nonServing: string | undefined): ReadonlySet<number> | undefined {
+function servingIds(tally: VoterTally, nonServing: string | undefined): ReadonlySet<number> | undefined {
   const { weighted, led } = tally
   if (weighted === undefined) return undefined
   if (nonServing === undefined) return led !== undefined && isLed(tally) ? ledIds(weighted, led) : undefined
@@ -173,7 +175,7 @@ const brokerWaitMs = 20_000
  * - A broker is waiting for the missing servers too.
  * - The servers themselves report that they are not serving.
  */
-function isAvailable(tally: Tally, memory: ZookeeperMemory, ensemble: Ensemble, now: number): boolean | undefined {
+function isAvailable(tally: VoterTally, memory: ZookeeperMemory, ensemble: Ensemble, now: number): boolean | undefined {
   const { isServing, tooFewFollow } = tally
   const { voters, leaderlessSince, servedSince } = memory
   if (isLed(tally) || hasLasted(servedSince, stretchedFor(ensemble, servedMs), now)) return true
@@ -189,8 +191,8 @@ function isAvailable(tally: Tally, memory: ZookeeperMemory, ensemble: Ensemble, 
   if (hasLasted(leaderlessSince, stretchedFor(ensemble, maxElectionMs), now)) return false
   // A server can serve only as part of a majority. So if a server is serving, assume that the voters missing from
   // `--zookeeper.server` make up the rest of that majority.
-  const hasUnseen = tally.voters.some(({ address }) => address === undefined)
-  return isServing && !tooFewFollow && hasUnseen ? true : undefined
+  const hasRunningUnreachable = tally.voters.some(({ address }) => address === undefined)
+  return isServing && !tooFewFollow && hasRunningUnreachable ? true : undefined
 }
 
 /** A slow server reports late that it has begun or stopped serving, so a state must last longer to prove anything. */
@@ -198,7 +200,7 @@ function stretchedFor({ servers }: Ensemble, usualMs: number): number {
   return stretchedNoticeMs(usualMs, Math.max(0, ...[...servers.values()].map(({ slowMs = 0 }) => slowMs)))
 }
 
-function isLed({ ledMargin }: Tally): boolean {
+function isLed({ ledMargin }: VoterTally): boolean {
   return ledMargin !== undefined && ledMargin >= 0
 }
 
@@ -208,12 +210,12 @@ const responds = (state: VoterState): boolean => state === 'idle' || state === '
  * Whether servers respond but have no working leader, which is normal during an election. A leader without a majority
  * is not a working leader. Such a leader was paused or has lost its followers, and notices that within a tick.
  */
-function isLeaderless(tally: Tally): boolean {
+function isLeaderless(tally: VoterTally): boolean {
   if (tally.isServing || !tally.voters.some(({ state }) => responds(state))) return false
   return !hasVoterIn(tally, 'unknown') || marginOfThose(tally, (state) => !responds(state)) < 0
 }
 
-function hasVoterIn({ voters }: Tally, ...states: readonly VoterState[]): boolean {
+function hasVoterIn({ voters }: VoterTally, ...states: readonly VoterState[]): boolean {
   return voters.some(({ state }) => states.includes(state))
 }
 
@@ -221,7 +223,7 @@ function hasVoterIn({ voters }: Tally, ...states: readonly VoterState[]): boolea
  * Finds a leader that runs with `leaderServes=no` and so does not report that it leads. If there are followers and
  * exactly one other voter responds, that voter must be the leader.
  */
-function nonServingLeader(tally: Tally): string | undefined {
+function nonServingLeader(tally: VoterTally): string | undefined {
   const { voters, leader } = tally
   const [nonServing, ...others] = voters.filter(({ state }) => state === 'idle')
   const isSure = leader === undefined && others.length === 0 && !hasVoterIn(tally, 'unknown', 'mute', 'silent')
@@ -229,7 +231,7 @@ function nonServingLeader(tally: Tally): string | undefined {
 }
 
 function servingVoters(
-  tally: Tally,
+  tally: VoterTally,
   available: boolean | undefined,
   nonServing: string | undefined,
 ): number | undefined {
@@ -245,7 +247,7 @@ function servingVoters(
 
 /** If no leader has a majority, the margin counts the voters that respond, because those can elect a leader. */
 function failureMargin(
-  tally: Tally,
+  tally: VoterTally,
   available: boolean | undefined,
   nonServing: string | undefined,
 ): number | undefined {
@@ -261,7 +263,7 @@ function failureMargin(
 }
 
 /** The voters that are known not to be serving. */
-function absent({ voters, leader }: Tally, name: (address: string) => string): readonly string[] {
+function absent({ voters, leader }: VoterTally, name: (address: string) => string): readonly string[] {
   const away = voters.filter(({ state }) => state === 'dead' || state === 'silent' || state === 'idle')
   return leader === undefined
     ? []
@@ -269,7 +271,7 @@ function absent({ voters, leader }: Tally, name: (address: string) => string): r
 }
 
 /** Whether a voter whose state is unknown could be the leader. */
-function mayBeLed(tally: Tally, available: boolean | undefined): boolean {
+function mayBeLed(tally: VoterTally, available: boolean | undefined): boolean {
   if (available === false) return false
   return tally.isServing || marginOfThose(tally, (state) => !responds(state)) >= 0
 }

@@ -37,13 +37,13 @@ export interface Margins {
   /** Whether min.insync.replicas is known for every topic. */
   readonly complete: boolean
   /** By broker id. Brokers whose failure would cost nothing are omitted. */
-  readonly losses: ReadonlyMap<number, Loss>
+  readonly losses: ReadonlyMap<number, FailureImpact>
   /** The failure margin of the KRaft quorum, if any broker is also a voter. */
   readonly voters?: number
 }
 
 /** How many more partitions would become leaderless or unwritable if a broker failed now. */
-export interface Loss {
+export interface FailureImpact {
   readonly leaderless: number
   /** undefined: min.insync.replicas is unknown for some topic. */
   readonly unwritable: number | undefined
@@ -64,7 +64,7 @@ interface Redundancy {
 }
 
 /** Broker id -> number of partitions. */
-type LossCounts = Readonly<Record<keyof Loss, Map<number, number>>>
+type ImpactCounts = Readonly<Record<keyof FailureImpact, Map<number, number>>>
 
 /**
  * Computes the margins. Returns undefined if the state of any ISR member is unknown. `failsOver` is false if there is
@@ -85,8 +85,8 @@ function computeMargins(
   // A minimum stays Infinity if no partition counts towards it.
   const leader = { all: Infinity, redundant: Infinity }
   const acksAll = { all: Infinity, redundant: Infinity }
-  const counts: LossCounts = { leaderless: new Map(), unwritable: new Map() }
-  const countLosses = failsOver ? countLossesWithFailover : countLossesWithoutFailover
+  const counts: ImpactCounts = { leaderless: new Map(), unwritable: new Map() }
+  const countImpact = failsOver ? countImpactWithFailover : countImpactWithoutFailover
   for (let row = 0; row < table.leader.length; row++) {
     if (!needsReplicas(table, row)) continue
     if (replicas.unknown.size > 0 && hasUnknownMember(replicas, row)) return undefined
@@ -97,12 +97,12 @@ function computeMargins(
     if (isFailing) lowerMargin(acksAll, -1, factor > partition.maxNeeded)
     const mayElectFaulty = hasFaults(replicas) && hasFaultyMember(replicas, row)
     lowerMargin(acksAll, writeMargin(partition, mayElectFaulty), factor > partition.maxNeeded)
-    if (partition.leader !== noLeader) countLosses(counts, partition, replicas)
+    if (partition.leader !== noLeader) countImpact(counts, partition, replicas)
   }
   const { complete } = table.minIsr
   const marginOf = (min: number): number | undefined =>
     min === Infinity ? undefined : failsOver ? min : Math.min(min, 0)
-  const lossOf = (id: number): Loss => ({
+  const impactOf = (id: number): FailureImpact => ({
     leaderless: counts.leaderless.get(id) ?? 0,
     unwritable: complete ? (counts.unwritable.get(id) ?? 0) : undefined,
   })
@@ -113,7 +113,7 @@ function computeMargins(
       ? { all: marginOf(acksAll.all), redundant: marginOf(acksAll.redundant) }
       : { all: undefined, redundant: undefined },
     complete,
-    losses: new Map([...brokers].map((id) => [id, lossOf(id)])),
+    losses: new Map([...brokers].map((id) => [id, impactOf(id)])),
   }
 }
 
@@ -183,12 +183,12 @@ function writeMargin({ leader, responding, ready, needed, maxNeeded }: Redundanc
  * For each broker, counts the partitions that its failure would leave leaderless or unwritable. This assumes a working
  * controller, so a partition is affected only if too few replicas remain that can take over.
  */
-function countLossesWithFailover(counts: LossCounts, partition: Redundancy, replicas: Replicas): void {
-  if (partition.ready <= Math.max(1, partition.maxNeeded)) countLossesOfMembers(counts, partition, replicas)
+function countImpactWithFailover(counts: ImpactCounts, partition: Redundancy, replicas: Replicas): void {
+  if (partition.ready <= Math.max(1, partition.maxNeeded)) countImpactOfMembers(counts, partition, replicas)
 }
 
-function countLossesOfMembers(
-  { leaderless, unwritable }: LossCounts,
+function countImpactOfMembers(
+  { leaderless, unwritable }: ImpactCounts,
   { row, leader, responding, ready, needed, maxNeeded }: Redundancy,
   replicas: Replicas,
 ): void {
@@ -204,8 +204,8 @@ function countLossesOfMembers(
  * Counts the partitions that each broker's failure would affect if there is no working controller. A failed leader is
  * then not replaced, and a failed follower blocks writes because it stays in the ISR.
  */
-function countLossesWithoutFailover(
-  { leaderless, unwritable }: LossCounts,
+function countImpactWithoutFailover(
+  { leaderless, unwritable }: ImpactCounts,
   { row, leader, responding, needed }: Redundancy,
   replicas: Replicas,
 ): void {

@@ -35,7 +35,7 @@ export interface ServiceSettings {
 }
 
 /** The evidence that only responding brokers give. */
-export interface ServiceSigns {
+export interface ServiceIndicators {
   readonly product?: Product | undefined
   readonly usesKraft?: boolean | undefined
   readonly usesZookeeper?: boolean | undefined
@@ -49,7 +49,7 @@ export interface ServiceSigns {
 }
 
 export interface Recognition {
-  readonly signs: ServiceSigns
+  readonly signs: ServiceIndicators
   readonly topics: Memo<SpecialTopics>
   readonly service: Memo<Service>
 }
@@ -65,7 +65,7 @@ export const nothingRecognized: Recognition = {
 export function restoredRecognition({
   disklessTopics: names,
   ...signs
-}: ServiceSigns & { readonly disklessTopics: readonly string[] }): Recognition {
+}: ServiceIndicators & { readonly disklessTopics: readonly string[] }): Recognition {
   const topics = { from: [], value: { disklessTopics: new Set(names), tieredTopics, placements } }
   return { ...nothingRecognized, signs, topics }
 }
@@ -79,7 +79,7 @@ interface Facts {
 
 export function nextRecognition(before: Recognition, facts: Facts, settings: ServiceSettings): Recognition {
   const { view, topology } = facts
-  const signs = nextSigns(before.signs, facts)
+  const signs = nextServiceIndicators(before.signs, facts)
   const known = { configs: view.configs?.value, layout: topology?.partitions.layout }
   const topics = derive(before.topics, specialTopics, known, before.topics.value)
   const evidence = {
@@ -96,17 +96,20 @@ export function nextRecognition(before: Recognition, facts: Facts, settings: Ser
   return { signs, topics, service: derive(before.service, serviceOf, evidence, before.service.value) }
 }
 
-function nextSigns(before: ServiceSigns, { view, topology, partitionsBefore }: Facts): ServiceSigns {
+function nextServiceIndicators(
+  before: ServiceIndicators,
+  { view, topology, partitionsBefore }: Facts,
+): ServiceIndicators {
   const answers = [...probeResponsesOf(view.liveness?.value).values()]
   if (answers.length === 0) return before
-  const inConfigs = view.configs && signsInConfigs(view.configs.value)
+  const inConfigs = view.configs && indicatorsInConfigs(view.configs.value)
   // A proxy in front of Kafka may drop the APIs that only ZooKeeper mode has.
   const usesZookeeper = before.usesZookeeper === true || inConfigs?.usesZookeeper === true
   const hidesMode =
     !usesZookeeper && view.zookeeper === undefined && answers.every((answer) => answer.hidesMode === true)
   const partitions = hidesMode ? topology?.partitions : undefined
   const isFaked = topology?.brokers.some(({ rack }) => rack === 'warpstream-fake-rack') === true
-  const signs: Required<ServiceSigns> = {
+  const signs: Required<ServiceIndicators> = {
     product: isFaked ? 'warpstream' : (inConfigs?.product ?? before.product),
     usesKraft: before.usesKraft === true || inConfigs?.usesKraft === true,
     usesZookeeper,
@@ -115,10 +118,10 @@ function nextSigns(before: ServiceSigns, { view, topology, partitionsBefore }: F
     listsNoReplicas: partitions && (before.listsNoReplicas === true || shapeOf(partitions).listsNoReplicas),
     movesLeaders: partitions && (before.movesLeaders === true || hasMovedWithoutElection(partitionsBefore, partitions)),
   }
-  return (Object.keys(signs) as (keyof ServiceSigns)[]).every((key) => signs[key] === before[key]) ? before : signs
+  return (Object.keys(signs) as (keyof ServiceIndicators)[]).every((key) => signs[key] === before[key]) ? before : signs
 }
 
-const signsInConfigs = memoize(({ brokers, topics }: Configs) => ({
+const indicatorsInConfigs = memoize(({ brokers, topics }: Configs) => ({
   product: [...brokers.values(), ...topics.values()].find(({ product }) => product !== undefined)?.product,
   usesKraft: [...brokers.values()].some(({ values }) => values.get('process.roles')?.includes('broker') === true),
   usesZookeeper: [...brokers.values()].some(({ values }) => (values.get('zookeeper.connect') ?? '') !== ''),
@@ -161,8 +164,8 @@ function specialTopics(
   return isDeepStrictEqual(next, before) ? before : next
 }
 
-interface Evidence {
-  readonly signs: ServiceSigns
+interface RecognitionInputs {
+  readonly signs: ServiceIndicators
   readonly topics: SpecialTopics
   readonly declared: ServiceName | undefined
   readonly bootstrapServers: readonly string[] | undefined
@@ -173,7 +176,7 @@ interface Evidence {
   readonly isUnreplicated: boolean
 }
 
-function serviceOf(evidence: Evidence, before: Service): Service {
+function serviceOf(evidence: RecognitionInputs, before: Service): Service {
   const { declared, topics } = evidence
   const name = declared ?? nameOf(evidence)
   const traits = { ...serviceTraits[name], ...observedTraits(name, evidence) }
@@ -202,7 +205,7 @@ const clusterIdPatterns: readonly (readonly [ServiceName, RegExp])[] = [
   ['event-hubs', eventHubsHost],
 ]
 
-function nameOf({ signs, bootstrapServers = [], brokers = [], clusterId = '' }: Evidence): ServiceName {
+function nameOf({ signs, bootstrapServers = [], brokers = [], clusterId = '' }: RecognitionInputs): ServiceName {
   // Aiven's brokers advertise IP addresses, so only the bootstrap server has the provider's name.
   const hosts = [...brokers, ...bootstrapServers.map(parseAddressText)].map(({ host }) => host)
   return (
@@ -214,7 +217,10 @@ function nameOf({ signs, bootstrapServers = [], brokers = [], clusterId = '' }: 
 }
 
 /** What the responses take away from a service's row. */
-function observedTraits(name: ServiceName, { signs, isReplicated, isUnreplicated }: Evidence): Partial<ServiceTraits> {
+function observedTraits(
+  name: ServiceName,
+  { signs, isReplicated, isUnreplicated }: RecognitionInputs,
+): Partial<ServiceTraits> {
   const row: ServiceTraits = serviceTraits[name]
   // A wrong declaration must not hide the faults of Kafka's own replicas.
   const isKafka = signs.hidesMode !== true && signs.product !== name

@@ -180,7 +180,7 @@ function refutes({ holds, isPartlyUnknown = false }: AlertCondition, { isInherit
 }
 
 function whileHolding(
-  past: Alert | undefined,
+  previous: Alert | undefined,
   condition: AlertCondition,
   now: Instant,
   customWaitMs: number | undefined,
@@ -189,47 +189,48 @@ function whileHolding(
   const { name, labels, isPlanned = false, hasGroupFired = false } = condition
   // Time spent in maintenance does not count toward the wait before an alert fires. If maintenance used up a margin,
   // the wait starts when the maintenance ends.
-  const isContinued = past?.holds === true && past.isPlanned !== true
-  const since = condition.since ?? (isContinued ? past.since : now.mono)
+  const isContinued = previous?.holds === true && previous.isPlanned !== true
+  const since = condition.since ?? (isContinued ? previous.since : now.mono)
   const alert = { name, labels, holds: true, since, isPlanned, ...(hasGroupFired && { hasGroupFired }) }
   // Never let `startsAt` be in the future, which could happen after the clock is set back. Alertmanager rejects an
   // alert that ends before it starts.
-  if (past?.startsAt !== undefined && isFiring(past)) return { ...alert, startsAt: Math.min(past.startsAt, now.wall) }
-  const fires = !isPlanned && !isMuted && isDue(past, { ...condition, since }, now, customWaitMs)
-  return fires ? { ...alert, startsAt: now.wall } : { ...alert, startsAt: past?.startsAt, endsAt: past?.endsAt }
+  if (previous?.startsAt !== undefined && isFiring(previous))
+    return { ...alert, startsAt: Math.min(previous.startsAt, now.wall) }
+  const fires = !isPlanned && !isMuted && isDue(previous, { ...condition, since }, now, customWaitMs)
+  return fires ? { ...alert, startsAt: now.wall } : { ...alert, startsAt: previous?.startsAt, endsAt: previous?.endsAt }
 }
 
 /** Whether a condition has held long enough to fire. A wait that the user configured replaces the built-in limit. */
 function isDue(
-  past: Alert | undefined,
+  previous: Alert | undefined,
   { name, since, isOverdue }: AlertCondition & { readonly since: number },
   now: Instant,
   customWaitMs: number | undefined,
 ): boolean {
   if (customWaitMs !== undefined || isOverdue === undefined)
     return now.mono - since >= (customWaitMs ?? alertRules[name].forMs)
-  const isRelapse = past?.endsAt !== undefined && now.wall - past.endsAt < relapseMs
+  const isRelapse = previous?.endsAt !== undefined && now.wall - previous.endsAt < relapseMs
   return isOverdue || (isRelapse && alertRules[name].firesOnRelapse === true)
 }
 
 type FiredAlert = Alert & InheritedAlert
 
-function whileFalse(past: FiredAlert, now: Instant): readonly Alert[] {
-  const since = past.holds === false ? past.since : now.mono
-  const alert = { ...past, holds: false, since, isPlanned: false }
-  const isQuick = past.isInherited === true && alertRules[past.name].forMs === 0
+function whileFalse(previous: FiredAlert, now: Instant): readonly Alert[] {
+  const since = previous.holds === false ? previous.since : now.mono
+  const alert = { ...previous, holds: false, since, isPlanned: false }
+  const isQuick = previous.isInherited === true && alertRules[previous.name].forMs === 0
   const waitMs = isQuick ? resolveInheritedAfterMs : resolveAfterMs
-  if (past.endsAt !== undefined) return now.mono - since < waitMs + keepResolvedMs ? [alert] : []
+  if (previous.endsAt !== undefined) return now.mono - since < waitMs + keepResolvedMs ? [alert] : []
   return [now.mono - since < waitMs ? alert : resolved(alert, now)]
 }
 
-function whileUnknown(past: FiredAlert, situation: Watched, now: Instant): readonly Alert[] {
+function whileUnknown(previous: FiredAlert, situation: Watched, now: Instant): readonly Alert[] {
   // A resolved alert is resent only while the cluster looks healthy, so that no receiver gets "resolved" during an
   // outage.
-  const isRefuted = isRefutedByHealth(situation, past)
-  if (past.endsAt !== undefined && isRefuted) return whileFalse(past, now)
-  const since = past.holds === undefined ? past.since : now.mono
-  const alert = { ...past, holds: undefined, since, isPlanned: false }
+  const isRefuted = isRefutedByHealth(situation, previous)
+  if (previous.endsAt !== undefined && isRefuted) return whileFalse(previous, now)
+  const since = previous.holds === undefined ? previous.since : now.mono
+  const alert = { ...previous, holds: undefined, since, isPlanned: false }
   const isOver = isRefuted && now.mono - since >= maxUnknownMs
   return [isOver ? resolved({ ...alert, holds: false, since: now.mono }, now) : alert]
 }

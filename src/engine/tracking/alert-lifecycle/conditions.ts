@@ -22,7 +22,7 @@ export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since
 
 export type OpenAlert = AlertSubject & Pick<AlertCondition, 'hasGroupFired'>
 
-type Faults = readonly Fault<AlertingKind>[]
+type AlertingFaults = readonly Fault<AlertingKind>[]
 
 /** The limit on alerts of one name and severity, for all routings together. */
 const maxOfName = 1_000
@@ -91,7 +91,7 @@ export function customWaitOf(
   return Math.min(...waitsMs.map((ms) => ms ?? ofName ?? alertRules[name].forMs))
 }
 
-function merged(parts: Faults): Omit<AlertCondition, keyof AlertSubject> {
+function merged(parts: AlertingFaults): Omit<AlertCondition, keyof AlertSubject> {
   const holding = parts.filter(({ holds }) => holds === true)
   if (holding.length > 0) {
     // Maintenance that explains one fault must not hide the other.

@@ -4,7 +4,7 @@
  */
 import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import { alertKeyOf, inhibits, isFiring, type Alert } from './alerts.ts'
-import type { Decision, Decisions } from './decisions.ts'
+import type { AlertDecision, Decisions } from './decisions.ts'
 
 /** They include those whose fault ended less than `resolveAfterMs` ago, which bounds every delay here. */
 function firedAlerts({ alerts }: Decisions): readonly Alert[] {
@@ -27,7 +27,7 @@ export function endingTogether(before: Decisions, next: Decisions): Decisions {
   const open = fired.filter((alert) => alert.holds !== false && isWarning(alert))
   const unexplained = open.filter((alert) => !open.some((cause) => inhibits(cause, alert)))
 
-  const stateOf = (decision: Decision): Decision['state'] => {
+  const stateOf = (decision: AlertDecision): AlertDecision['state'] => {
     const key = alertKeyOf(decision)
     const alert = over.get(key)
     if (alert === undefined || !isWarning(alert)) return decision.state

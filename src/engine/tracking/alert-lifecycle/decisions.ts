@@ -14,7 +14,7 @@ import {
   type AlertRule,
   type AlertSubject,
 } from '../faults/alerts.ts'
-import type { Agreement, Subject } from '../faults/fault.ts'
+import type { Agreement, FaultSubject } from '../faults/fault.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
 import { endingTogether, justEndedCauses } from './consequences.ts'
@@ -26,7 +26,7 @@ import type { Watched } from '../../situation.ts'
 export const alertStates = ['inactive', 'pending', 'firing'] as const
 
 /** A subject whose state is not known has no decision. */
-export interface Decision extends AlertSubject {
+export interface AlertDecision extends AlertSubject {
   readonly agreement: Agreement
   readonly state: (typeof alertStates)[number]
   /** Maintenance explains the condition. */
@@ -34,7 +34,7 @@ export interface Decision extends AlertSubject {
 }
 
 export interface Decisions {
-  readonly known: readonly Decision[]
+  readonly known: readonly AlertDecision[]
   /** The alerts that may hold for a subject without a decision. */
   readonly unchecked: ReadonlySet<AlertName>
   /** The faults of one alert can differ in their agreement, and are then decided separately. */
@@ -53,7 +53,7 @@ export const noDecisions: Decisions = {
 /** `waits` is as for `nextAlerts`. */
 export function nextDecisions(before: Decisions, situation: Watched, waits: ReadonlyMap<string, number>): Decisions {
   const maintenance = serversInMaintenance(situation)
-  const known: Decision[] = []
+  const known: AlertDecision[] = []
   const unchecked = new Set<AlertName>()
   const causes = justEndedCauses(before)
   const decide = (agreement: Agreement): readonly Alert[] => {
@@ -87,7 +87,7 @@ interface Candidate extends AlertSubject {
   readonly alert?: Alert
 }
 
-const isWhole = ({ by = [] }: AlertRule, labels: Subject): boolean => by.every((label) => label in labels)
+const isWhole = ({ by = [] }: AlertRule, labels: FaultSubject): boolean => by.every((label) => label in labels)
 
 /**
  * Prometheus may hold an alert from before this process started, so the servers that are fine are candidates too. A
@@ -104,7 +104,7 @@ function candidatesOf(
     return [{ broker: String(id) }, ...dirs.map((path) => ({ broker: String(id), log_dir: path }))]
   })
   const candidates = new Map<string, Candidate>()
-  const add = (labels: Subject, more?: Pick<Candidate, 'condition' | 'alert'>): void => {
+  const add = (labels: FaultSubject, more?: Pick<Candidate, 'condition' | 'alert'>): void => {
     const key = alertKeyOf({ name, labels })
     candidates.set(key, { ...candidates.get(key), name, labels, ...more })
   }
@@ -119,14 +119,14 @@ function stateOf(
   { name, labels, condition, alert }: Candidate,
   situation: Watched,
   customWaitMs: number | undefined,
-): Decision['state'] | undefined {
+): AlertDecision['state'] | undefined {
   if (customWaitMs === Infinity) return 'inactive'
   const fired = alert !== undefined && isFiring(alert) ? alert : undefined
   if (condition?.holds === true)
     return fired !== undefined && isDueAgain(rule, condition, situation.at, customWaitMs) ? 'firing' : 'pending'
   // Without an alert of its own, this process cannot know which server an earlier one has seen the fault on.
-  const past = { name, labels, startsAt: alert?.startsAt ?? 0, isInherited: alert === undefined }
-  if (condition === undefined ? !isKnownFalse(situation, past) : condition.holds === undefined) return undefined
+  const previous = { name, labels, startsAt: alert?.startsAt ?? 0, isInherited: alert === undefined }
+  if (condition === undefined ? !isKnownFalse(situation, previous) : condition.holds === undefined) return undefined
   if (fired === undefined) return 'inactive'
   // An untimed fault that returns is due at once, so without lingering its alert would flap.
   return (rule.lingers?.(situation, situation.at.mono - fired.since) ?? rule.forMs > 0) ? 'firing' : 'inactive'

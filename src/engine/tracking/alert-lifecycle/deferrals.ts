@@ -8,7 +8,7 @@ import type { Decisions } from './decisions.ts'
 import { alertKeyOf } from './alerts.ts'
 import type { Watched } from '../../situation.ts'
 
-export interface Deferral extends AlertSubject {
+export interface AlertDeferral extends AlertSubject {
   readonly agreement: Agreement
   /**
    * - `unused`: this exporter has not seen the group in use.
@@ -33,9 +33,9 @@ export function deferralsOf(
   situation: Watched,
   { known }: Decisions,
   waits: ReadonlyMap<string, number>,
-): readonly Deferral[] {
+): readonly AlertDeferral[] {
   const decided = new Set(known.filter(({ state }) => state !== 'inactive').map(alertKeyOf))
-  const deferrals = new Map<string, Deferral>()
+  const deferrals = new Map<string, AlertDeferral>()
   for (const fault of faultsOf(situation, kinds)) {
     const { name, agreement, forMs } = faultKinds[fault.kind].alert
     const alert = { name, labels: fault.subject }
@@ -48,7 +48,7 @@ export function deferralsOf(
   return [...deferrals.values()]
 }
 
-function termsOf(waitMs: number, begins = true): Pick<Deferral, 'reason' | 'waitMs'> {
+function termsOf(waitMs: number, begins = true): Pick<AlertDeferral, 'reason' | 'waitMs'> {
   if (waitMs === Infinity) return { reason: 'unconfirmed', waitMs: endlessWaitMs }
   return begins ? { reason: 'too_many', waitMs } : { reason: 'unused', waitMs: Math.max(waitMs, minUnusedWaitMs) }
 }

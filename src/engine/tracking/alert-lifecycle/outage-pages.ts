@@ -6,13 +6,13 @@
 import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
 import { alertKeyOf, isFiring, type Alert } from './alerts.ts'
-import type { Decision, Decisions } from './decisions.ts'
+import type { AlertDecision, Decisions } from './decisions.ts'
 
 interface Page extends Alert {
   readonly key: string
 }
 
-const keyOf = (alert: Alert | Decision, agreement: Agreement): string => `${agreement} ${alertKeyOf(alert)}`
+const keyOf = (alert: Alert | AlertDecision, agreement: Agreement): string => `${agreement} ${alertKeyOf(alert)}`
 
 /** The critical alerts about Kafka's timed faults. An untimed fault's alert must linger, or it would flap. */
 function isOfOutage({ name }: Alert): boolean {
@@ -49,7 +49,7 @@ export function withPagesEndingTogether(next: Decisions): Decisions {
   }
   const isOutageOn = [...open].some((key) => shared.get(key)?.holds !== false)
 
-  const known = next.known.map((decision): Decision => {
+  const known = next.known.map((decision): AlertDecision => {
     const key = keyOf(decision, decision.agreement)
     if (shared.get(key)?.holds !== false) return decision
     const endsWithOthers = pages.some(({ name, holds }) => holds === false && name !== decision.name)

@@ -15,8 +15,8 @@ import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import { isMetadataCurrent } from '../../history.ts'
 import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
-import { isContradicted, silenceOf } from '../../questions/servers/silence.ts'
-import type { Confirmation, Failover, LostMember, TotalSilence } from '../../records/failovers.ts'
+import { isContradicted, reachabilityVerdictOf } from '../../questions/servers/silence.ts'
+import type { Confirmation, Failover, FailedServer, AllUnresponsivePeriod } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import { writeStates } from '../../subjects/partitions/health.ts'
@@ -30,49 +30,50 @@ import { causeByProbe } from './server-loss.ts'
  */
 const confirmedWithinMs = 30_000
 
-export const isFinal = ({ confirmation }: LostMember): boolean =>
+export const isFinal = ({ confirmation }: FailedServer): boolean =>
   confirmation === 'confirmed' || confirmation === 'refuted'
 
-export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
+export const isStillDown = ({ backAt, overAt }: FailedServer): boolean => backAt === undefined && overAt === undefined
 
-export const isOnlySilent = ({ hasEnded, lastReason }: LostMember): boolean => !hasEnded && lastReason !== 'hung'
+export const isOnlyUnresponsive = ({ hasEnded, lastReason }: FailedServer): boolean =>
+  !hasEnded && lastReason !== 'hung'
 
 /** Whether all that is known is that the server did not respond to the exporter. */
-export function isDoubted({ confirmation }: Pick<LostMember, 'confirmation'>): boolean {
+export function isOnlySeenByExporter({ confirmation }: Pick<FailedServer, 'confirmation'>): boolean {
   return confirmation === 'refuted' || confirmation === 'improbable'
 }
 
 export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failover): boolean {
-  return isConfirmed !== true && dataLoss === undefined && members.every(isDoubted)
+  return isConfirmed !== true && dataLoss === undefined && members.every(isOnlySeenByExporter)
 }
 
 /** Whether a loss has to wait for a verdict, or has been refuted, so that the metrics must not count it. */
-export function isInDoubt(member: LostMember, members: readonly LostMember[]): boolean {
-  if (isDoubted(member) || member.confirmation === 'unwitnessed') return true
-  const isUndecided = ({ confirmation, hasEnded }: LostMember): boolean => confirmation === 'probable' && !hasEnded
+export function isPendingOrRefuted(member: FailedServer, members: readonly FailedServer[]): boolean {
+  if (isOnlySeenByExporter(member) || member.confirmation === 'unwitnessed') return true
+  const isUndecided = ({ confirmation, hasEnded }: FailedServer): boolean => confirmation === 'probable' && !hasEnded
   // A controller's or ZooKeeper server's failure may never be confirmed, so it is in doubt only while a broker's is.
   return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
 }
 
 /** Whether a total silence ended so recently that the quorum and the other servers may still be about to respond. */
-export function isWithinQuorumWait({ until }: TotalSilence, { at }: Situation): boolean {
+export function isWithinQuorumWait({ until }: AllUnresponsivePeriod, { at }: Situation): boolean {
   return at.wall - until < confirmedWithinMs
 }
 
 /** For a loss that is no longer followed: its server is lost again, or its failover was dropped as a false alarm. */
-export function lastConfirmationOf(member: LostMember): Confirmation | undefined {
+export function lastConfirmationOf(member: FailedServer): Confirmation | undefined {
   const { kind, confirmation, hasEnded, wasAlive } = member
   if (confirmation === undefined || isFinal(member)) return confirmation
-  if (isDoubted(member)) return 'refuted'
+  if (isOnlySeenByExporter(member)) return 'refuted'
   if (kind !== 'broker') return confirmation
   return confirmation === 'one_sided' || (hasEnded && wasAlive !== true) ? 'confirmed' : 'refuted'
 }
 
-export function withConfirmations(record: Failover, situation: Situation): readonly LostMember[] {
+export function withConfirmations(record: Failover, situation: Situation): readonly FailedServer[] {
   const { members, quorumLostMs, totalSilence } = record
-  const judged = members.map((member): LostMember => {
+  const judged = members.map((member): FailedServer => {
     if (isFinal(member)) return member
-    const byQuorum = totalSilence && afterTotalSilence(member, members, totalSilence, situation)
+    const byQuorum = totalSilence && afterAllUnresponsive(member, members, totalSilence, situation)
     if (byQuorum !== undefined) return byQuorum
     if (member.kind !== 'broker') return { ...member, confirmation: ofQuorumServer(member, record, situation) }
     const next = isContradicted(situation, member) ? { ...member, wasAlive: true } : member
@@ -86,42 +87,46 @@ export function withConfirmations(record: Failover, situation: Situation): reado
     return judged.map((member) =>
       brokers.includes(member) && member.wasAlive !== true ? { ...member, confirmation: 'confirmed' } : member,
     )
-  const isOpen = (broker: LostMember): boolean => isDoubted(broker) || broker.confirmation === 'unwitnessed'
-  return brokers.length > 0 && brokers.every(isOpen) ? withDoubtOf(brokers, judged) : judged
+  const isOpen = (broker: FailedServer): boolean =>
+    isOnlySeenByExporter(broker) || broker.confirmation === 'unwitnessed'
+  return brokers.length > 0 && brokers.every(isOpen) ? withConfirmationOf(brokers, judged) : judged
 }
 
 /**
  * Judges a server that was lost in a total silence. Returns undefined if the usual rules decide. They do so after the
  * same epoch, and refute the loss unless Kafka shows that this very server has failed.
  */
-function afterTotalSilence(
-  member: LostMember,
-  members: readonly LostMember[],
-  silence: TotalSilence,
+function afterAllUnresponsive(
+  member: FailedServer,
+  members: readonly FailedServer[],
+  period: AllUnresponsivePeriod,
   situation: Situation,
-): LostMember | undefined {
-  if (member.hasEnded || member.lostAt > silence.until) return undefined
-  if (silence.outcome === 'new_epoch') {
+): FailedServer | undefined {
+  if (member.hasEnded || member.lostAt > period.until) return undefined
+  if (period.outcome === 'new_epoch') {
     const cause = member.cause === 'unknown' && !member.isFoundLost ? causeByProbe(member) : member.cause
     return { ...member, cause, confirmation: 'confirmed' }
   }
-  if (silence.outcome !== undefined || member.reason !== undefined || member.givenUpAt !== undefined) return undefined
+  if (period.outcome !== undefined || member.reason !== undefined || member.givenUpAt !== undefined) return undefined
   if (member.kind === 'broker' && (hasLeftAnIsr(member, situation) || hasKeptHanging(member, situation)))
     return undefined
-  if (!isStillLost(member)) return { ...member, confirmation: 'improbable' }
-  if (!isWithinQuorumWait(silence, situation)) return undefined
+  if (!isStillDown(member)) return { ...member, confirmation: 'improbable' }
+  if (!isWithinQuorumWait(period, situation)) return undefined
   const brokers = members.filter(({ kind }) => kind === 'broker')
-  const areBrokersBack = brokers.length > 0 && !brokers.some(isStillLost)
+  const areBrokersBack = brokers.length > 0 && !brokers.some(isStillDown)
   return { ...member, confirmation: areBrokersBack ? 'improbable' : 'unwitnessed' }
 }
 
 /** A server without a witness shares the verdict on the brokers that fell silent with it. */
-function withDoubtOf(brokers: readonly LostMember[], members: readonly LostMember[]): readonly LostMember[] {
-  const failedAlike = ({ hasEnded, host }: LostMember): boolean =>
+function withConfirmationOf(
+  brokers: readonly FailedServer[],
+  members: readonly FailedServer[],
+): readonly FailedServer[] {
+  const failedAlike = ({ hasEnded, host }: FailedServer): boolean =>
     !hasEnded || brokers.some((broker) => broker.host === host && broker.hasEnded)
-  const verdictOf = (member: LostMember): Confirmation => {
-    if (!brokers.every(isDoubted)) return 'unwitnessed'
-    return brokers.every(isFinal) && !isStillLost(member) ? 'refuted' : 'improbable'
+  const verdictOf = (member: FailedServer): Confirmation => {
+    if (!brokers.every(isOnlySeenByExporter)) return 'unwitnessed'
+    return brokers.every(isFinal) && !isStillDown(member) ? 'refuted' : 'improbable'
   }
   return members.map((member) =>
     member.confirmation === 'probable' && failedAlike(member) ? { ...member, confirmation: verdictOf(member) } : member,
@@ -129,28 +134,29 @@ function withDoubtOf(brokers: readonly LostMember[], members: readonly LostMembe
 }
 
 /** ZooKeeper's leader counts its followers only with `mntr`, so a real loss can stay `probable`. */
-function ofQuorumServer(member: LostMember, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
+function ofQuorumServer(member: FailedServer, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
   if (member.reason !== undefined) return 'confirmed'
-  if (!isStillLost(member)) return isDoubted(member) ? 'refuted' : 'probable'
-  const silence = silenceOf(situation, member)
-  if (silence === 'confirmed') return 'confirmed'
+  if (!isStillDown(member)) return isOnlySeenByExporter(member) ? 'refuted' : 'probable'
+  const period = reachabilityVerdictOf(situation, member)
+  if (period === 'confirmed') return 'confirmed'
   // A server at its connection limit closes connections.
   const isQuorumCalm = quorumElectedAt === undefined && !isQuorumLost(situation)
-  const mayBeFull = silence !== undefined && member.lastReason === 'closed' && isQuorumCalm
-  return silence === 'contradicted' || mayBeFull ? 'improbable' : 'probable'
+  const mayBeFull = period !== undefined && member.lastReason === 'closed' && isQuorumCalm
+  return period === 'contradicted' || mayBeFull ? 'improbable' : 'probable'
 }
 
-function ofBroker(member: LostMember, members: readonly LostMember[], situation: Situation): Confirmation {
+function ofBroker(member: FailedServer, members: readonly FailedServer[], situation: Situation): Confirmation {
   const { confirmation: last = 'probable', givenUpAt, wasAlive = false, lostAt, lastReason } = member
   if (givenUpAt !== undefined) return 'confirmed'
-  const isBack = !isStillLost(member)
+  const isBack = !isStillDown(member)
   const isBackInMetadata = isBack && (isMetadataCurrent(situation) || member.overAt !== undefined)
   if (last === 'one_sided') {
     if (isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed'
     return last
   }
   // A broker that has exited or hangs explains a stall by itself.
-  const isAlike = (each: LostMember): boolean => each.id === member.id || (isOnlySilent(each) && isOnlySilent(member))
+  const isAlike = (each: FailedServer): boolean =>
+    each.id === member.id || (isOnlyUnresponsive(each) && isOnlyUnresponsive(member))
   const suspects = members.flatMap((each) =>
     each.kind === 'broker' && !isFinal(each) && isAlike(each) ? Number(each.id) : [],
   )
@@ -171,13 +177,13 @@ function ofBroker(member: LostMember, members: readonly LostMember[], situation:
  * Whether a broker has accepted connections and answered nothing for as long as a client waits. Kafka does not notice a
  * hung listener. A shorter hang needs Kafka's confirmation like any silence, because an overload begins in the same way.
  */
-function hasKeptHanging({ id, lostAt, backAt }: LostMember, { judgement, at }: Situation): boolean {
+function hasKeptHanging({ id, lostAt, backAt }: FailedServer, { judgement, at }: Situation): boolean {
   return backAt === undefined && downReasonOf(judgement, Number(id)) === 'hung' && at.wall - lostAt >= maxResponseMs
 }
 
 /** Brokers that have gained partitions were on the side that kept the quorum. */
-function haveTakenOver(members: readonly LostMember[], { judgement }: Situation): boolean {
-  const gainOf = ({ id, leadersBefore = Infinity }: LostMember): number =>
+function haveTakenOver(members: readonly FailedServer[], { judgement }: Situation): boolean {
+  const gainOf = ({ id, leadersBefore = Infinity }: FailedServer): number =>
     (judgement.replication?.perBroker.get(Number(id))?.leaders ?? 0) - leadersBefore
   return members.filter(({ kind }) => kind === 'broker').reduce((sum, member) => sum + gainOf(member), 0) > 0
 }
@@ -187,14 +193,14 @@ function haveTakenOver(members: readonly LostMember[], { judgement }: Situation)
  * leadership, so a proxy or a firewall had refused the connections. After a restart of the whole cluster any broker may
  * lead, so this needs `neededAt`, which shows that Kafka was running during the loss.
  */
-function hasKeptLeadership({ id, neededAt }: LostMember, { judgement }: Situation): boolean {
+function hasKeptLeadership({ id, neededAt }: FailedServer, { judgement }: Situation): boolean {
   if (neededAt === undefined || !judgement.hasMetadata || judgement.partitions === undefined) return false
   const { leader, isr } = judgement.partitions
   const broker = Number(id)
   return leader.some((other, row) => other === broker && listLength(isr, row) > 1)
 }
 
-function isNoticedByKafka(member: LostMember, suspects: readonly number[], situation: Situation): boolean {
+function isNoticedByKafka(member: FailedServer, suspects: readonly number[], situation: Situation): boolean {
   const { degradation, awaited } = situation.judgement
   const id = Number(member.id)
   const degraded = degradation?.brokers.get(id)
@@ -208,13 +214,13 @@ function isNoticedByKafka(member: LostMember, suspects: readonly number[], situa
   )
 }
 
-function hasLeftAnIsr({ id, inSyncBefore = Infinity }: LostMember, { judgement }: Situation): boolean {
+function hasLeftAnIsr({ id, inSyncBefore = Infinity }: FailedServer, { judgement }: Situation): boolean {
   const { inSync = Infinity, replicas = 0 } = judgement.replication?.perBroker.get(Number(id)) ?? {}
   return inSync < Math.min(replicas, inSyncBefore)
 }
 
 /** Closed ports alone make a quorum look lost. Silent hosts do so only if a responding server has no quorum. */
-function hasCostQuorum({ hasEnded, backAt }: LostMember, { judgement, conditions }: Situation): boolean {
+function hasCostQuorum({ hasEnded, backAt }: FailedServer, { judgement, conditions }: Situation): boolean {
   const isLost = conditions.some(({ condition, isOverdue }) => condition === 'quorum_lost' && isOverdue === true)
   return isLost && judgement.reachable === true && !hasEnded && backAt === undefined
 }

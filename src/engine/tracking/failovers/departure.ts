@@ -1,7 +1,7 @@
 /** Measures how a lost broker left the cluster: until when Kafka treated it as alive, and when its session ended. */
 import type { Topology } from '../../../model/facts/topology.ts'
 import { wallOf } from '../../../model/time/instant.ts'
-import type { LostMember } from '../../records/failovers.ts'
+import type { FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 
@@ -13,7 +13,7 @@ export function isQuorumLost({ judgement, history }: Situation): boolean {
 }
 
 /** Metadata that was read after a broker went down. Older metadata says nothing about that failure. */
-export interface MetadataAfterLoss {
+export interface MetadataAfterFailure {
   /** Unix ms. */
   readonly readAt: number
   readonly topology: Topology
@@ -23,8 +23,8 @@ export interface MetadataAfterLoss {
 
 type SessionEnd = Situation['history']['sessions']['ends']['newest'][number]
 
-export function withDeparture(member: LostMember, situation: Situation): LostMember {
-  const metadata = metadataAfterLoss(member, situation)
+export function withDeregistration(member: FailedServer, situation: Situation): FailedServer {
+  const metadata = metadataAfterFailure(member, situation)
   const givenUpAt = member.givenUpAt ?? leftClusterAt(sessionEndOf(member, situation), metadata)
   const isNeeded = metadata !== undefined && givenUpAt === undefined && isTreatedAsAlive(member, metadata, situation)
   return {
@@ -37,24 +37,27 @@ export function withDeparture(member: LostMember, situation: Situation): LostMem
 
 /** Sessions that ended before the broker's last return, or after it had left, belong to its other starts. */
 export function sessionEndOf(
-  { id, lostAt, givenUpAt = Infinity }: LostMember,
+  { id, lostAt, givenUpAt = Infinity }: FailedServer,
   { history, at }: Situation,
 ): SessionEnd | undefined {
-  const { silence } = history.sessions.responseTimes.get(Number(id)) ?? {}
-  const returnedAt = silence === undefined ? -Infinity : wallOf(silence.to, at)
+  const { lastUnresponsive } = history.sessions.responseTimes.get(Number(id)) ?? {}
+  const returnedAt = lastUnresponsive === undefined ? -Infinity : wallOf(lastUnresponsive.to, at)
   const from = Math.max(lostAt - leavesWithinMs, returnedAt <= lostAt ? returnedAt : -Infinity)
   const ends = history.sessions.ends.newest.filter((end) => end.broker === Number(id) && end.at.wall >= from)
   return ends.findLast((end) => end.at.wall <= givenUpAt) ?? ends[0]
 }
 
 /** ZooKeeper's loss can show after the exit of a broker that had nothing left to hand over, and yet have come first. */
-function mayHaveStoppedWithoutQuorum({ id, lostAt }: LostMember, situation: Situation): boolean {
+function mayHaveStoppedWithoutQuorum({ id, lostAt }: FailedServer, situation: Situation): boolean {
   const { coordinator, topology } = situation.history
   if (coordinator !== 'zookeeper' || situation.at.wall - lostAt > leavesWithinMs) return false
   return isQuorumLost(situation) && topology !== undefined && !sharingAnIsr(topology.partitions).has(Number(id))
 }
 
-export function metadataAfterLoss({ id, lostAt }: LostMember, { view, at }: Situation): MetadataAfterLoss | undefined {
+export function metadataAfterFailure(
+  { id, lostAt }: FailedServer,
+  { view, at }: Situation,
+): MetadataAfterFailure | undefined {
   if (view.topology === undefined) return undefined
   const readAt = wallOf(view.topology.at.mono, at)
   if (readAt < lostAt) return undefined
@@ -62,35 +65,38 @@ export function metadataAfterLoss({ id, lostAt }: LostMember, { view, at }: Situ
   return { readAt, topology, isListed: topology.brokers.some((broker) => broker.id === Number(id)) }
 }
 
-function leftClusterAt(session: SessionEnd | undefined, metadata: MetadataAfterLoss | undefined): number | undefined {
+function leftClusterAt(
+  session: SessionEnd | undefined,
+  metadata: MetadataAfterFailure | undefined,
+): number | undefined {
   if (session !== undefined) return session.at.wall
   return metadata?.isListed === false ? metadata.readAt : undefined
 }
 
 /** Whether Kafka still treats a lost broker as alive, which it would not do after a clean shutdown. */
 function isTreatedAsAlive(
-  member: LostMember,
-  { isListed, topology }: MetadataAfterLoss,
+  member: FailedServer,
+  { isListed, topology }: MetadataAfterFailure,
   situation: Situation,
 ): boolean {
   if (!isListed || member.cause !== 'unknown' || member.backAt !== undefined) return false
   // With ZooKeeper, a broker that stops cleanly leaves its ISRs, and stays registered while it closes its logs.
   const isInUse = situation.history.mode === 'kraft' || sharingAnIsr(topology.partitions).has(Number(member.id))
-  return isInUse && isWitnessed(member.lostAt, situation)
+  return isInUse && hasAnyBrokerStayedUp(member.lostAt, situation)
 }
 
 /**
  * Whether at least one broker has responded continuously since before `lostAt`. If none has, the whole cluster may have
  * restarted. Finding the lost broker in the metadata then proves no crash, because it may have registered again.
  */
-function isWitnessed(lostAt: number, { judgement, history, at }: Situation): boolean {
+function hasAnyBrokerStayedUp(lostAt: number, { judgement, history, at }: Situation): boolean {
   return [...judgement.brokers].some(([id, { state }]) => {
-    const { silence } = history.sessions.responseTimes.get(id) ?? {}
-    return state === 'up' && (silence === undefined || wallOf(silence.to, at) < lostAt)
+    const { lastUnresponsive } = history.sessions.responseTimes.get(id) ?? {}
+    return state === 'up' && (lastUnresponsive === undefined || wallOf(lastUnresponsive.to, at) < lostAt)
   })
 }
 
 /** Whether Kafka kept treating the lost broker as alive for longer than it does in a clean shutdown. */
-export function wasStillNeeded({ neededAt, lostAt }: LostMember): boolean {
+export function wasStillNeeded({ neededAt, lostAt }: FailedServer): boolean {
   return neededAt !== undefined && neededAt - lostAt > leavesWithinMs
 }

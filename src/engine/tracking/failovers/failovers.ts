@@ -19,52 +19,52 @@ import { clusterMsOf } from '../ledger/account.ts'
 import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
 import {
   wasQuorumLostFirst,
-  lossCausesOf,
+  failureCausesOf,
   minOutageMs,
   followMember,
-  lostMemberShifts,
+  failedServerShifts,
   serverKey,
   sourceOfKind,
   withCauseOfProcess,
 } from './server-loss.ts'
-import { isInDoubt, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { isPendingOrRefuted, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
-import { nextTotalSilence } from './total-silence.ts'
+import { nextAllUnresponsivePeriod } from './total-silence.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
 import {
-  lossCauses,
-  type LostMember,
+  serverFailureCauses,
+  type FailedServer,
   type FailoverRecords,
   type FailoverCost,
   type Failover,
   type FailoverDataLoss,
-  type TotalSilence,
+  type AllUnresponsivePeriod,
 } from '../../records/failovers.ts'
 
 const kinds = ['broker', 'zookeeper', 'controller'] as const satisfies readonly Server['kind'][]
 
-interface Tallies {
+interface FailoverTallies {
   /** The number of server losses for each kind of server and cause. */
-  readonly losses: readonly LossCount[]
+  readonly losses: readonly FailureCount[]
   /** A histogram of durations for each kind of server, cause and phase that has occurred. */
   readonly phases: readonly PhaseDurations[]
 }
 
-type LossClass = Pick<LostMember, 'kind' | 'cause'>
+type FailureClass = Pick<FailedServer, 'kind' | 'cause'>
 
-interface LossCount extends LossClass {
+interface FailureCount extends FailureClass {
   readonly count: number
 }
 
-interface PhaseDurations extends LossClass {
+interface PhaseDurations extends FailureClass {
   readonly phase: string
   readonly seconds: Histogram
 }
 
 export interface FailoverHistory extends FailoverRecords {
   /** The totals for the metrics, since the exporter started. */
-  readonly tallies: Tallies
+  readonly tallies: FailoverTallies
   /**
    * Servers that have been up at some time. A quorum server that was never up gets no failover record, because its
    * configured address may be wrong.
@@ -78,7 +78,7 @@ type Moment = Situation & { readonly ledger: Ledger }
 
 const noCost: FailoverCost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
 
-const isSameClass = (a: LossClass, b: LossClass): boolean => a.kind === b.kind && a.cause === b.cause
+const isSameClass = (a: FailureClass, b: FailureClass): boolean => a.kind === b.kind && a.cause === b.cause
 
 export const noFailovers: FailoverHistory = {
   records: [],
@@ -87,19 +87,19 @@ export const noFailovers: FailoverHistory = {
   attributedMs: 0,
   // The counters start at 0, because Prometheus would otherwise miss each counter's first increase.
   tallies: {
-    losses: kinds.flatMap((kind) => lossCauses.map((cause) => ({ kind, cause, count: 0 }))),
+    losses: kinds.flatMap((kind) => serverFailureCauses.map((cause) => ({ kind, cause, count: 0 }))),
     phases: [],
   },
 }
 
 export const maxFailoverRecords = 50
 const maxGroups = 20
-const maxLossTopics = 20
+const maxDataLossTopics = 20
 /**
  * Data loss that is detected within this time after a failover is attributed to that failover. The time is long enough
  * for a failed data loss check to be retried.
  */
-const lossFoundWithinMs = 120_000
+const dataLossFoundWithinMs = 120_000
 /** An estimate of unwritten records is attributed to a failover if it arrives within this time after the failover. */
 const estimatedWithinMs = 600_000
 /** Servers that are lost within this time of each other, as on one host or in one rack, share a failover record. */
@@ -119,10 +119,10 @@ export function nextFailovers(last: FailoverHistory, previous: Moment, current: 
   if (current.judgement.reachable === undefined) return last
   const before = withTruncations(last, previous, current)
   const next = withCost(withServers(before, previous, current), previous, current)
-  const lost = next.records
+  const failed = next.records
     .filter(isOpen)
     .flatMap(({ members }) => members.filter(({ overAt }) => overAt === undefined))
-  const runs = nextFailureRuns(next.runs, lost, current)
+  const runs = nextFailureRuns(next.runs, failed, current)
   return runs === next.runs ? next : { ...next, runs }
 }
 
@@ -136,14 +136,14 @@ function withServers(before: FailoverHistory, previous: Moment, current: Moment)
   const servers = allServers(current)
   const newlySeen = servers.filter((server) => server.state === 'up' && !before.seen.has(serverKey(server)))
   const seen = newlySeen.length === 0 ? before.seen : nextSeen(before.seen, newlySeen, servers)
-  const lost = servers.filter((server) => isNewlyLost(server, before, current))
+  const failed = servers.filter((server) => isNewlyDown(server, before, current))
   const unwritten = current.ledger.unwritten.records - previous.ledger.unwritten.records
-  if (!before.records.some(isOpen) && lost.length === 0 && unwritten === 0)
+  if (!before.records.some(isOpen) && failed.length === 0 && unwritten === 0)
     return seen === before.seen ? before : { ...before, seen }
 
   let records = advanceRecords(before.records, servers, unwritten, previous, current)
-  for (const server of lost)
-    records = withLoss(records, server, previous, current, isFoundLost(server, before, current))
+  for (const server of failed)
+    records = withFailure(records, server, previous, current, wasFoundDown(server, before, current))
   const attributedMs = before.attributedMs - releasedMs(records.filter(isBlip), current.ledger)
   records = records.filter((record) => !isBlip(record))
   const tallies = nextTallies(before, records)
@@ -160,7 +160,7 @@ const isOpen = ({ until }: Failover): boolean => until === undefined
 
 /** Treats the lost servers of a disabled source as decommissioned, because their return would never be reported. */
 export function withoutSource(history: FailoverHistory, name: FactName, now: number): FailoverHistory {
-  const ended = (member: LostMember): LostMember =>
+  const ended = (member: FailedServer): FailedServer =>
     member.overAt === undefined && sourceOfKind[member.kind] === name
       ? { ...member, isRemoved: true, overAt: now }
       : member
@@ -209,16 +209,16 @@ function withTruncations(history: FailoverHistory, previous: Moment, current: Mo
   const now = current.at.wall
   const cause = history.records.findLast(
     ({ until = now, members }) =>
-      distanceMs(until, now) <= lossFoundWithinMs && members.some(({ kind }) => kind === 'broker'),
+      distanceMs(until, now) <= dataLossFoundWithinMs && members.some(({ kind }) => kind === 'broker'),
   )
   if (cause === undefined) return history
   const found = truncations.map(({ at, topic, records }) => ({ at, records, topics: [{ topic, records }] }))
-  const dataLoss = sumOfLosses([cause.dataLoss, ...found])
+  const dataLoss = sumOfDataLosses([cause.dataLoss, ...found])
   return { ...history, records: history.records.map((record) => (record === cause ? { ...record, dataLoss } : record)) }
 }
 
 /** Adds up data losses, which must be sorted oldest first. */
-function sumOfLosses(losses: readonly (FailoverDataLoss | undefined)[]): FailoverDataLoss | undefined {
+function sumOfDataLosses(losses: readonly (FailoverDataLoss | undefined)[]): FailoverDataLoss | undefined {
   const known = losses.filter((loss) => loss !== undefined)
   const [first] = known
   if (first === undefined) return undefined
@@ -229,18 +229,18 @@ function sumOfLosses(losses: readonly (FailoverDataLoss | undefined)[]): Failove
   return {
     at: first.at,
     records: known.reduce((sum, { records }) => sum + records, 0),
-    topics: [...byTopic].slice(0, maxLossTopics).map(([topic, records]) => ({ topic, records })),
+    topics: [...byTopic].slice(0, maxDataLossTopics).map(([topic, records]) => ({ topic, records })),
   }
 }
 
 const shiftFailover = fieldsOf<Failover>({
   from: time,
   until: time,
-  members: eachOf(fieldsOf<LostMember>(lostMemberShifts)),
+  members: eachOf(fieldsOf<FailedServer>(failedServerShifts)),
   quorumElectedAt: time,
   controllerElectedAt: time,
   dataLoss: fieldsOf<FailoverDataLoss>({ at: time, records: fixed, topics: fixed }),
-  totalSilence: fieldsOf<TotalSilence>({ epoch: fixed, until: time }),
+  totalSilence: fieldsOf<AllUnresponsivePeriod>({ epoch: fixed, until: time }),
   quorumLostMs: fixed,
   coordinatorLoadMs: fixed,
   cost: fixed,
@@ -248,7 +248,7 @@ const shiftFailover = fieldsOf<Failover>({
 })
 
 /** Whether a server is down, and this outage is not in any open failover record yet. */
-function isNewlyLost(server: Server, { records, seen }: FailoverHistory, { judgement }: Situation): boolean {
+function isNewlyDown(server: Server, { records, seen }: FailoverHistory, { judgement }: Situation): boolean {
   if (server.state !== 'down') return false
   const key = serverKey(server)
   // A new broker registers before it responds. Without replicas it has nothing that could fail over.
@@ -264,7 +264,7 @@ function isNewlyLost(server: Server, { records, seen }: FailoverHistory, { judge
 /**
  * Whether the exporter missed the moment when the server went down, because the exporter was not running or was paused.
  */
-function isFoundLost({ kind, id, since }: Server, { seen }: FailoverHistory, { history, at }: Situation): boolean {
+function wasFoundDown({ kind, id, since }: Server, { seen }: FailoverHistory, { history, at }: Situation): boolean {
   if (kind !== 'broker') return !seen.has(serverKey({ kind, id }))
   const answeredAt = history.sessions.responseTimes.get(Number(id))?.answeredAt
   if (answeredAt === undefined || answeredAt < history.startedAt) return true
@@ -272,12 +272,12 @@ function isFoundLost({ kind, id, since }: Server, { seen }: FailoverHistory, { h
 }
 
 /** Whether a lost broker only registered again, or only responded again. */
-function hasNotServedSince({ id, relistedAt, backAt = -Infinity }: LostMember, { history, at }: Situation): boolean {
-  const unlistedAt = history.departures.unlistedAt.get(Number(id))
+function hasNotServedSince({ id, relistedAt, backAt = -Infinity }: FailedServer, { history, at }: Situation): boolean {
+  const unlistedAt = history.deregistrations.unlistedAt.get(Number(id))
   return backAt === relistedAt || (unlistedAt !== undefined && wallOf(unlistedAt, at) < backAt)
 }
 
-function withLoss(
+function withFailure(
   records: readonly Failover[],
   server: Server,
   previous: Situation,
@@ -289,9 +289,9 @@ function withLoss(
   // The time at which the server went down. If it was already down when the exporter started, the real time is unknown
   // and this is the time of the first probe.
   const now = wallOf(since ?? at.mono, at)
-  const isSame = (other: LostMember): boolean => other.kind === kind && other.id === id
+  const isSame = (other: FailedServer): boolean => other.kind === kind && other.id === id
   const share = kind === 'broker' && !isFound ? previous.judgement.replication?.perBroker.get(Number(id)) : undefined
-  const member: LostMember = {
+  const member: FailedServer = {
     kind,
     id,
     host,
@@ -303,7 +303,9 @@ function withLoss(
     lastReason: reason,
     ...(kind === 'broker' && current.judgement.brokers.size === 1 && { isOnlyBroker: true }),
     // The broker was out of reach and working until now, so its silence does not show that it is down.
-    ...(kind === 'broker' && isFound && current.history.unseen.aliveAt.has(Number(id)) && { neededAt: now }),
+    ...(kind === 'broker' &&
+      isFound &&
+      current.history.runningUnreachable.aliveAt.has(Number(id)) && { neededAt: now }),
     hadNoQuorum: wasQuorumLostFirst(previous),
     confirmation: 'probable',
     ...(share && { leadersBefore: share.leaders, inSyncBefore: share.inSync }),
@@ -312,14 +314,14 @@ function withLoss(
   const ongoing = records.findLast(({ until, members }) => until === undefined && members.some(isSame))
   if (ongoing !== undefined) {
     // The probes of a broker that exits again before its first response have failed since the previous loss.
-    const lostAgain = (earlier: LostMember): LostMember => ({
+    const failedAgain = (earlier: FailedServer): FailedServer => ({
       ...member,
       lostAt: Math.max(now, earlier.backAt ?? now),
       losses: earlier.losses + 1,
-      earlierCauses: lossCausesOf(earlier),
+      earlierCauses: failureCausesOf(earlier),
       ...(hasNotServedSince(earlier, current) && { hasNeverServed: true }),
     })
-    const members = ongoing.members.map((other) => (isSame(other) ? lostAgain(other) : other))
+    const members = ongoing.members.map((other) => (isSame(other) ? failedAgain(other) : other))
     return records.map((record) => (record === ongoing ? { ...ongoing, members } : record))
   }
   const together = records.findLast(
@@ -336,7 +338,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const known = record.members.map((member) => followMember(member, servers.get(serverKey(member)), current))
   const voters = current.history.quorums.kraft?.voters ?? []
   const caused = known.map((member) => withCauseOfProcess(member, known, voters))
-  const totalSilence = nextTotalSilence({ ...record, members: caused }, current)
+  const totalSilence = nextAllUnresponsivePeriod({ ...record, members: caused }, current)
   // A quorum that has kept its epoch only seemed to be lost.
   const hasKeptQuorum = totalSilence?.outcome === 'same_epoch' && record.totalSilence?.outcome === undefined
   const quorumLostMs = hasKeptQuorum && record.quorumElectedAt === undefined ? 0 : record.quorumLostMs
@@ -348,8 +350,8 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   // A controller responds before the election that restores the quorum. An exporter that has just restarted has not yet
   // seen that the quorum is still lost.
   const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
-  const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
-  const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
+  const mayStillBeDown = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
+  const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeDown && seemsAvailable(quorum) !== true))
   const awaitsEpoch = totalSilence !== undefined && totalSilence.outcome === undefined
   const isOver = !isLoading && !awaitsQuorum && !awaitsEpoch && members.every(({ overAt }) => overAt !== undefined)
   const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
@@ -368,16 +370,16 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
 }
 
 /** A counter cannot take a loss back, so a loss is counted only once it is out of doubt, and then stays counted. */
-function withUncounted(members: readonly LostMember[], before: readonly LostMember[]): readonly LostMember[] {
+function withUncounted(members: readonly FailedServer[], before: readonly FailedServer[]): readonly FailedServer[] {
   return members.map((member, i) => {
-    const isUncounted = !isCounted(before[i] ?? member) && isInDoubt(member, members)
+    const isUncounted = !isCounted(before[i] ?? member) && isPendingOrRefuted(member, members)
     return isUncounted === (member.isUncounted === true) ? member : { ...member, isUncounted: isUncounted || undefined }
   })
 }
 
-const isSettled = ({ cause, overAt }: LostMember): boolean => cause !== 'unknown' || overAt !== undefined
+const isSettled = ({ cause, overAt }: FailedServer): boolean => cause !== 'unknown' || overAt !== undefined
 
-const isCounted = (member: LostMember): boolean => isSettled(member) && member.isUncounted !== true
+const isCounted = (member: FailedServer): boolean => isSettled(member) && member.isUncounted !== true
 
 /** Attributes what the ledger has gained since the last attribution. */
 function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
@@ -435,7 +437,7 @@ function withEarlierImpact(record: Failover, now: number): Failover {
 function causedFrom({ members, quorumLostMs }: Failover, { ledger, judgement: { partitions } }: Moment): number {
   const { from, cluster } = ledger.unwritable
   if (quorumLostMs > 0) return cluster.from ?? Infinity
-  if (from === undefined || partitions === undefined || partitions.layout !== ledger.booked?.health.layout)
+  if (from === undefined || partitions === undefined || partitions.layout !== ledger.recorded?.health.layout)
     return Infinity
   const starts = oldestStarts(from, partitions.replicas)
   return Math.min(...members.flatMap(({ kind, id }) => (kind === 'broker' ? (starts.get(Number(id)) ?? []) : [])))
@@ -449,7 +451,8 @@ function isOnlyCanary({ members }: Failover, { ledger: { unwritable }, view: { c
 /** How many of the partitions without writes these failovers may have caused. All of them, if that is not known. */
 function affectedPartitions(records: readonly Failover[], { ledger, judgement: { partitions } }: Moment): number {
   const { from, count } = ledger.unwritable
-  if (from === undefined || partitions === undefined || partitions.layout !== ledger.booked?.health.layout) return count
+  if (from === undefined || partitions === undefined || partitions.layout !== ledger.recorded?.health.layout)
+    return count
   if (records.some(({ quorumLostMs }) => quorumLostMs > 0)) return count
   const members = records.flatMap((record) => record.members)
   const brokers = new Set(members.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
@@ -518,7 +521,7 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
   const members = last.members.map((member) => {
     const earlier = first.members.find((other) => serverKey(other) === serverKey(member))
     if (earlier === undefined) return member
-    return { ...member, losses: member.losses + earlier.losses, earlierCauses: lossCausesOf(earlier, member) }
+    return { ...member, losses: member.losses + earlier.losses, earlierCauses: failureCausesOf(earlier, member) }
   })
   const loadMs = (first.coordinatorLoadMs ?? 0) + (last.coordinatorLoadMs ?? 0)
   const joined = {
@@ -531,7 +534,7 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
     hasGap: first.hasGap ?? last.hasGap,
     // Only a failover that was not in doubt is joined.
     isConfirmed: true,
-    dataLoss: sumOfLosses([first.dataLoss, last.dataLoss]),
+    dataLoss: sumOfDataLosses([first.dataLoss, last.dataLoss]),
     cost: {
       unwritable: Math.max(first.cost.unwritable, last.cost.unwritable),
       unwritableMs: first.cost.unwritableMs + last.cost.unwritableMs,
@@ -570,7 +573,7 @@ export function withoutUnconfirmedImpact(record: Failover): Failover {
 }
 
 /** The duration of each phase of a server's failover, in seconds. undefined if the start or end was not observed. */
-export function phasesOf({ kind, lostAt, givenUpAt, electedAt, overAt, isRemoved }: LostMember) {
+export function phasesOf({ kind, lostAt, givenUpAt, electedAt, overAt, isRemoved }: FailedServer) {
   const between = (from: number | undefined, to: number | undefined): number | undefined =>
     from !== undefined && to !== undefined && to >= from ? (to - from) / 1_000 : undefined
   const recoversFrom = kind === 'broker' ? givenUpAt && Math.max(givenUpAt, electedAt ?? 0) : lostAt
@@ -588,17 +591,17 @@ const phaseBounds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 900, 3
  * - `settled`: the cause of the server's failure has become final.
  * - `over`: the server's failover has finished.
  */
-export function changedLosses(
+export function changedFailures(
   before: readonly Failover[],
   now: readonly Failover[],
-  only: (member: LostMember) => boolean = () => true,
-): { readonly settled: readonly LostMember[]; readonly over: readonly LostMember[] } {
-  const lossOf = ({ kind, id, lostAt }: LostMember): string => `${kind} ${id} ${lostAt}`
-  const newly = (holds: (member: LostMember) => boolean): readonly LostMember[] => {
-    const matching = (all: readonly Failover[]): readonly LostMember[] =>
+  only: (member: FailedServer) => boolean = () => true,
+): { readonly settled: readonly FailedServer[]; readonly over: readonly FailedServer[] } {
+  const keyOf = ({ kind, id, lostAt }: FailedServer): string => `${kind} ${id} ${lostAt}`
+  const newly = (holds: (member: FailedServer) => boolean): readonly FailedServer[] => {
+    const matching = (all: readonly Failover[]): readonly FailedServer[] =>
       all.flatMap(({ members }) => members.filter((member) => holds(member) && only(member)))
-    const known = new Set(matching(before).map(lossOf))
-    return matching(now).filter((member) => !known.has(lossOf(member)))
+    const known = new Set(matching(before).map(keyOf))
+    return matching(now).filter((member) => !known.has(keyOf(member)))
   }
   return {
     settled: newly(isSettled),
@@ -606,8 +609,8 @@ export function changedLosses(
   }
 }
 
-function nextTallies({ records: before, tallies }: FailoverHistory, records: readonly Failover[]): Tallies {
-  const { settled, over } = changedLosses(before, records, isCounted)
+function nextTallies({ records: before, tallies }: FailoverHistory, records: readonly Failover[]): FailoverTallies {
+  const { settled, over } = changedFailures(before, records, isCounted)
   if (settled.length === 0 && over.length === 0) return tallies
   const losses = tallies.losses.map((loss) => {
     return { ...loss, count: loss.count + settled.filter((member) => isSameClass(member, loss)).length }

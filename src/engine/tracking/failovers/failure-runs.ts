@@ -5,14 +5,14 @@
 import { isSameInput } from '../../../model/helpers/memoize.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../../model/time/time-shift.ts'
 import type { Situation } from '../../situation.ts'
-import type { LostMember, FailureRun } from '../../records/failovers.ts'
+import type { FailedServer, FailureRun } from '../../records/failovers.ts'
 import { isDisprovedByStart } from '../../subjects/brokers/exit-causes.ts'
 import { isMember } from '../../subjects/brokers/standing.ts'
 
 /** A second failure may be an operator's attempt at a repair. */
 export const minLoopFailures = 3
 
-export const isFailedBroker = ({ kind, cause }: Pick<LostMember, 'kind' | 'cause'>): boolean =>
+export const isFailedBroker = ({ kind, cause }: Pick<FailedServer, 'kind' | 'cause'>): boolean =>
   kind === 'broker' && cause !== 'clean_stop' && cause !== 'unknown'
 
 /** A run ends when the broker has been up for this long. Time without a response never ends it. */
@@ -24,7 +24,7 @@ const sameStartMs = 3_000
 /** `members` are the lost servers that are not back in sync. */
 export function nextFailureRuns(
   before: readonly FailureRun[],
-  members: readonly LostMember[],
+  members: readonly FailedServer[],
   situation: Situation,
 ): readonly FailureRun[] {
   if (before.length === 0 && members.length === 0) return before
@@ -86,7 +86,7 @@ function withoutRepairedStarts(run: FailureRun): readonly FailureRun[] {
  * Kafka must confirm the loss, because failed probes may be the exporter's own problem. A kill during a turn, as in a
  * failover test, is intended.
  */
-function isFailure({ kind, id, cause, givenUpAt, backAt, lostAt }: LostMember, situation: Situation): boolean {
+function isFailure({ kind, id, cause, givenUpAt, backAt, lostAt }: FailedServer, situation: Situation): boolean {
   const { judgement, turns, at } = situation
   if (!isFailedBroker({ kind, cause })) return false
   // A failover stays open during a long catch-up, and must not begin a second run.

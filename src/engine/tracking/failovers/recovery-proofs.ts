@@ -42,7 +42,7 @@ export function areWritesProven({ view, history }: Situation, since: number): bo
 }
 
 /** Whether every current leader has been asked for the records that were committed under earlier leaders. */
-export function lossCheckOf({ view, history, judgement, sources }: Watched): 'off' | 'pending' | 'passed' {
+export function dataLossCheckOf({ view, history, judgement, sources }: Watched): 'off' | 'pending' | 'passed' {
   if (!sources.has('epochs') || !sources.has('offsets')) return 'off'
   const { health } = judgement
   const hasAllLeaders = health !== undefined && health.leaderless + health.unreachableLeader + health.unjudged === 0

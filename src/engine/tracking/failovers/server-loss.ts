@@ -7,7 +7,7 @@ import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import { fixed, time, type FieldShifts } from '../../../model/time/time-shift.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
-import { runsUnseen, isPortClosed } from '../../subjects/brokers/brokers.ts'
+import { isRunningUnreachable, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { detailOf, isFailedStart } from '../../subjects/brokers/exit-causes.ts'
 import { podOfServer } from '../../questions/servers/pod-causes.ts'
 import { maintainedServers } from '../turn-phases.ts'
@@ -17,20 +17,20 @@ import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import { unknownQuorum } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
-import { hasFailedAgain, relistedAtOf } from '../lives/relisting.ts'
+import { hasFailedAgain, reregisteredAtOf } from '../lives/relisting.ts'
 import { controllerIdAt } from '../../questions/servers/controllers.ts'
 import { outageOf } from '../../questions/servers/exits.ts'
-import type { LostMember, LossCause } from '../../records/failovers.ts'
+import type { FailedServer, ServerFailureCause } from '../../records/failovers.ts'
 import {
   isQuorumLost,
   leavesWithinMs,
-  metadataAfterLoss,
+  metadataAfterFailure,
   sessionEndOf,
-  withDeparture,
-  type MetadataAfterLoss,
+  withDeregistration,
+  type MetadataAfterFailure,
 } from './departure.ts'
 
-export const lostMemberShifts: FieldShifts<LostMember> = {
+export const failedServerShifts: FieldShifts<FailedServer> = {
   lostAt: time,
   neededAt: time,
   givenUpAt: time,
@@ -70,7 +70,7 @@ export function wasQuorumLostFirst(situation: Situation): boolean {
 }
 
 /** Updates a lost server's record from the current facts. `server` is undefined if no source lists it any more. */
-export function followMember(member: LostMember, server: Server | undefined, situation: Situation): LostMember {
+export function followMember(member: FailedServer, server: Server | undefined, situation: Situation): FailedServer {
   if (member.overAt !== undefined) return member
   const now = situation.at.wall
   if (server === undefined) {
@@ -97,14 +97,14 @@ export function followMember(member: LostMember, server: Server | undefined, sit
 }
 
 /** A pod that waits for a node neither replaces the cause of a crash, nor turns a drain into a failure. */
-function isExplained(member: LostMember, situation: Situation): boolean {
+function isExplained(member: FailedServer, situation: Situation): boolean {
   if (member.reason !== undefined) return !isFailedStart(member.reason, member)
   const ids = podOfServer(situation, member.id)?.servers ?? []
   return maintainedServers(situation).some(({ id }) => ids.includes(id))
 }
 
 /** Copies the cause and the last failed start from the server's record, which forgets them when the server is back. */
-function causeFields(member: LostMember, situation: Situation): Partial<LostMember> {
+function causeFields(member: FailedServer, situation: Situation): Partial<FailedServer> {
   const { cause: exit, failedStart } = outageOf(situation, member.kind, member.id) ?? {}
   if (failedStart?.isEarly === true && exit?.failedStartAt !== undefined) return { earlyStartAt: failedStart.id }
   const start = failedStart?.isEarly === false &&
@@ -121,7 +121,7 @@ function causeFields(member: LostMember, situation: Situation): Partial<LostMemb
  * A controller also responds while it is outside the quorum, for example with another cluster id. Its response is
  * enough only if the exporter has never seen the quorum.
  */
-function hasRejoinedQuorum({ id: address }: LostMember, situation: Situation): boolean {
+function hasRejoinedQuorum({ id: address }: FailedServer, situation: Situation): boolean {
   const { leaderId, absent } = situation.judgement.quorums.get('kraft') ?? unknownQuorum
   if (leaderId === undefined) return situation.history.quorums.kraft?.last === undefined
   if (leaderId === -1) return false
@@ -131,12 +131,12 @@ function hasRejoinedQuorum({ id: address }: LostMember, situation: Situation): b
   return absent.length <= serversOf(situation.view, 'kraft').filter(({ state }) => state === 'down').length
 }
 
-function followBroker(before: LostMember, situation: Situation): LostMember {
+function followBroker(before: FailedServer, situation: Situation): FailedServer {
   const { at } = situation
-  const member = withDeparture(before, situation)
+  const member = withDeregistration(before, situation)
   const id = Number(member.id)
-  const metadata = metadataAfterLoss(member, situation)
-  const listedAt = relistedAtOf(id, situation) ?? -Infinity
+  const metadata = metadataAfterFailure(member, situation)
+  const listedAt = reregisteredAtOf(id, situation) ?? -Infinity
   // An earlier listing belongs to the start that this loss ended.
   const relistedAt = member.relistedAt ?? (listedAt > (member.givenUpAt ?? Infinity) ? listedAt : undefined)
   const updated = {
@@ -154,10 +154,10 @@ function followBroker(before: LostMember, situation: Situation): LostMember {
 
 /** Tracks the partitions without a working leader, until each has a new leader or no leader can be elected for it. */
 function electionProgress(
-  member: LostMember,
-  metadata: MetadataAfterLoss | undefined,
+  member: FailedServer,
+  metadata: MetadataAfterFailure | undefined,
   { judgement, at }: Situation,
-): Pick<LostMember, 'led' | 'electedAt' | 'leaderless'> {
+): Pick<FailedServer, 'led' | 'electedAt' | 'leaderless'> {
   const { led: peak = 0 } = member
   if (metadata === undefined || member.electedAt !== undefined) return { led: peak }
   const { unreachableLeader = 0, leaderless = 0 } = judgement.health ?? {}
@@ -169,12 +169,12 @@ function electionProgress(
 }
 
 function isBackInSync(
-  { id, backAt }: LostMember,
-  metadata: MetadataAfterLoss | undefined,
+  { id, backAt }: FailedServer,
+  metadata: MetadataAfterFailure | undefined,
   { judgement }: Situation,
 ): boolean {
   // A single broker has nothing to catch up with, and gives no metadata while it rejects the exporter.
-  if (judgement.brokers.size === 1 && runsUnseen(judgement.brokers.get(Number(id)))) return true
+  if (judgement.brokers.size === 1 && isRunningUnreachable(judgement.brokers.get(Number(id)))) return true
   if (backAt === undefined || metadata?.isListed !== true || metadata.readAt < backAt) return false
   if (judgement.replication === undefined || judgement.brokers.get(Number(id))?.state === 'down') return false
   const share = judgement.replication.perBroker.get(Number(id))
@@ -185,7 +185,7 @@ function isBackInSync(
  * Metadata names a leader even if that broker cannot use its log, for example after a topic id mismatch. So the broker
  * must have reported the offsets of the partitions that it leads. Offsets that were never readable are not required.
  */
-function servesItsPartitions({ id: name, lostAt }: LostMember, { view, judgement, at }: Situation): boolean {
+function servesItsPartitions({ id: name, lostAt }: FailedServer, { view, judgement, at }: Situation): boolean {
   const id = Number(name)
   const [offsets, { partitions }] = [view.offsets?.value, judgement]
   if (offsets === undefined || partitions === undefined || judgement.brokers.get(id)?.state !== 'up') return true
@@ -204,13 +204,14 @@ function knownSessionTimeoutMs({ history, judgement, view }: Situation, id: numb
 }
 
 /** The server's record says whether the stop was clean. Only a clean stop corrects a cause that was already given. */
-function causeOf(member: LostMember, situation: Situation): LossCause {
+function causeOf(member: FailedServer, situation: Situation): ServerFailureCause {
   const { history, judgement } = situation
   const id = Number(member.id)
   // The evidence rests on Kafka's sessions and ISRs. Another implementation may drop or keep a dead broker at will.
   if (!judgement.hasIsr) return member.cause
   const stop = member.backAt === undefined ? outageOf(situation, 'broker', id)?.stop : undefined
-  const hasLostOnlyAddress = judgement.brokers.get(id)?.state === 'down' && provenAlive(history.unseen).includes(id)
+  const hasLostOnlyAddress =
+    judgement.brokers.get(id)?.state === 'down' && provenAlive(history.runningUnreachable).includes(id)
   if (member.cause === 'unknown' && hasLostOnlyAddress) return 'unreachable'
   if (stop === 'clean') return 'clean_stop'
   if (member.cause !== 'unknown') return member.cause
@@ -221,7 +222,7 @@ function causeOf(member: LostMember, situation: Situation): LossCause {
  * For a broker whose process has not exited. If it is still registered, does not hang, and its session could expire, then
  * it is alive, and the network fault is on the exporter's side.
  */
-function hasStayedUnresponsive(member: LostMember, situation: Situation): boolean {
+function hasStayedUnresponsive(member: FailedServer, situation: Situation): boolean {
   if (member.hasEnded) return false
   if (sessionEndOf(member, situation)?.kind === 'expired') return true
   const isReal = member.givenUpAt !== undefined || isQuorumLost(situation) || member.lastReason === 'hung'
@@ -229,7 +230,7 @@ function hasStayedUnresponsive(member: LostMember, situation: Situation): boolea
 }
 
 /** The cause that the last failed probe suggests, for a server that did not stop cleanly. */
-export function causeByProbe({ hasEnded: hasExited, lastReason }: LostMember): LossCause {
+export function causeByProbe({ hasEnded: hasExited, lastReason }: FailedServer): ServerFailureCause {
   if (hasExited) return 'crash'
   if (lastReason === 'hung') return 'hung'
   return lastReason === 'timeout' || lastReason === 'no_route' ? 'unreachable' : 'unknown'
@@ -242,10 +243,10 @@ export function causeByProbe({ hasEnded: hasExited, lastReason }: LostMember): L
  * `voters` are the node ids of the controllers.
  */
 export function withCauseOfProcess(
-  member: LostMember,
-  members: readonly LostMember[],
+  member: FailedServer,
+  members: readonly FailedServer[],
   voters: readonly number[],
-): LostMember {
+): FailedServer {
   if (member.kind !== 'controller' || member.cause !== 'unknown' || !member.hasEnded) return member
   const [broker, ...others] = members.filter(
     ({ kind, id, host, hasEnded: hasExited }) =>
@@ -258,6 +259,6 @@ export function withCauseOfProcess(
   return isLaterExit || member.losses > broker.losses ? member : { ...member, cause: broker.cause }
 }
 
-export function lossCausesOf(...members: readonly LostMember[]): readonly LossCause[] {
+export function failureCausesOf(...members: readonly FailedServer[]): readonly ServerFailureCause[] {
   return [...new Set(members.flatMap(({ cause, earlierCauses = [] }) => [...earlierCauses, cause]))]
 }

@@ -1,6 +1,6 @@
 /** Lists the brokers, ZooKeeper servers and controllers whose loss is a failover, and since when each has been down. */
 import { addressText } from '../../../model/helpers/address.ts'
-import { runsUnseen } from '../../subjects/brokers/brokers.ts'
+import { isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
@@ -11,14 +11,14 @@ export function allServers(situation: Situation): readonly Server[] {
   const { view, history, judgement } = situation
   const brokers = [...judgement.brokers].map(([id, verdict]): Server => {
     const isCutOff = verdict.state === 'up' && hasLostRegistration(situation, id)
-    const runs = runsUnseen(verdict) && !mayBeNextProcess(view, history, id)
+    const runs = isRunningUnreachable(verdict) && !mayBeNextProcess(view, history, id)
     return {
       kind: 'broker',
       id: String(id),
       host: view.knownBrokers.get(id)?.address?.host ?? '',
       state: isCutOff ? 'down' : runs ? 'up' : verdict.state,
       reason: isCutOff ? 'no_route' : verdict.state === 'down' ? verdict.reason : undefined,
-      since: silentSinceOf(situation, id),
+      since: unresponsiveSinceOf(situation, id),
       ...(isCutOff && { isUnregistered: true }),
     }
   })
@@ -28,10 +28,13 @@ export function allServers(situation: Situation): readonly Server[] {
 }
 
 /** The time (`mono` ms) since which the probes of a broker have failed. undefined if they do not fail. */
-export function silentSinceOf({ view, history }: Pick<Situation, 'view' | 'history'>, id: number): number | undefined {
+export function unresponsiveSinceOf(
+  { view, history }: Pick<Situation, 'view' | 'history'>,
+  id: number,
+): number | undefined {
   const { address, joinedAt = -Infinity } = view.knownBrokers.get(id) ?? {}
   const target = address && history.liveness?.targets.get(addressText(address))
-  const aliveAt = history.unseen.aliveAt.get(id) ?? -Infinity
+  const aliveAt = history.runningUnreachable.aliveAt.get(id) ?? -Infinity
   return target?.up === false && target.since !== undefined ? Math.max(target.since, joinedAt, aliveAt) : undefined
 }
 
@@ -42,7 +45,7 @@ export function silentSinceOf({ view, history }: Pick<Situation, 'view' | 'histo
 function hasLostRegistration({ history, at }: Situation, id: number): boolean {
   const unlistedAt = history.registrations.unlistedSince.get(id)
   if (unlistedAt === undefined) return false
-  const startedAt = history.sessions.responseTimes.get(id)?.silence?.to
+  const startedAt = history.sessions.responseTimes.get(id)?.lastUnresponsive?.to
   const isRegisteringLate = startedAt !== undefined && unlistedAt - startedAt < leavesWithinMs
   return at.mono - unlistedAt >= leavesWithinMs && !isRegisteringLate
 }

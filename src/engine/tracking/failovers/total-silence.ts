@@ -4,13 +4,16 @@
  * voters that lose each other have to elect a leader again. The order in which the servers return does not matter.
  */
 import { wallOf } from '../../../model/time/instant.ts'
-import type { Failover, TotalSilence } from '../../records/failovers.ts'
+import type { Failover, AllUnresponsivePeriod } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
-import { isFinal, isStillLost, isWithinQuorumWait } from './confirmation.ts'
+import { isFinal, isStillDown, isWithinQuorumWait } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 
-export function nextTotalSilence({ members, totalSilence }: Failover, situation: Situation): TotalSilence | undefined {
+export function nextAllUnresponsivePeriod(
+  { members, totalSilence }: Failover,
+  situation: Situation,
+): AllUnresponsivePeriod | undefined {
   const { view, history, judgement, at } = situation
   const kind = history.coordinator ?? 'zookeeper'
   const voters = serversOf(view, kind)
@@ -23,12 +26,15 @@ export function nextTotalSilence({ members, totalSilence }: Failover, situation:
   }
   if (pending === undefined) return totalSilence
   const mayStillRespond =
-    isWithinQuorumWait(pending, situation) || members.some(isStillLost) || isQuorumStillLost(situation, kind)
+    isWithinQuorumWait(pending, situation) || members.some(isStillDown) || isQuorumStillLost(situation, kind)
   return { ...pending, outcome: outcomeOf(pending, situation) ?? (mayStillRespond ? undefined : 'unknown') }
 }
 
 /** undefined until the quorum's leader has responded after the silence. */
-function outcomeOf({ epoch, until }: TotalSilence, { history, judgement, at }: Situation): TotalSilence['outcome'] {
+function outcomeOf(
+  { epoch, until }: AllUnresponsivePeriod,
+  { history, judgement, at }: Situation,
+): AllUnresponsivePeriod['outcome'] {
   const kind = history.coordinator ?? 'zookeeper'
   const leadership = history.quorums[kind]?.newest
   if (leadership?.epoch === undefined || wallOf(leadership.at, at) <= until) return undefined

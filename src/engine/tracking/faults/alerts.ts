@@ -5,7 +5,7 @@
 import { dataLossWarningMs } from '../../../model/records/data-loss.ts'
 import { isOutageOutOfSight } from '../failovers/recovery-proofs.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import type { AlertRule, IfUnknown, Subject } from './fault.ts'
+import type { AlertRule, IfUnknown, FaultSubject } from './fault.ts'
 import { allKinds, faultKinds, type FaultKinds, type KindWith } from './kinds.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 
@@ -30,7 +30,7 @@ export const subjectLabels: readonly string[] = [...new Set(alertNames.flatMap((
 export interface AlertSubject {
   readonly name: AlertName
   /** The labels that distinguish this alert from others with the same name. */
-  readonly labels: Subject
+  readonly labels: FaultSubject
 }
 
 /** The subject of such an alert also has the labels, and possibly the severity, from `group.limits`. */
@@ -66,7 +66,7 @@ export function isRefutedByHealth(situation: Watched, { name, labels }: AlertSub
   return underReplicated === 0 && !isAnyDown && areAllPartitionsAvailable(situation)
 }
 
-function mayHealthResolve(ifUnknown: IfUnknown, situation: Watched, subject: Subject): boolean {
+function mayHealthResolve(ifUnknown: IfUnknown, situation: Watched, subject: FaultSubject): boolean {
   if (ifUnknown === 'keeps_firing') return false
   if ('isObservable' in ifUnknown) return !ifUnknown.isObservable(situation, subject)
   return ifUnknown.onlyIf?.(situation, subject) ?? true

@@ -9,7 +9,7 @@ import {
 } from '../../questions/servers/certificates.ts'
 import { quorumServers } from '../../questions/servers/quorum-servers.ts'
 import type { Situation } from '../../situation.ts'
-import { present, type Detection, type Subject } from './fault.ts'
+import { present, type Detection, type FaultSubject } from './fault.ts'
 
 export function certificateExpired(situation: Situation): readonly Detection[] {
   const rejected = rejectedCertificates(situation)
@@ -32,7 +32,7 @@ export function areCertificatesRead(situation: Situation): boolean {
 }
 
 /** An inherited alert may be about any server, including one that has been down since before this process started. */
-export function areCertificatesChecked(situation: Situation, _: Subject, isInherited: boolean): boolean {
+export function areCertificatesChecked(situation: Situation, _: FaultSubject, isInherited: boolean): boolean {
   return areCertificatesRead(situation) && !(isInherited && mayHaveUnreadCertificate(situation))
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
-import type { Reading, TimedRow } from './fault.ts'
+import type { FaultReading, TimedRow } from './fault.ts'
 import { conditionNames, faultKinds } from './kinds.ts'
 import type { Judgement } from '../../judgement.ts'
 import { isUnusable } from '../../subjects/partitions/health.ts'
@@ -47,10 +47,10 @@ export function nextConditions(
   adding: Adding = nothingAdded,
 ): readonly ConditionState[] {
   // This runs for every fact, and on a healthy cluster no condition has a past to look up.
-  const known = new Map(before.filter(hasPast).map((entry) => [keyOf(entry), entry]))
+  const known = new Map(before.filter(hasHistory).map((entry) => [keyOf(entry), entry]))
   const previousOf = (entry: ConditionKey) => (known.size === 0 ? undefined : known.get(keyOf(entry)))
   const measured = { view, judgement, isNeeded, adding }
-  const timed = (condition: ConditionName, reading: Reading): ConditionState => {
+  const timed = (condition: ConditionName, reading: FaultReading): ConditionState => {
     const { broker = '', kind = '', from, waitSeconds = rowOf(condition).waitSeconds } = reading
     const previous = previousOf({ condition, broker, kind })
     const holds = reading.holds === false && isMaskedByLeaderLoss(previous, judgement) ? undefined : reading.holds
@@ -97,7 +97,7 @@ function withHiddenTopics(entry: ConditionState, previous: ConditionState | unde
   return isAllVisible ? entry : { ...entry, holds: undefined, isOverdue: undefined, hiddenBefore }
 }
 
-function hasPast({ heldSince, since, isOverdue, periods, hiddenBefore }: ConditionState): boolean {
+function hasHistory({ heldSince, since, isOverdue, periods, hiddenBefore }: ConditionState): boolean {
   return isOverdue === true || (heldSince ?? since ?? periods ?? hiddenBefore) !== undefined
 }
 

@@ -1,9 +1,9 @@
 /** The faults of brokers that run, but to which the exporter cannot open a connection. */
 import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
-import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { connectionFailureOf, type Broker } from '../../subjects/brokers/standing.ts'
 import type { Situation } from '../../situation.ts'
-import type { Measured, Reading } from './fault.ts'
+import type { Measured, FaultReading } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /**
@@ -18,27 +18,27 @@ function isOfListener({ state }: Broker, failure: Failure): boolean {
     : failure.reason === 'hung' || failure.reason === 'tls'
 }
 
-function readings({ view, judgement }: Measured, ofListener: boolean): readonly Reading[] {
-  return [...judgement.brokers].map(([id, standing]): Reading => {
+function readings({ view, judgement }: Measured, ofListener: boolean): readonly FaultReading[] {
+  return [...judgement.brokers].map(([id, details]): FaultReading => {
     const broker = String(id)
-    const failure = connectionFailureOf(standing)
+    const failure = connectionFailureOf(details)
     // `certificate_expired` has the cause and the fix.
     if (failure !== undefined && isOutOfValidity(failure) && view.certificates !== undefined)
       return { broker, holds: false }
     // A controlled shutdown has left every ISR, and a load balancer drops the broker long before its port closes.
-    const isInNoIsr = standing.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
+    const isInNoIsr = details.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
     if (failure !== undefined && isInNoIsr) return { broker, holds: undefined, restartsTimer: true }
-    if (failure !== undefined && isOfListener(standing, failure) === ofListener)
-      return { broker, holds: true, heldSince: standing.loginsHangSince }
+    if (failure !== undefined && isOfListener(details, failure) === ofListener)
+      return { broker, holds: true, heldSince: details.loginsHangSince }
     // A broker that is down must not stay excused as the exporter's problem. It takes no connections either.
-    const isOver = ofListener ? standing.state === 'up' : standing.state !== 'unknown' || failure !== undefined
+    const isOver = ofListener ? details.state === 'up' : details.state !== 'unknown' || failure !== undefined
     return isOver ? { broker, holds: false } : { broker, holds: undefined, restartsTimer: true }
   })
 }
 
-export const noNewConnections = (measured: Measured): readonly Reading[] => readings(measured, true)
+export const noNewConnections = (measured: Measured): readonly FaultReading[] => readings(measured, true)
 
-export const cannotConnect = (measured: Measured): readonly Reading[] => readings(measured, false)
+export const cannotConnect = (measured: Measured): readonly FaultReading[] => readings(measured, false)
 
 /** While its older connections last, the exporter still sees the broker. */
 export function severityOfCannotConnect({ judgement }: Situation, ids: readonly number[]): Severity {
@@ -53,6 +53,6 @@ export function mayRejectClients({ judgement: { brokers } }: Situation, id: numb
   return failure.reason === 'tls' || (failure.reason === 'auth' && [...brokers.values()].some(accepts))
 }
 
-export function isUnseen({ judgement }: Situation, id: number): boolean {
-  return unseenFailureOf(judgement.brokers.get(id)) !== undefined
+export function isUnreachableButRunning({ judgement }: Situation, id: number): boolean {
+  return probeFailureIfRunning(judgement.brokers.get(id)) !== undefined
 }

@@ -7,7 +7,7 @@ import { unusableTopics, type UnusableTopic } from '../../questions/groups/inter
 import { isUnwritable } from '../../subjects/partitions/health.ts'
 import { hangingTransactions } from '../../questions/groups/transactions.ts'
 import type { Situation } from '../../situation.ts'
-import { presentWith, type Detection, type Subject } from './fault.ts'
+import { presentWith, type Detection, type FaultSubject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 
 /** Counts partitions of `__transaction_state`, because the exporter does not know which transactional ids use them. */
@@ -34,7 +34,7 @@ export function internalTopicUnusable(situation: Situation): readonly Detection<
 }
 
 /** A topic that is missing from the metadata may be hidden by an ACL. */
-export function isInternalTopicChecked({ view, judgement }: Situation, { topic = '' }: Subject): boolean {
+export function isInternalTopicChecked({ view, judgement }: Situation, { topic = '' }: FaultSubject): boolean {
   const [topology, configs] = [view.topology?.value, view.configs?.value]
   if (judgement.reachable !== true || topology === undefined || configs === undefined) return false
   const isVisible = topicsByName(topology.partitions.layout).has(topic) || !judgement.hidesTopics

@@ -15,15 +15,15 @@ import type { Watched } from '../../situation.ts'
  * - `electing`: ZooKeeper servers respond, but do not serve.
  * - `unanswered`: no leader has responded.
  */
-export type QuorumDoubt = 'hidden' | 'unasked' | 'electing' | 'unanswered'
+export type QuorumUncertainty = 'hidden' | 'unasked' | 'electing' | 'unanswered'
 
 /** `zookeeperServers` are the servers that were asked. A suspect quorum is left out, because it is a fault already. */
-export function quorumDoubts(
+export function quorumUncertainties(
   situation: Watched,
   zookeeperServers: readonly string[],
-): readonly (UnprovenQuorum & { readonly doubt: QuorumDoubt })[] {
+): readonly (UnprovenQuorum & { readonly uncertainty: QuorumUncertainty })[] {
   const { view } = situation
-  const doubtOf = (proof: UnprovenQuorum): QuorumDoubt => {
+  const uncertaintyOf = (proof: UnprovenQuorum): QuorumUncertainty => {
     if (isQuorumHidden(proof, situation, zookeeperServers)) return 'hidden'
     if (proof.kind === 'kraft') return 'unanswered'
     if (view.configs === undefined && zookeeperServers.length === 0) return 'unasked'
@@ -31,7 +31,7 @@ export function quorumDoubts(
     return servers.some(({ state }) => state === 'not_serving') ? 'electing' : 'unanswered'
   }
   return (isClusterSeen(situation) ? quorumProofs(situation) : []).flatMap((proof) =>
-    proof.state === 'unknown' && !proof.isSuspect ? [{ ...proof, doubt: doubtOf(proof) }] : [],
+    proof.state === 'unknown' && !proof.isSuspect ? [{ ...proof, uncertainty: uncertaintyOf(proof) }] : [],
   )
 }
 
@@ -52,7 +52,7 @@ function isQuorumHidden(
  * Unless `mntr` is allowed, the leader does not say how many servers follow it. The exporter then counts a server as down
  * only if it refuses connections or has responded before, which `check` cannot have seen.
  */
-export function silentZookeeperServers(state: Watched): readonly string[] {
+export function unresponsiveZookeeperServers(state: Watched): readonly string[] {
   const quorum = state.judgement.quorums.get('zookeeper')
   if (quorum?.available !== true || quorum.servingVoters !== undefined || !decidesFailover(state, 'zookeeper'))
     return []

@@ -10,11 +10,11 @@ import type { PremiseName } from '../../questions/what-if/objections.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
-export type Subject = Readonly<Record<string, string>>
+export type FaultSubject = Readonly<Record<string, string>>
 
 /** One fault, as a detector reports it. */
 export interface Detection<Detail = undefined> {
-  readonly subject?: Subject
+  readonly subject?: FaultSubject
   /** undefined: unknown. */
   readonly holds: boolean | undefined
   /** Replaces the severity of the kind. */
@@ -43,7 +43,7 @@ export function presentWith<Detail>(detail: Detail | undefined): readonly Detect
   return detail === undefined ? [] : [{ holds: true, detail }]
 }
 
-export interface Context {
+export interface FaultContext {
   /** The servers in maintenance. For direct alerts they include those that other exporters report. */
   readonly maintenance: Stop
   /** Whether the metadata and the probes show an outage. */
@@ -59,7 +59,7 @@ export interface Measured {
 }
 
 /** Whether a timed fault holds at one moment. conditions.ts adds how long it has held. */
-export interface Reading {
+export interface FaultReading {
   readonly broker?: string
   readonly kind?: string
   /** undefined: unknown. */
@@ -112,7 +112,7 @@ export interface Firing<Name extends string = string> {
    */
   readonly lingers?: (situation: Situation, overMs: number) => boolean
   /** The alert's condition is false while this holds. */
-  readonly unless?: (situation: Situation, subject: Subject) => boolean
+  readonly unless?: (situation: Situation, subject: FaultSubject) => boolean
   /** An urgent alert is sent immediately, even if other alerts are already firing. */
   readonly isUrgent?: true
 }
@@ -122,12 +122,12 @@ export type IfUnknown =
   /** Health says nothing about the fault, and a source that cannot be disabled checks it. */
   | 'keeps_firing'
   /** Health says nothing about the fault. It resolves the alert only if no enabled source could check it again. */
-  | { readonly isObservable: (situation: Watched, subject: Subject) => boolean }
+  | { readonly isObservable: (situation: Watched, subject: FaultSubject) => boolean }
   /** Why health disproves the fault. `onlyIf` is a further fact that the proof needs. */
-  | { readonly refutedByHealth: string; readonly onlyIf?: (situation: Watched, subject: Subject) => boolean }
+  | { readonly refutedByHealth: string; readonly onlyIf?: (situation: Watched, subject: FaultSubject) => boolean }
 
 /** The fact that resolves an alert. Every alert must state it, because the absence of a detection is no evidence. */
-export type Ending =
+export type ResolveCondition =
   /** The alert reports an event, not a state. It resolves after an hour, although the records do not come back. */
   | { readonly isAboutDataLoss: true }
   | {
@@ -136,11 +136,11 @@ export type Ending =
        * Evidence that a fault which its detector no longer lists is over. `reading`: only `holds: false` is.
        * `isInherited`: an earlier process saw the fault, so this process does not know which server had it.
        */
-      readonly isOver: 'reading' | ((situation: Situation, subject: Subject, isInherited: boolean) => boolean)
+      readonly isOver: 'reading' | ((situation: Situation, subject: FaultSubject, isInherited: boolean) => boolean)
       readonly ifUnknown: IfUnknown
     }
 
-export type AlertRule<Name extends string = string> = Firing<Name> & Ending
+export type AlertRule<Name extends string = string> = Firing<Name> & ResolveCondition
 
 /**
  * The stops whose safety is not known while a fault is open.
@@ -196,7 +196,7 @@ interface CommonRow {
  * long it holds, and its name is the label `trouble` of the `kafka_ha_trouble_*` series.
  */
 export interface TimedRow extends CommonRow {
-  readonly read: (measured: Measured) => readonly Reading[]
+  readonly read: (measured: Measured) => readonly FaultReading[]
   /** After this time the fault is overdue. An ordinary failover, election or planned restart takes less. */
   readonly waitSeconds: number
   /** This is the urgent part of a more general kind. When it is overdue, that kind is overdue too. */
@@ -206,7 +206,11 @@ export interface TimedRow extends CommonRow {
   /** It counts only partitions whose leader responds. */
   readonly needsLeader?: true
   /** Replaces the default, by which a fault is shown while it holds. */
-  readonly isShown?: (situation: Situation, fault: Pick<Detection, 'holds' | 'brokers'>, context: Context) => boolean
+  readonly isShown?: (
+    situation: Situation,
+    fault: Pick<Detection, 'holds' | 'brokers'>,
+    context: FaultContext,
+  ) => boolean
   /** The brokers that a shown fault is about, if they are not its subject. */
   readonly brokers?: (situation: Situation) => readonly number[]
   /** Replaces the severity of a shown fault, given the brokers that it is about. */
@@ -215,7 +219,7 @@ export interface TimedRow extends CommonRow {
 
 /** A kind that is detected when an output asks for it. */
 export interface DetectedRow extends CommonRow {
-  readonly detect: (situation: Watched, context: Context) => readonly Detection<unknown>[]
+  readonly detect: (situation: Watched, context: FaultContext) => readonly Detection<unknown>[]
 }
 
 export type Row = TimedRow | DetectedRow

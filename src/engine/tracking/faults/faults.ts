@@ -5,7 +5,7 @@
 import type { Stop } from '../../../model/records/turns.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import type { Context, Detection, Row, Subject, TimedRow } from './fault.ts'
+import type { FaultContext, Detection, Row, FaultSubject, TimedRow } from './fault.ts'
 import { allKinds, faultKinds, type FaultKind, type FaultKinds, type KindWith } from './kinds.ts'
 import type { Severity } from '../../records/faults.ts'
 
@@ -20,7 +20,7 @@ export interface Fault<Kind extends FaultKind = FaultKind> extends Pick<
   'brokers' | 'allowsStops' | 'begins' | 'waitMs'
 > {
   readonly kind: Kind
-  readonly subject: Subject
+  readonly subject: FaultSubject
   readonly severity: Severity
   /** undefined: unknown. */
   readonly holds: boolean | undefined
@@ -41,7 +41,7 @@ export interface ShownFault<Kind extends FaultKind = FaultKind> extends Fault<Ki
 
 /** The kinds that are about the cluster alone. The others also need to know the exporter's sources. */
 type ClusterKind = KindWith<
-  { readonly waitSeconds: number } | { readonly detect: (situation: Situation, context: Context) => unknown }
+  { readonly waitSeconds: number } | { readonly detect: (situation: Situation, context: FaultContext) => unknown }
 >
 
 type InputOf<Kind extends FaultKind> = [Kind] extends [ClusterKind] ? Situation : Watched
@@ -95,7 +95,7 @@ type Untyped = Omit<Fault, 'detail'> & Pick<Detection<unknown>, 'detail' | 'isSh
 
 class Detector {
   readonly #situation: Watched
-  readonly #context: Context
+  readonly #context: FaultContext
   /** Several kinds depend on the outages, and some outages scan the partitions. */
   readonly #shown = new Map<FaultKind, readonly Untyped[]>()
 

@@ -3,9 +3,15 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { isSameRouting, routingIn, routingOf } from '../../../model/settings/routing.ts'
-import { isLossOver, isWithinLimits, lagBreaches, lossBreaches, type Breach } from '../../questions/groups/breaches.ts'
+import {
+  isDataLossOver,
+  isWithinLimits,
+  lagBreaches,
+  dataLossBreaches,
+  type Breach,
+} from '../../questions/groups/breaches.ts'
 import type { Situation } from '../../situation.ts'
-import type { Detection, Subject } from './fault.ts'
+import type { Detection, FaultSubject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 import { verdictOnGroup } from '../../questions/groups/states.ts'
 
@@ -34,23 +40,29 @@ const withSkipped = memoize((lag: readonly Breach[], loss: readonly Breach[]): r
 })
 
 export const groupBehind = (situation: Situation): readonly Detection[] =>
-  withSkipped(lagBreaches(situation), lossBreaches(situation)).map(detectionOf)
+  withSkipped(lagBreaches(situation), dataLossBreaches(situation)).map(detectionOf)
 
-export const groupLostRecords = (situation: Situation): readonly Detection[] => lossBreaches(situation).map(detectionOf)
+export const groupLostRecords = (situation: Situation): readonly Detection[] =>
+  dataLossBreaches(situation).map(detectionOf)
 
 const byGroup = memoize((lag: readonly Breach[], loss: readonly Breach[]) => ({
   lag: groupBy(withSkipped(lag, loss), ({ id }) => id),
   loss: groupBy(loss, ({ id }) => id),
 }))
 
-function ofGroup(situation: Situation, kind: 'lag' | 'loss', { consumergroup: id = '' }: Subject): readonly Breach[] {
-  return byGroup(lagBreaches(situation), lossBreaches(situation))[kind].get(id) ?? []
+function ofGroup(
+  situation: Situation,
+  kind: 'lag' | 'loss',
+  { consumergroup: id = '' }: FaultSubject,
+): readonly Breach[] {
+  return byGroup(lagBreaches(situation), dataLossBreaches(situation))[kind].get(id) ?? []
 }
 
-const appliesTo = (subject: Subject, limit: GroupLimit): boolean => isSameRouting(routingOf(limit), routingIn(subject))
+const appliesTo = (subject: FaultSubject, limit: GroupLimit): boolean =>
+  isSameRouting(routingOf(limit), routingIn(subject))
 
 /** The worst breach behind an alert. */
-export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Subject): Breach | undefined {
+export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: FaultSubject): Breach | undefined {
   return ofGroup(situation, kind, subject).find(({ limit }) => appliesTo(subject, limit))
 }
 
@@ -58,7 +70,7 @@ export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Su
  * After a reload, no entry may have the alert's labels any more, which proves nothing about the lag. So the whole group
  * must be within its limits, or have another alert.
  */
-export function hasGroupCaughtUp(situation: Situation, subject: Subject): boolean {
+export function hasGroupCaughtUp(situation: Situation, subject: FaultSubject): boolean {
   const { consumergroup: id = '' } = subject
   const hasBreach = ofGroup(situation, 'lag', subject).length > 0
   const verdict = verdictOnGroup(situation, id)
@@ -74,9 +86,9 @@ export function hasGroupCaughtUp(situation: Situation, subject: Subject): boolea
   )
 }
 
-export function hasGroupStoppedLosing(situation: Situation, subject: Subject): boolean {
+export function hasGroupStoppedLosing(situation: Situation, subject: FaultSubject): boolean {
   const [breach] = ofGroup(situation, 'loss', subject)
-  if (breach === undefined) return isLossOver(situation, subject['consumergroup'] ?? '')
+  if (breach === undefined) return isDataLossOver(situation, subject['consumergroup'] ?? '')
   const { isReported, totals } = breach.verdict
   return isReported && totals.unknown === 0 && breachOf(situation, 'loss', subject) === undefined
 }

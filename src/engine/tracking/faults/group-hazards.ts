@@ -5,7 +5,7 @@ import { hazardsOf, isRuledOut, type Hazard, type HazardKind } from '../../quest
 import { verdictOnGroup } from '../../questions/groups/states.ts'
 import type { TopicVerdict } from '../../subjects/groups/verdict.ts'
 import type { Situation } from '../../situation.ts'
-import type { Detection, Subject } from './fault.ts'
+import type { Detection, FaultSubject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 
 function detectionOf({ kind, id, topic: { topic, limit }, begins, isConfirmed }: Hazard): Detection {
@@ -23,25 +23,25 @@ export const detect =
   (situation: Situation): readonly Detection[] =>
     [...hazardsOf(situation, kind).values()].flat().map(detectionOf)
 
-const isAbout = (subject: Subject, { topic }: TopicVerdict): boolean => (subject['topic'] ?? topic) === topic
+const isAbout = (subject: FaultSubject, { topic }: TopicVerdict): boolean => (subject['topic'] ?? topic) === topic
 
-const hasLabelsOf = (subject: Subject, { limit }: TopicVerdict): boolean =>
+const hasLabelsOf = (subject: FaultSubject, { limit }: TopicVerdict): boolean =>
   isSameRouting(limit.labels, routingIn(subject))
 
-function ofSubject(situation: Situation, kind: HazardKind, subject: Subject): readonly Hazard[] {
+function ofSubject(situation: Situation, kind: HazardKind, subject: FaultSubject): readonly Hazard[] {
   const ofGroup = hazardsOf(situation, kind).get(subject['consumergroup'] ?? '') ?? []
   return ofGroup.filter(({ topic }) => isAbout(subject, topic))
 }
 
 /** The worst hazard behind an alert. */
-export function hazardOf(situation: Situation, kind: HazardKind, subject: Subject): Hazard | undefined {
+export function hazardOf(situation: Situation, kind: HazardKind, subject: FaultSubject): Hazard | undefined {
   return ofSubject(situation, kind, subject).find(({ topic }) => hasLabelsOf(subject, topic))
 }
 
 /** After a reload, a topic may have other labels than its alert. It counts until an alert with the new labels takes over. */
 export const isOver =
   (kind: HazardKind) =>
-  (situation: Situation, subject: Subject): boolean => {
+  (situation: Situation, subject: FaultSubject): boolean => {
     const { consumergroup: id = '' } = subject
     const topics = verdictOnGroup(situation, id)?.topics.filter((topic) => isAbout(subject, topic)) ?? []
     // An outage can hide a group or a topic.

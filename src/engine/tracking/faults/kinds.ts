@@ -16,7 +16,7 @@ import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
 import * as breaches from './group-breaches.ts'
 import * as hazards from './group-hazards.ts'
-import type { AlertRule, Ending, Firing, IfUnknown, Row, Subject } from './fault.ts'
+import type { AlertRule, ResolveCondition, Firing, IfUnknown, Row, FaultSubject } from './fault.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
 import type { Watched } from '../../situation.ts'
@@ -31,7 +31,7 @@ import * as setup from './setup.ts'
 import * as unknowns from './unknowns.ts'
 import * as migration from './migration.ts'
 
-type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & Ending
+type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & ResolveCondition
 
 function critical<const Name extends string>(name: Name, summary: string, options: Options): AlertRule<Name> {
   return { name, severity: 'critical', component: 'kafka', forMs: 0, summary, ...options }
@@ -46,7 +46,7 @@ const checkedBy = (name: FactName): IfUnknown => ({ isObservable: ({ sources }) 
 /** Whether an enabled source has no fresh fact. It may have one again. */
 const isStale = ({ sources, view }: Watched, name: FactName): boolean => sources.has(name) && view[name] === undefined
 
-const isQuorumWatched = ({ judgement }: Watched, { kind }: Subject): boolean =>
+const isQuorumWatched = ({ judgement }: Watched, { kind }: FaultSubject): boolean =>
   [...judgement.quorums.keys()].some((watched) => watched === kind)
 
 /** With ZooKeeper, a controller that the exporter cannot probe counts as working while it is registered. */
@@ -162,8 +162,8 @@ export const faultKinds = {
       holds === true &&
       !maintenance.brokers.has(id) &&
       // The right step depends on whether it has crashed, which the next metadata shows.
-      !situation.history.unsettled.has(id) &&
-      !connections.isUnseen(situation, id) &&
+      !situation.history.undecidedBrokers.has(id) &&
+      !connections.isUnreachableButRunning(situation, id) &&
       !replicas.isDegradedAndRunning(situation, id),
     alert: warning('KafkaBrokerDown', 'A broker is down.', {
       agreement: 'all',
@@ -171,7 +171,7 @@ export const faultKinds = {
       inhibitedBy: ['KafkaHaClusterUnreachable'],
       inhibitedOnBrokerBy: ['KafkaBrokerDegraded'],
       firesOnRelapse: true,
-      unless: (situation, { broker }) => connections.isUnseen(situation, Number(broker)),
+      unless: (situation, { broker }) => connections.isUnreachableButRunning(situation, Number(broker)),
     }),
   },
   /** The broker responds to probes, but is no longer registered with the cluster. */
@@ -466,7 +466,7 @@ export const faultKinds = {
   },
   controller_silent: {
     ...unknown,
-    detect: metadata.controllerSilent,
+    detect: metadata.controllerUnresponsive,
     forStop: { coveredBy: 'failover' },
     runbook: 'KafkaControllerUnableToAct',
   },
@@ -625,7 +625,7 @@ export const faultKinds = {
       { ...lossInTopic, agreement: 'any' },
     ),
   },
-  loss_unchecked: { ...note, detect: lostRecords.lossUnchecked, withoutBrokers: true, forStop: pastLoss },
+  loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
 
   // Faults that have not caused an outage so far
   controller_disputed: {
@@ -903,7 +903,7 @@ export const faultKinds = {
   /** Lasts for a moment of each stop or crash, and of some starts. */
   brokers_unsettled: {
     ...unknown,
-    detect: unknowns.brokersUnsettled,
+    detect: unknowns.brokersUndecided,
     forStop: { blocks: 'any', clause: 'a broker has just stopped or started, and the effect is not known yet' },
   },
   partitions_unknown: {
@@ -948,7 +948,7 @@ export const faultKinds = {
   },
   quorum_unwatched: { ...note, detect: unknowns.quorumUnwatched, forStop: { coveredBy: 'failover' } },
   zookeeper_silent: {
-    detect: unknowns.zookeeperSilent,
+    detect: unknowns.zookeeperUnresponsive,
     severity: 'warning',
     shows: 'text',
     forStop: { blocks: 'failover', clause: 'ZooKeeper closes new connections, so a broker may not start again' },

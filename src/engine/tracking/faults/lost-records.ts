@@ -30,7 +30,7 @@ export function uncleanElection({ history, at }: Situation): readonly Detection<
   return byAge(history.dataLoss.uncleanElections, at.wall).map(ofTopic)
 }
 
-export function lossUnchecked({ history, at }: Situation): readonly Detection<IncompleteCheck>[] {
+export function dataLossUnchecked({ history, at }: Situation): readonly Detection<IncompleteCheck>[] {
   const { incompleteCheck } = history.dataLoss
   const checks = eventsWithin(incompleteCheck ? [incompleteCheck] : [], dataLossNoteMs, at.wall)
   return checks.map((detail) => ({ holds: true, detail }))

@@ -21,7 +21,7 @@ import { isEmptyStop } from '../../questions/what-if/processes.ts'
 type Facts = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
 /** `exceeded`: only part of the condition is expected during maintenance, and the remaining part is overdue. */
-type Explanation = 'planned' | 'exceeded' | 'unrelated'
+type MaintenanceExplanation = 'planned' | 'exceeded' | 'unrelated'
 
 /**
  * Alerts stay suppressed this long after maintenance ends, because a restarted server needs a few seconds to lead its
@@ -67,8 +67,8 @@ function withStalledGroups(conditions: readonly ConditionState[], now: number): 
   )
 }
 
-function explain({ condition, broker, kind }: ConditionState, facts: Facts, maintenance: Stop): Explanation {
-  const plannedIf = (isPlanned: boolean): Explanation => (isPlanned ? 'planned' : 'unrelated')
+function explain({ condition, broker, kind }: ConditionState, facts: Facts, maintenance: Stop): MaintenanceExplanation {
+  const plannedIf = (isPlanned: boolean): MaintenanceExplanation => (isPlanned ? 'planned' : 'unrelated')
   const isInMaintenance = maintenance.brokers.has(Number(broker))
   if (['broker_down', 'broker_degraded', 'no_new_connections', 'cannot_connect'].includes(condition))
     return plannedIf(isInMaintenance)
@@ -94,7 +94,7 @@ function isOnlyBrokerStopped({ judgement: { brokers, reachable } }: Facts, maint
  * Whether the leaderless partitions are expected during maintenance. A single-replica partition is expected to be
  * offline while its broker restarts.
  */
-function explainLeaderless(facts: Facts, maintenance: Stop): Explanation {
+function explainLeaderless(facts: Facts, maintenance: Stop): MaintenanceExplanation {
   const replicas = facts.history.partitions?.partitions.replicas
   if (replicas === undefined) return 'unrelated'
   const isRedundant = (row: number): boolean => listLength(replicas, row) > 1
@@ -110,7 +110,7 @@ function explainLeaderless(facts: Facts, maintenance: Stop): Explanation {
  * Whether the partitions under min ISR are expected during maintenance. A partition that needs every replica in sync is
  * expected to reject acks=all writes until the restarted broker has caught up.
  */
-function explainUnderMinIsr(facts: Facts, maintenance: Stop): Explanation {
+function explainUnderMinIsr(facts: Facts, maintenance: Stop): MaintenanceExplanation {
   const known = facts.history.partitions
   if (known === undefined || facts.judgement.minIsrRaised.size > 0) return 'unrelated'
   const { partitions, minIsr, reassignments } = known
@@ -136,7 +136,7 @@ function explainPartitions(
   state: number,
   isAccepted: RowTest,
   others: readonly (readonly [limit: ConditionName, applies: RowTest])[],
-): Explanation {
+): MaintenanceExplanation {
   if (health === undefined || oldest(health, state, isAccepted) === undefined) return 'unrelated'
   const isExceeded = others.some(([limit, applies]) => {
     const since = oldest(health, state, (row) => applies(row) && !isAccepted(row))

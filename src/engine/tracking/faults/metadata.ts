@@ -14,14 +14,14 @@ import { quorumProofs } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 import { present, presentWith, type Detection } from './fault.ts'
 
-export interface SilentController {
+export interface UnresponsiveController {
   /** undefined if the controller is not identified. */
   readonly id: number | undefined
   readonly mayBeHybrid: boolean
 }
 
 /** Left out while another fault explains the silence. A broker that is down does not, because it is not asked. */
-export function controllerSilent(situation: Situation): readonly Detection<SilentController>[] {
+export function controllerUnresponsive(situation: Situation): readonly Detection<UnresponsiveController>[] {
   const { judgement, sources } = situation
   const source = sources?.get('reassignments')
   if (source === undefined || controllerResponse(situation) !== 'silent') return []

@@ -1,5 +1,5 @@
 /** The problems of a migration, for the table of faults. */
-import type { Detection, Subject } from './fault.ts'
+import type { Detection, FaultSubject } from './fault.ts'
 import type { Situation } from '../../situation.ts'
 import { noMigration } from '../../subjects/migration/memory.ts'
 import { migrationOf } from '../../questions/migration/phase.ts'
@@ -35,7 +35,7 @@ const independentOfBrokers = [
 ]
 
 /** Whether the facts that would show a problem are fresh. */
-export function isMigrationChecked(situation: Situation, { problem }: Subject): boolean {
+export function isMigrationChecked(situation: Situation, { problem }: FaultSubject): boolean {
   const { view, history, judgement, sources } = situation
   const needsBrokers = history.migration !== noMigration && !independentOfBrokers.includes(problem ?? '')
   if (!judgement.hasMetadata || (needsBrokers && [...judgement.brokers.values()].some(({ state }) => state !== 'up')))

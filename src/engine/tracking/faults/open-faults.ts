@@ -6,10 +6,10 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { BlockedStops, Row } from './fault.ts'
 import { faultsOf } from './faults.ts'
 import { allKinds, faultKinds } from './kinds.ts'
-import type { Evidence, GateSituation, Objection, Question } from '../../questions/what-if/objections.ts'
+import type { PremiseResult, GateSituation, Objection, StopQuestion } from '../../questions/what-if/objections.ts'
 import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
-import { lifeOf } from '../../questions/servers/exits.ts'
+import { lifecycleOf } from '../../questions/servers/exits.ts'
 
 /** The open faults of one kind. */
 interface Blocker {
@@ -40,7 +40,7 @@ export function blocksOtherStops(situation: GateSituation, id: number): boolean 
 }
 
 /** undefined if the stop ends no process, because the brokers are already down. */
-export function hasNoOpenFault(question: Question): Evidence | undefined {
+export function hasNoOpenFault(question: StopQuestion): PremiseResult | undefined {
   const { situation, stop, running } = question
   const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
   if (running.size === 0 && !stopsVoter) return undefined
@@ -53,7 +53,7 @@ export function hasNoOpenFault(question: Question): Evidence | undefined {
  * The remaining brokers get the load of a broker that stops, so none of them may be slow. The answer is unknown until
  * the slow responses have lasted.
  */
-function slowRemaining({ situation, stop, running }: Question): readonly Objection[] {
+function slowRemaining({ situation, stop, running }: StopQuestion): readonly Objection[] {
   if (running.size === 0) return []
   const slow = [...situation.judgement.brokers].filter(
     ([id, { state, slowness }]) => state === 'up' && slowness !== undefined && !stop.brokers.has(id),
@@ -66,7 +66,7 @@ function slowRemaining({ situation, stop, running }: Question): readonly Objecti
 /** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */
 const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   const brokers = [...situation.judgement.brokers.keys()].filter(
-    (id) => lifeOf(situation, 'broker', id)?.state === 'stopping' && !leavingServers(situation).brokers.has(id),
+    (id) => lifecycleOf(situation, 'broker', id)?.state === 'stopping' && !leavingServers(situation).brokers.has(id),
   )
   return { blocks: 'reliance', clause: 'shutting down', brokers }
 })
@@ -79,7 +79,7 @@ function overdueLogins({ judgement }: GateSituation): Blocker {
   return { blocks: 'reliance', clause: 'not answering an authentication', brokers }
 }
 
-function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): Objection | undefined {
+function objectionOf(question: StopQuestion, { blocks, clause, brokers }: Blocker): Objection | undefined {
   const { running } = question
   const objection = { cause: 'open_fault', clause } as const
   const isRepair = running.size === 1 && brokers.some((id) => running.has(id))
@@ -92,7 +92,7 @@ function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): 
 }
 
 /** Whether a remaining broker may have to take over a partition from the stopping servers, or to vote in their place. */
-function reliesOn({ situation, stop, running }: Question, id: number): boolean {
+function reliesOn({ situation, stop, running }: StopQuestion, id: number): boolean {
   const { partitions, brokers } = situation.judgement
   // The premise `replicas` does not count on a broker that does not respond.
   if (stop.brokers.has(id) || brokers.get(id)?.state !== 'up') return false

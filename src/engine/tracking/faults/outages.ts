@@ -8,7 +8,7 @@ import { canaryFailures, leadersOf } from '../../questions/partitions/stalled-wr
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import { storedIsrs, surveyOf } from '../../questions/what-if/start-order.ts'
-import { present, presentIf, presentWith, type Context, type Detection } from './fault.ts'
+import { present, presentIf, presentWith, type FaultContext, type Detection } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /**
@@ -30,7 +30,7 @@ export function isElecting(situation: Situation): boolean {
   const known = history.partitions
   if (known === undefined || !judgement.hasIsr || hasLastedAMinute(situation, 'leaderless')) return false
   const { offline } = known.partitions
-  const complete = (row: number) => [...(awaitedAt(known.memory, history.departures.returning.value, row) ?? [])]
+  const complete = (row: number) => [...(awaitedAt(known.memory, history.deregistrations.returning.value, row) ?? [])]
   const isAlive = (id: number, row: number) => judgement.brokers.get(id)?.state === 'up' && !listHas(offline, row, id)
   return known.health.value.state.every(
     (state, row) => state !== states.leaderless || complete(row).some((id) => isAlive(id, row)),
@@ -73,15 +73,15 @@ export function stalledLeaders(situation: Situation): readonly number[] {
 }
 
 /** Only if no partition of a client is stalled, as on an idle cluster. */
-export function canaryFailing(situation: Situation, { isOutageInMetadata }: Context): readonly Detection[] {
+export function canaryFailing(situation: Situation, { isOutageInMetadata }: FaultContext): readonly Detection[] {
   if ((situation.judgement.canary?.failing.size ?? 0) === 0 || stalledLeaders(situation).length > 0) return []
-  const brokers = canaryFailures(situation, isOutageInMetadata() || situation.history.unsettled.size > 0).map(
+  const brokers = canaryFailures(situation, isOutageInMetadata() || situation.history.undecidedBrokers.size > 0).map(
     ([leader]) => leader,
   )
   return brokers.length === 0 ? [] : [{ ...present, brokers }]
 }
 
-export interface StalledElections {
+export interface StalledElectionsDetail {
   /** No broker has a session with the quorum. Otherwise the controller does not act. */
   readonly isCutOff: boolean
   /** -1 if there is none. */
@@ -90,7 +90,7 @@ export interface StalledElections {
 }
 
 /** The sessions of dead leaders have expired and the quorum is not lost, but no new leaders are elected. */
-export function noElections(situation: Situation): readonly Detection<StalledElections>[] {
+export function noElections(situation: Situation): readonly Detection<StalledElectionsDetail>[] {
   const { history, judgement, view } = situation
   const { stalled } = history.elections
   if (stalled === undefined || lostQuorum(situation) !== undefined) return []
@@ -120,7 +120,7 @@ export function isControllerAgreed({ view, judgement: { reachable, controller, c
 }
 
 export function areAllPartitionsAvailable({ view, history, judgement: { health } }: Situation): boolean {
-  if (history.unsettled.size > 0) return false
+  if (history.undecidedBrokers.size > 0) return false
   return view.topology !== undefined && health?.leaderless === 0 && health.unreachableLeader === 0
 }
 

@@ -3,16 +3,21 @@ import { isRowOf, isSpare } from '../../../model/facts/canary-topic.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { hasCopiesAt } from '../../../model/facts/service.ts'
-import { receivesRecords, asProbed, runsUnseen, unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import {
+  receivesRecords,
+  asProbed,
+  isRunningUnreachable,
+  probeFailureIfRunning,
+} from '../../subjects/brokers/brokers.ts'
 import type { CanaryCause } from '../../subjects/canary/canary.ts'
 import type { Judgement } from '../../judgement.ts'
 import { health as states, ifKnown, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import { countMissing } from '../../subjects/partitions/reassignments.ts'
 import { isSmallQuorum, seemsAvailable } from '../../subjects/quorum/quorum.ts'
-import type { Measured, Reading } from './fault.ts'
+import type { Measured, FaultReading } from './fault.ts'
 import { isRejection } from '../../../model/helpers/result.ts'
 
-type Readings = readonly Reading[]
+type Readings = readonly FaultReading[]
 type RowTest = (partitions: Partitions, row: number) => boolean
 
 export function clusterUnreachable({ judgement }: Measured): Readings {
@@ -69,7 +74,7 @@ export function brokerUnregistered({ view, judgement: { brokers, controller, reg
 }
 
 export function brokerDegraded({ judgement: { brokers, degradation, canary, hasIsr } }: Measured): Readings {
-  return [...brokers].map(([id, { unanswered, slowness }]): Reading => {
+  return [...brokers].map(([id, { unanswered, slowness }]): FaultReading => {
     const broker = String(id)
     // Without real ISRs, slow responses are the only symptom, and the probes always show them.
     const isKnown = !hasIsr || (degradation !== undefined && degradation.isOnlyFromProbes !== true)
@@ -78,14 +83,14 @@ export function brokerDegraded({ judgement: { brokers, degradation, canary, hasI
     if (isDegraded === true || unanswered?.isStuck === true)
       return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id), slow]) }
     // A request that is not confirmed, or whose broker now misses its probes too, shows no recovery either.
-    const isInDoubt =
+    const isUncertain =
       unanswered?.isLoneFetch === false || slow !== undefined || canary?.unconfirmed?.includes(id) === true
-    return { broker, holds: isInDoubt ? undefined : isDegraded }
+    return { broker, holds: isUncertain ? undefined : isDegraded }
   })
 }
 
-function firstObserved(signs: readonly (Pick<Reading, 'heldSince'> | undefined)[]): number | undefined {
-  const times = signs.flatMap((sign) => sign?.heldSince ?? [])
+function firstObserved(symptoms: readonly (Pick<FaultReading, 'heldSince'> | undefined)[]): number | undefined {
+  const times = symptoms.flatMap((sign) => sign?.heldSince ?? [])
   return times.length === 0 ? undefined : Math.min(...times)
 }
 
@@ -94,7 +99,7 @@ export const catchUpUnknownSeconds = 900
 
 /** Replicas that a reassignment is adding count only if they are known to make no progress. */
 export function underReplicated({ judgement: { brokers, outOfSync, degradation } }: Measured): Readings {
-  return [...brokers].map(([id, { state }]): Reading => {
+  return [...brokers].map(([id, { state }]): FaultReading => {
     const broker = String(id)
     // A restart gives the broker the full time to catch up again.
     if (state === 'down') return { broker, holds: undefined, restartsTimer: true }
@@ -126,7 +131,7 @@ export function leaderlessRedundant(measured: Measured): Readings {
 export function unreachableLeader({ judgement }: Measured): Readings {
   const { health, brokers, replication } = judgement
   const unreached = [...brokers].filter(([id, broker]) => {
-    const failure = unseenFailureOf(broker)
+    const failure = probeFailureIfRunning(broker)
     return failure !== undefined && !isRejection(failure) && (replication?.perBroker.get(id)?.leaders ?? 0) > 0
   })
   // The records may arrive over another listener, so they prevent the alert but do not resolve it.
@@ -138,7 +143,7 @@ export function unreachableLeader({ judgement }: Measured): Readings {
 export function unreachableIsr({ judgement: { health, brokers } }: Measured): Readings {
   if (health?.unreachableIsr !== undefined) return [{ holds: health.unreachableIsr > 0 }]
   // The time before a follower was found to run must not count toward the next failure.
-  return [{ holds: undefined, ...([...brokers.values()].some(runsUnseen) && { restartsTimer: true }) }]
+  return [{ holds: undefined, ...([...brokers.values()].some(isRunningUnreachable) && { restartsTimer: true }) }]
 }
 
 /** The canary's other causes of failure have their own kinds. */

@@ -11,7 +11,7 @@ import {
 } from '../../subjects/quorum/quorum.ts'
 import { isUnstable } from '../../questions/quorum/instability.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import { present, type Context, type Detection } from './fault.ts'
+import { present, type FaultContext, type Detection } from './fault.ts'
 import { minLoopFailures } from '../failovers/failure-runs.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
 import { isEmptyStop } from '../../questions/what-if/processes.ts'
@@ -35,7 +35,7 @@ export function brokerCrashLoop(situation: Watched): readonly Detection<FailureR
   })
 }
 
-export function noBrokerMargin(situation: Situation, { maintenance }: Context): readonly Detection[] {
+export function noBrokerMargin(situation: Situation, { maintenance }: FaultContext): readonly Detection[] {
   const { brokers, margins, reachable, underReplicated } = situation.judgement
   // Stopping a voter of a one- or two-voter quorum also uses up the brokers' margin, because the quorum is then down
   // and no broker can fail over. So does any KRaft voter, if brokers are voters too.
@@ -52,24 +52,24 @@ export function noBrokerMargin(situation: Situation, { maintenance }: Context): 
   return [{ ...present, holds: isKnown ? isUsedUp : undefined, isPlanned }]
 }
 
-export function noQuorumMargin(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
+export function noQuorumMargin(situation: Situation, { maintenance }: FaultContext): readonly OfQuorum[] {
   return neededQuorums(situation).map(([kind, verdict]) => {
     const { failureMargin, configuredVoters = 0, uncounted } = verdict
     // A negative margin means that the quorum is lost, which has its own alert. Treat the margin as unknown then, so
     // that the alert about the margin does not resolve.
-    const isKnown = failureMargin !== undefined && failureMargin >= 0 && !lacksOnlyUnseenVoters(verdict)
+    const isKnown = failureMargin !== undefined && failureMargin >= 0 && !lacksOnlyUnreachableVoters(verdict)
     const holds = isKnown ? failureMargin === 0 && configuredVoters > 2 : uncounted?.mayLackMargin
     return { ...ofQuorum(kind), holds, isPlanned: lacksOnlyStoppedVoters(situation, kind, maintenance) }
   })
 }
 
-export function votersMissing(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
+export function votersMissing(situation: Situation, { maintenance }: FaultContext): readonly OfQuorum[] {
   return neededQuorums(situation).flatMap(([kind, verdict]) => {
     // A controller with a new disk needs an operator, also in maintenance, and after its old voter was removed.
     if (verdict.newDisks !== undefined) return [ofQuorum(kind)]
     const { servingVoters: serving, configuredVoters: all, lagging = [], uncounted } = verdict
     const areMissing = serving === undefined || all === undefined ? (uncounted?.missing.length ?? 0) > 0 : serving < all
-    if (seemsAvailable(verdict) !== true || !areMissing || lacksOnlyUnseenVoters(verdict)) return []
+    if (seemsAvailable(verdict) !== true || !areMissing || lacksOnlyUnreachableVoters(verdict)) return []
     // Combined nodes that are down are already shown as brokers.
     const areBrokers = kind === 'kraft' && combinedVoters(situation) !== undefined && lagging.length === 0
     const isPlanned = lacksOnlyStoppedVoters(situation, kind, maintenance)
@@ -82,8 +82,8 @@ export function zookeeperStandalone(situation: Situation): readonly OfQuorum[] {
 }
 
 /** The probes alone count these voters as missing, and the fault is probably in the exporter's own connection. */
-function lacksOnlyUnseenVoters({ isCountedByProbes, unseen = [], absent }: QuorumVerdict): boolean {
-  return isCountedByProbes === true && unseen.length > 0 && absent.length === unseen.length
+function lacksOnlyUnreachableVoters({ isCountedByProbes, runningUnreachable = [], absent }: QuorumVerdict): boolean {
+  return isCountedByProbes === true && runningUnreachable.length > 0 && absent.length === runningUnreachable.length
 }
 
 /** The servers of the other quorum are switched off one by one after a migration, or after its rollback. */
@@ -92,7 +92,7 @@ function neededQuorums(situation: Situation) {
 }
 
 /** Servers were shut down cleanly during a turn or with their pod, and have not caught up yet. */
-export function inMaintenance(_: Situation, { maintenance }: Context): readonly Detection[] {
+export function inMaintenance(_: Situation, { maintenance }: FaultContext): readonly Detection[] {
   return isEmptyStop(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
 }
 

@@ -5,7 +5,7 @@ import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { unnamedOfflineDirs } from '../../questions/brokers/log-dirs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { present, presentIf, type Context, type Detection, type Subject } from './fault.ts'
+import { present, presentIf, type FaultContext, type Detection, type FaultSubject } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /** A broker whose request threads are all blocked no longer responds to probes, but is degraded rather than down. */
@@ -36,7 +36,7 @@ export function outOfSyncBrokers({ judgement: { replication, brokers } }: Situat
 }
 
 /** A throttle is no fault while it only slows down the replicas that a reassignment is adding. */
-export function throttled(situation: Situation, { maintenance }: Context): readonly Detection[] {
+export function throttled(situation: Situation, { maintenance }: FaultContext): readonly Detection[] {
   const { degradation, underReplicated = 0 } = situation.judgement
   if (degradation?.throttle === undefined || underReplicated === 0) return []
   const brokers = outOfSyncBrokers(situation)
@@ -86,17 +86,17 @@ export function replicasOffline(situation: Situation): readonly Detection<DiskPr
   return unnamedOfflineDirs(situation).map(ofDisk)
 }
 
-export function isRemovedBroker({ view }: Situation, { broker }: Subject): boolean {
+export function isRemovedBroker({ view }: Situation, { broker }: FaultSubject): boolean {
   return view.topology !== undefined && !view.knownBrokers.has(Number(broker))
 }
 
 /** A hidden broker is registered with other listeners. */
-export function isRegisteredBroker({ judgement }: Situation, { broker }: Subject): boolean {
-  const standing = judgement.brokers.get(Number(broker))
-  return standing !== undefined && (standing.isListed === true || standing.isHidden) && !standing.isFenced
+export function isRegisteredBroker({ judgement }: Situation, { broker }: FaultSubject): boolean {
+  const details = judgement.brokers.get(Number(broker))
+  return details !== undefined && (details.isListed === true || details.isHidden) && !details.isFenced
 }
 
-export function areDisksKnown(situation: Situation, subject: Subject): boolean {
+export function areDisksKnown(situation: Situation, subject: FaultSubject): boolean {
   const { view, history, judgement } = situation
   const broker = Number(subject['broker'])
   // Without the ACL, a broker responds with no directories.
@@ -108,7 +108,7 @@ export function areDisksKnown(situation: Situation, subject: Subject): boolean {
 }
 
 /** The disk must have no problem at all. It also stops filling when Kafka takes it offline, and that is no recovery. */
-export function isDiskHealthy(situation: Situation, subject: Subject): boolean {
+export function isDiskHealthy(situation: Situation, subject: FaultSubject): boolean {
   const isSubject = ({ broker, path }: DiskProblem): boolean =>
     String(broker) === subject['broker'] && path === subject['log_dir']
   return areDisksKnown(situation, subject) && !situation.judgement.disks.some(isSubject)

@@ -6,7 +6,7 @@ import { canaryPartitions } from '../../subjects/canary/causes.ts'
 import type { CanaryVerdict } from '../../subjects/canary/canary.ts'
 import { missingMetadata, type MissingMetadata } from '../../questions/quorum/missing-metadata.ts'
 import type { Situation } from '../../situation.ts'
-import { presentWith, type Detection, type Subject } from './fault.ts'
+import { presentWith, type Detection, type FaultSubject } from './fault.ts'
 
 export function addressWrong(situation: Situation): readonly Detection<AddressProblem>[] {
   return situation.judgement.addresses.map((detail) => ({
@@ -25,7 +25,7 @@ function misaddressed({ view }: Situation, { address, problem, brokers }: Addres
 }
 
 /** The problem also vanishes when the wrong server stops. So the address must respond, or be out of use. */
-export function isAddressRight({ view, judgement }: Situation, { address = '' }: Subject): boolean {
+export function isAddressRight({ view, judgement }: Situation, { address = '' }: FaultSubject): boolean {
   const targets = view.liveness?.value.targets
   return judgement.reachable === true && targets !== undefined && targets.get(address)?.up !== false
 }
@@ -68,7 +68,7 @@ function wrongControllers({ evidence, servers }: MissingMetadata): WrongQuorumAd
   return evidence === 'vanished' ? { is: 'lost_log' } : { is: 'other_controllers', addresses: servers }
 }
 
-export interface CanarySetup {
+export interface CanarySetupProblem {
   readonly problem: NonNullable<CanaryVerdict['setupProblem']>
   readonly topic: string
   /** Kafka's reason for rejecting a write. */
@@ -79,7 +79,7 @@ export interface CanarySetup {
   readonly brokers: readonly { readonly id: number; readonly rack: string | undefined }[]
 }
 
-export function canaryNotWorking({ judgement, view, history }: Situation): readonly Detection<CanarySetup>[] {
+export function canaryNotWorking({ judgement, view, history }: Situation): readonly Detection<CanarySetupProblem>[] {
   const { setupProblem: problem, topic = '' } = judgement.canary ?? {}
   if (problem === undefined) return []
   const all = [...history.racks].map(([id, rack]) => ({ id, rack }))
@@ -98,7 +98,7 @@ export function hasCanaryResult({ judgement: { reachable, canary } }: Situation)
   return reachable === true && canary !== undefined && (canary.verified.length > 0 || canary.failing.size === 0)
 }
 
-export interface Uncovered extends Pick<CanarySetup, 'topic' | 'creationProblem'> {
+export interface Uncovered extends Pick<CanarySetupProblem, 'topic' | 'creationProblem'> {
   readonly broker: number
   readonly createsTopic: boolean
   /** The partition that prefers the broker as its leader, and so needs only an election. undefined: there is none. */

@@ -8,7 +8,7 @@ import { listLength } from '../../../model/helpers/int-lists.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
-import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { hasUnansweredOffsets } from '../../subjects/brokers/standing.ts'
 import type { Unanswered } from '../../subjects/brokers/unanswered.ts'
 import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
@@ -42,14 +42,14 @@ function gapOf(
   if (reachable === undefined) return 'not_probed'
   if (reachable && sources.get('topology')?.overLimit !== undefined) return 'over_limit'
   if (!isClusterSeen(situation)) return undefined
-  if (situation.history.unsettled.size > 0) return 'unsettled'
+  if (situation.history.undecidedBrokers.size > 0) return 'unsettled'
   const areLeadersKnown =
     health !== undefined &&
     (leaderless !== undefined || !sources.has('offsets')) &&
     ifKnown(health.leaderless + health.unreachableLeader, health) !== undefined
   if (areLeadersKnown && (judgement.hasIsr ? underReplicated !== undefined : judgement.hasMetadata)) return undefined
   if (judgement.addresses.length > 0 && !areLeadersKnown) return 'address'
-  if (!areLeadersKnown && judgement.hasMetadata && [...judgement.brokers.values()].some(unseenFailureOf))
+  if (!areLeadersKnown && judgement.hasMetadata && [...judgement.brokers.values()].some(probeFailureIfRunning))
     return 'unseen'
   return isFirstReading(situation) ? 'first_reading' : 'stale'
 }
@@ -95,8 +95,8 @@ export function leadersUnprobed(situation: Watched): readonly Detection[] {
   return presentIf(gapOf(situation) === 'address')
 }
 
-export function brokersUnsettled({ history: { unsettled } }: Situation): readonly Detection[] {
-  return unsettled.size === 0 ? [] : [{ ...present, brokers: [...unsettled.keys()] }]
+export function brokersUndecided({ history: { undecidedBrokers } }: Situation): readonly Detection[] {
+  return undecidedBrokers.size === 0 ? [] : [{ ...present, brokers: [...undecidedBrokers.keys()] }]
 }
 
 export function partitionsUnknown(situation: Watched): readonly Detection[] {
@@ -161,7 +161,7 @@ function omittedPartitions({ history: { stalls, topology }, judgement }: Situati
 }
 
 interface UnprovenWrites {
-  readonly areFewSilent: boolean
+  readonly areFewUnresponsive: boolean
   readonly omitted: SomePartitions | undefined
 }
 
@@ -177,12 +177,17 @@ export function stallsUnwatched(situation: Watched): readonly Detection<'disable
 export function writesUnproven(situation: Watched): readonly Detection<UnprovenWrites>[] {
   if (writesGapOf(situation) !== 'unread') return []
   const brokers = situation.judgement.unreadLeaders
-  const areFewSilent = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
+  const areFewUnresponsive = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
   // `request_unanswered` then states the doubt, with its cause.
   const isExplained =
     brokers.length > 0 && brokers.every((id) => hasUnansweredOffsets(situation.judgement.brokers.get(id)))
   return [
-    { holds: true, isShown: !isExplained, brokers, detail: { areFewSilent, omitted: omittedPartitions(situation) } },
+    {
+      holds: true,
+      isShown: !isExplained,
+      brokers,
+      detail: { areFewUnresponsive, omitted: omittedPartitions(situation) },
+    },
   ]
 }
 
@@ -268,7 +273,7 @@ export function minIsrRestored({ view, history, judgement, sources }: Watched): 
 export type UnprovenQuorum = Extract<QuorumProof, { state: 'unknown' }>
 
 function unprovenQuorums(situation: Situation): readonly UnprovenQuorum[] {
-  if (!isClusterSeen(situation) || zookeeperSilent(situation).length > 0) return []
+  if (!isClusterSeen(situation) || zookeeperUnresponsive(situation).length > 0) return []
   return quorumProofs(situation).filter((proof) => proof.state === 'unknown')
 }
 
@@ -300,7 +305,7 @@ export function votersUnconfirmed(situation: Situation): readonly Detection<Quor
   ]
 }
 
-interface SilentZookeeper {
+interface UnresponsiveZookeeper {
   readonly addresses: readonly string[]
   readonly isAnyAnswering: boolean
   /** A broker has recently read from ZooKeeper, so the fault is probably in the exporter's addresses or network. */
@@ -310,7 +315,7 @@ interface SilentZookeeper {
 }
 
 /** No configured ZooKeeper server serves the exporter: they are down or full, or the addresses are wrong. */
-export function zookeeperSilent(situation: Situation): readonly Detection<SilentZookeeper>[] {
+export function zookeeperUnresponsive(situation: Situation): readonly Detection<UnresponsiveZookeeper>[] {
   const { view, judgement } = situation
   const ensemble = view.zookeeper?.value
   const { available, isProvenByBroker } = judgement.quorums.get('zookeeper') ?? {}
@@ -318,9 +323,9 @@ export function zookeeperSilent(situation: Situation): readonly Detection<Silent
   if (ensemble === undefined || isKnown || isFirstReading(situation) || !decidesFailover(situation, 'zookeeper'))
     return []
   const { addresses, servers, whyUnknown } = ensemble
-  const isSilent = (address: string): boolean => servers.get(address)?.failure !== undefined
+  const isUnresponsive = (address: string): boolean => servers.get(address)?.failure !== undefined
   const isLost = (address: string): boolean =>
-    isSilent(address) || whyUnknown?.has(address) === true || servers.get(address)?.state === 'not_serving'
+    isUnresponsive(address) || whyUnknown?.has(address) === true || servers.get(address)?.state === 'not_serving'
   if (addresses.length === 0 || !addresses.every(isLost)) return []
   // The finding about the certificate has the cause and the fix.
   const isOfCertificate = (address: string): boolean =>
@@ -333,7 +338,7 @@ export function zookeeperSilent(situation: Situation): readonly Detection<Silent
   const closesConnections = addresses.some(
     (address) => answered?.has(address) === true && servers.get(address)?.failure?.reason === 'closed',
   )
-  const detail = { addresses, isAnyAnswering: !addresses.every(isSilent), isProvenByBrokers, closesConnections }
+  const detail = { addresses, isAnyAnswering: !addresses.every(isUnresponsive), isProvenByBrokers, closesConnections }
   // Otherwise only the quorum is in question, which the premise `failover` judges.
   return [{ holds: true, detail, allowsStops: !closesConnections }]
 }

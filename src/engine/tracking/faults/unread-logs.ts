@@ -2,9 +2,9 @@
 import type { LogOrigin } from '../../../model/facts/logs.ts'
 import type { ServerName } from '../../../model/records/turns.ts'
 import { serversOfOrigin } from '../../questions/log-files.ts'
-import { allProcesses, lossesOf, processesOn } from '../../questions/servers/processes.ts'
+import { allProcesses, failedServersOf, processesOn } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
-import type { Detection, Subject } from './fault.ts'
+import type { Detection, FaultSubject } from './fault.ts'
 
 /** A sidecar may stop before its server, and start after it. */
 const graceMs = 60_000
@@ -25,7 +25,7 @@ export function logsUnread(situation: Situation): readonly Detection<UnreadOrigi
 function hasRunningServer(situation: Situation, { host, isListed }: LogOrigin): boolean {
   const onHost = processesOn(situation, host)
   const servers = onHost.length === 0 && isListed ? allProcesses(situation) : onHost
-  const justBack = lossesOf(situation).filter(({ backAt = -Infinity }) => situation.at.wall - backAt < graceMs)
+  const justBack = failedServersOf(situation).filter(({ backAt = -Infinity }) => situation.at.wall - backAt < graceMs)
   return (
     servers.length > 0 &&
     servers.every(
@@ -34,7 +34,7 @@ function hasRunningServer(situation: Situation, { host, isListed }: LogOrigin): 
   )
 }
 
-export function areLogsRead({ view }: Situation, { address }: Subject): boolean {
+export function areLogsRead({ view }: Situation, { address }: FaultSubject): boolean {
   const origins = (view.logs?.value.origins ?? []).filter(({ name }) => name === (address ?? name))
   return view.logs !== undefined && origins.every(({ up, failure }) => up === true && failure === undefined)
 }

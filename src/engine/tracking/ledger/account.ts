@@ -28,12 +28,12 @@ export interface Periods {
 
 export interface Account extends Periods {
   readonly open: ReadonlyMap<string, OpenPeriod & { readonly from: number }>
-  readonly bookedAt: number
+  readonly recordedAt: number
   /** The number of affected partitions. */
   readonly count: number
   /** The start of each partition's open period, or NaN. undefined while no partition is affected. */
   readonly from: Float64Array | undefined
-  /** The sum over all periods of all partitions, up to `bookedAt`. */
+  /** The sum over all periods of all partitions, up to `recordedAt`. */
   readonly partitionMs: number
   /** Topic -> when one of its partitions last recovered. Only recent times are kept. */
   readonly recoveredAt: ReadonlyMap<string, number>
@@ -44,7 +44,7 @@ export interface Account extends Periods {
 export const emptyAccount: Account = {
   open: new Map(),
   closed: new Map(),
-  bookedAt: 0,
+  recordedAt: 0,
   count: 0,
   from: undefined,
   partitionMs: 0,
@@ -53,7 +53,7 @@ export const emptyAccount: Account = {
 }
 
 /** The state of the partitions at one moment, and the dates of what has changed. */
-export interface Booking {
+export interface AccountInput {
   readonly at: number
   /** `at` in Unix ms. */
   readonly wallMs: number
@@ -68,7 +68,7 @@ export interface Booking {
   readonly endOf: (rowBefore: number) => number
 }
 
-export interface Booked {
+export interface AccountUpdate {
   readonly account: Account
   /** The length of each partition's period that has ended. The partitions of deleted topics are left out. */
   readonly partitionLengths: readonly number[]
@@ -76,8 +76,8 @@ export interface Booked {
   readonly topicLengths: ReadonlyMap<string, number>
 }
 
-export function book(before: Account, booking: Booking): Booked {
-  const { at, wallMs, earliest, layout, rowsBefore, isAffected } = booking
+export function recordPeriods(before: Account, input: AccountInput): AccountUpdate {
+  const { at, wallMs, earliest, layout, rowsBefore, isAffected } = input
   const open = new Map<string, OpenPeriod & { readonly from: number }>()
   const recoveredAt = new Map([...before.recoveredAt].filter(([, time]) => time > earliest))
   const partitionLengths: number[] = []
@@ -94,7 +94,7 @@ export function book(before: Account, booking: Booking): Booked {
       let start = before.from?.[rowBefore] ?? Number.NaN
       if (isAffected(row)) {
         if (Number.isNaN(start)) {
-          start = Math.min(at, Math.max(floor, booking.startOf(row, rowBefore)))
+          start = Math.min(at, Math.max(floor, input.startOf(row, rowBefore)))
           partitionMs += at - start
         }
         from ??= new Float64Array(layout.partition.length).fill(Number.NaN)
@@ -102,7 +102,7 @@ export function book(before: Account, booking: Booking): Booked {
         partitions++
         topicFrom = Math.min(topicFrom, start)
       } else if (!Number.isNaN(start)) {
-        const end = Math.max(start, booking.endOf(rowBefore))
+        const end = Math.max(start, input.endOf(rowBefore))
         partitionMs -= at - end
         lastEnd = Math.max(lastEnd, end)
         if (end > start) partitionLengths.push(end - start)
@@ -114,7 +114,7 @@ export function book(before: Account, booking: Booking): Booked {
     }
     if (partitions === 0) continue
     const { from: start = topicFrom, since = wallMs - (at - topicFrom) } = before.open.get(name) ?? {}
-    open.set(name, { from: start, since, partitions, isInternal: internal || name === booking.canaryTopic })
+    open.set(name, { from: start, since, partitions, isInternal: internal || name === input.canaryTopic })
     count += partitions
   }
 
@@ -130,7 +130,7 @@ export function book(before: Account, booking: Booking): Booked {
     lastEnd = Math.max(lastEnd, end)
   }
   const cluster = nextCluster(before.cluster, open, lastEnd)
-  const account = { open, closed, bookedAt: at, count, from, partitionMs, recoveredAt, cluster }
+  const account = { open, closed, recordedAt: at, count, from, partitionMs, recoveredAt, cluster }
   return { account, partitionLengths, topicLengths }
 }
 
@@ -145,8 +145,8 @@ function nextCluster(before: Account['cluster'], open: Account['open'], lastEnd:
 }
 
 /** The sum over all periods of all partitions, up to `at`. */
-export function partitionMsOf({ partitionMs, count, bookedAt }: Account, at: number): number {
-  return partitionMs + count * (at - bookedAt)
+export function partitionMsOf({ partitionMs, count, recordedAt }: Account, at: number): number {
+  return partitionMs + count * (at - recordedAt)
 }
 
 /** For how long at least one partition of the cluster has been affected in total, up to `at`. */

@@ -9,11 +9,11 @@ import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import { truncate } from '../../../model/text/text.ts'
 import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { leavesWithinMs } from '../failovers/departure.ts'
-import { silentSinceOf } from '../failovers/servers.ts'
+import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { blockedGroups, type BlockedGroup } from '../../questions/groups/blocked.ts'
 import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { book, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
+import { recordPeriods, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
 import { maxIsrDelayMs, nextLateIsr, type LateIsr } from './late-isr.ts'
 import { nextUnwritten, nothingUnwritten, type Unwritten } from './unwritten-records.ts'
 import { isMetadataCurrent } from '../../history.ts'
@@ -34,7 +34,7 @@ export interface Ledger {
   readonly settledUntil: number
 
   /** The verdicts of the last booking. */
-  readonly booked: { readonly health: PartitionHealth; readonly down: ReadonlySet<number> } | undefined
+  readonly recorded: { readonly health: PartitionHealth; readonly down: ReadonlySet<number> } | undefined
   /** Partitions that take no writes with acks=all, for any reason. */
   readonly unwritable: Account
   /** Partitions without a leader that answers. */
@@ -42,7 +42,7 @@ export interface Ledger {
   /** undefined: unknown. */
   readonly groups: (Periods & { readonly blocked: readonly BlockedGroup[] }) | undefined
   /** A broker was down during the open period without writes. */
-  readonly hasLostBroker: boolean
+  readonly hasFailedBroker: boolean
   readonly lateIsr: LateIsr | undefined
 
   /** Topic -> the sum of its closed periods without writes. */
@@ -62,11 +62,11 @@ export const emptyLedger: Ledger = {
   observedFrom: 0,
   resumedAt: undefined,
   settledUntil: 0,
-  booked: undefined,
+  recorded: undefined,
   unwritable: emptyAccount,
   unavailable: emptyAccount,
   groups: undefined,
-  hasLostBroker: false,
+  hasFailedBroker: false,
   lateIsr: undefined,
   closedMs: new Map(),
   unlistedSince: new Map(),
@@ -110,7 +110,7 @@ export function nextLedger(before: Ledger, last: Moment, current: Moment): Ledge
 
 function advance(before: Ledger, last: Moment, current: Moment): Ledger {
   const wasPaused = current.at.mono - last.at.mono > maxJudgementGapMs
-  const resumedAt = wasPaused && before.booked !== undefined ? current.at.mono : before.resumedAt
+  const resumedAt = wasPaused && before.recorded !== undefined ? current.at.mono : before.resumedAt
   const { judgement, history } = current
   // Metadata from before a pause may show a fault that is over.
   const isOutdated =
@@ -138,27 +138,32 @@ const firstMetadataMs = 2_000
  * Availability normally needs fresh metadata, and after a total outage new metadata. There are two exceptions: no broker
  * responds, or a broker has just come back and the metadata is on its way.
  */
-function isAvailabilityKnown({ booked, isKnown }: Ledger, { at, view, history, judgement }: Moment): boolean {
+function isAvailabilityKnown({ recorded, isKnown }: Ledger, { at, view, history, judgement }: Moment): boolean {
   if (view.liveness === undefined || judgement.health === undefined) return false
   if (judgement.reachable === false) return true
-  const wereAllDown = booked !== undefined && booked.down.size > 0 && booked.down.size >= judgement.brokers.size
+  const wereAllDown = recorded !== undefined && recorded.down.size > 0 && recorded.down.size >= judgement.brokers.size
   if (view.topology !== undefined && (!wereAllDown || isMetadataCurrent({ history }))) return true
   return isKnown && at.mono - history.changedAt.liveness <= firstMetadataMs
 }
 
 function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
   const { health, brokers } = current.judgement
-  if (health === undefined || health === ledger.booked?.health) return withGroups(ledger, current)
+  if (health === undefined || health === ledger.recorded?.health) return withGroups(ledger, current)
   const down = new Set([...brokers].flatMap(([id, { state }]) => (state === 'down' ? [id] : [])))
-  const lost = [...down].filter((id) => ledger.booked?.down.has(id) !== true)
-  const lostTimes = lost.map((id) => silentSinceOf(current, id) ?? current.history.changedAt.liveness)
-  if (isMetadataBehind(ledger, health, lostTimes, current)) return ledger
+  const failed = [...down].filter((id) => ledger.recorded?.down.has(id) !== true)
+  const failureTimes = failed.map((id) => unresponsiveSinceOf(current, id) ?? current.history.changedAt.liveness)
+  if (isMetadataBehind(ledger, health, failureTimes, current)) return ledger
   // Probes take time to fail, so a fault that shows together with a broker's loss began with that loss.
-  const lostAgoMs = current.at.mono - Math.min(current.at.mono, ...lostTimes)
-  const booked = withPartitions(ledger, health, { lostAgoMs, last, current })
-  const hasLostBroker = booked.unwritable.count > 0 && (ledger.hasLostBroker || down.size > 0)
-  const groupsEndedAt = [...booked.unwritable.closed.values()].sort((a, b) => b - a)[0]
-  return withGroups({ ...booked, booked: { health, down }, hasLostBroker }, current, lostAgoMs, groupsEndedAt)
+  const failedAgoMs = current.at.mono - Math.min(current.at.mono, ...failureTimes)
+  const recorded = withPartitions(ledger, health, { failedAgoMs, last, current })
+  const hasLostBroker = recorded.unwritable.count > 0 && (ledger.hasFailedBroker || down.size > 0)
+  const groupsEndedAt = [...recorded.unwritable.closed.values()].sort((a, b) => b - a)[0]
+  return withGroups(
+    { ...recorded, recorded: { health, down }, hasFailedBroker: hasLostBroker },
+    current,
+    failedAgoMs,
+    groupsEndedAt,
+  )
 }
 
 /**
@@ -168,31 +173,31 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
  * - A broker that is back may no longer lead the partitions that the old metadata gives it.
  */
 function isMetadataBehind(
-  { booked }: Ledger,
+  { recorded }: Ledger,
   health: PartitionHealth,
-  lostTimes: readonly number[],
+  failureTimes: readonly number[],
   { at, history, judgement }: Moment,
 ): boolean {
   // No metadata is on its way while every broker rejects the exporter.
-  if (booked === undefined || lacksCredentials(history.liveness)) return false
-  if (history.unsettled.size > 0) return true
+  if (recorded === undefined || lacksCredentials(history.liveness)) return false
+  if (history.undecidedBrokers.size > 0) return true
   const readAt = history.topologyAt?.last ?? -Infinity
-  const awaitsNewMetadata = lostTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
+  const awaitsNewMetadata = failureTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
   if (awaitsNewMetadata && judgement.reachable === true) return true
   const unavailableIn = ({ leaderless, unreachableLeader }: PartitionHealth): number => leaderless + unreachableLeader
-  return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(booked.health)
+  return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(recorded.health)
 }
 
-interface Change {
-  readonly lostAgoMs: number
+interface LedgerChange {
+  readonly failedAgoMs: number
   readonly last: Moment
   readonly current: Moment
 }
 
-function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, last, current }: Change): Ledger {
+function withPartitions(ledger: Ledger, health: PartitionHealth, { failedAgoMs, last, current }: LedgerChange): Ledger {
   const { now, lateIsr } = ledger
   const { layout } = health
-  const healthBefore = ledger.booked?.health
+  const healthBefore = ledger.recorded?.health
   const common = {
     at: now,
     wallMs: current.at.wall,
@@ -201,9 +206,9 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, la
     rowsBefore: healthBefore && healthBefore.layout !== layout ? mapRows(healthBefore.layout, layout) : undefined,
     canaryTopic: current.view.canaryTopic,
   }
-  const backdated = (since = current.at.wall): number => now - Math.max(current.at.wall - since, lostAgoMs)
+  const backdated = (since = current.at.wall): number => now - Math.max(current.at.wall - since, failedAgoMs)
   const recoveredAt = recoveryTime(ledger, last, current)
-  const unwritable = book(ledger.unwritable, {
+  const unwritable = recordPeriods(ledger.unwritable, {
     ...common,
     isAffected: (row) => isUnwritable(health, row),
     startOf: (row, rowBefore) => {
@@ -221,7 +226,7 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, la
   const unavailable =
     hadAllLeaders && hasAllLeaders
       ? { account: ledger.unavailable, partitionLengths: [] }
-      : book(ledger.unavailable, {
+      : recordPeriods(ledger.unavailable, {
           ...common,
           isAffected: (row) => isUnusable(health.known[row]) && isUnwritable(health, row),
           startOf: (row) => Math.max(backdated(health.unusableSince[row]), unwritable.account.from?.[row] ?? now),
@@ -242,10 +247,10 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, la
  * A stall ends at some time between two polls of the offsets. If it also began with a poll, the two delays cancel out.
  * After a broker's loss the start is exact, so the end is put halfway between the polls.
  */
-function recoveryTime({ now, hasLostBroker, unwritable }: Ledger, last: Moment, current: Moment): number {
+function recoveryTime({ now, hasFailedBroker, unwritable }: Ledger, last: Moment, current: Moment): number {
   const polledAt = last.view.offsets?.at.mono
   const isByOffsets = polledAt !== undefined && (current.view.offsets?.at.mono ?? polledAt) !== polledAt
-  return hasLostBroker && isByOffsets ? Math.max(now - (current.at.mono - polledAt) / 2, unwritable.bookedAt) : now
+  return hasFailedBroker && isByOffsets ? Math.max(now - (current.at.mono - polledAt) / 2, unwritable.recordedAt) : now
 }
 
 const maxTopics = 200_000
@@ -278,7 +283,7 @@ function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Led
 }
 
 /** `endedAt`: when the last topic took writes again (Unix ms), if that has just been booked. */
-function withGroups(ledger: Ledger, current: Moment, lostAgoMs = 0, endedAt = current.at.wall): Ledger {
+function withGroups(ledger: Ledger, current: Moment, failedAgoMs = 0, endedAt = current.at.wall): Ledger {
   const { at } = current
   const blocked = blockedGroups(current)
   const { groups: before } = ledger
@@ -286,7 +291,7 @@ function withGroups(ledger: Ledger, current: Moment, lostAgoMs = 0, endedAt = cu
   if (blocked === undefined) return { ...ledger, groups: undefined }
   const open = new Map(
     blocked.map(({ id, since = at.wall }) => {
-      const period = { since: Math.min(since, at.wall - lostAgoMs), partitions: 0, isInternal: false }
+      const period = { since: Math.min(since, at.wall - failedAgoMs), partitions: 0, isInternal: false }
       return [truncate(id), before?.open.get(truncate(id)) ?? period]
     }),
   )
@@ -296,11 +301,11 @@ function withGroups(ledger: Ledger, current: Moment, lostAgoMs = 0, endedAt = cu
 
 /** Advances `settledUntil` as far as no later fact can date the end of a period before it, and the counters with it. */
 function settle(ledger: Ledger, current: Moment): Ledger {
-  const { now, booked, partitionSeconds } = ledger
+  const { now, recorded, partitionSeconds } = ledger
   const { at, view, judgement } = current
-  const lateIsr = nextLateIsr(ledger.lateIsr, booked?.health, current, now)
+  const lateIsr = nextLateIsr(ledger.lateIsr, recorded?.health, current, now)
   const mayHaveCaughtUpAt = Math.max(lateIsr?.firstCaughtUpAt ?? now, now - maxIsrDelayMs)
-  const isStalled = ledger.hasLostBroker && (judgement.stalls?.rows.length ?? 0) > 0
+  const isStalled = ledger.hasFailedBroker && (judgement.stalls?.rows.length ?? 0) > 0
   const mayHaveResumedAt = isStalled ? now - (at.mono - (view.offsets?.at.mono ?? at.mono)) : now
   const settledUntil = Math.max(ledger.settledUntil, Math.min(now, mayHaveCaughtUpAt, mayHaveResumedAt))
   const secondsOf = (kind: keyof typeof partitionSeconds, until: number): number =>

@@ -6,18 +6,18 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import { diskExitCause, loggedExit } from '../../subjects/brokers/exit-causes.ts'
-import type { Outage, OwnCause } from '../../subjects/lives/life.ts'
+import type { ServerOutage, OwnCause } from '../../subjects/lives/life.ts'
 import {
   evidenceSince,
   withoutNewLaunchErrors,
   type LogEvidence,
   type ServerLog,
 } from '../../subjects/lives/server-logs.ts'
-import { complaintOf } from '../../questions/servers/complaints.ts'
+import { repeatedErrorOf } from '../../questions/servers/complaints.ts'
 
 export interface Followed extends Process {
   /** Set while the server is down. */
-  readonly outage: Outage | undefined
+  readonly outage: ServerOutage | undefined
   /** See `evidenceSince`. */
   readonly returnedAt: number
   readonly respondedAt: number
@@ -37,7 +37,7 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
   const byDisks = mayBeDisk ? diskExitCause(situation.judgement.disks, Number(server.id)) : undefined
   const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
   // The exception of a timeout says only that the server gave up waiting.
-  const quote = exit?.cause === 'quorum_timeout' ? complaintOf(situation, server) : undefined
+  const quote = exit?.cause === 'quorum_timeout' ? repeatedErrorOf(situation, server) : undefined
   return exit && { exit: quote === undefined ? exit : { ...exit, detail: `it kept logging ${quote}` } }
 }
 

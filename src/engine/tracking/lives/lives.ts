@@ -4,21 +4,21 @@ import { wallOf } from '../../../model/time/instant.ts'
 import { accessTo } from '../../questions/log-files.ts'
 import { controllerReach, kraftVoters } from '../../questions/servers/controllers.ts'
 import { podOfServer, podReportsOf } from '../../questions/servers/pod-causes.ts'
-import { ownLogOf, allProcesses, lossesOf, type Process } from '../../questions/servers/processes.ts'
+import { ownLogOf, allProcesses, failedServersOf, type Process } from '../../questions/servers/processes.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
-import { isPortClosed, runsUnseen } from '../../subjects/brokers/brokers.ts'
+import { isPortClosed, isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
 import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
 import {
-  lifeKey,
-  nextLife,
-  type Life,
-  type LifeEvidence,
-  type Lives,
-  type Outage,
-  type Silence,
+  lifecycleKey,
+  nextLifecycle,
+  type ServerLifecycle,
+  type LifecycleEvidence,
+  type ServerLifecycles,
+  type ServerOutage,
+  type UnresponsiveServer,
 } from '../../subjects/lives/life.ts'
 import {
   dirErrorsSince,
@@ -27,30 +27,30 @@ import {
   type ServerLog,
 } from '../../subjects/lives/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
-import { lifeOf } from '../../questions/servers/exits.ts'
+import { lifecycleOf } from '../../questions/servers/exits.ts'
 import { maintainedServers } from '../turn-phases.ts'
-import { brokerSigns } from './signs.ts'
+import { brokerEvidence } from './signs.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
 
 /** Returns the same map if no record has changed. The failovers of `situation` are those of the `previous` judgement. */
-export function nextLives(situation: Situation, previous: Judgement = situation.judgement): Lives {
+export function nextLifecycles(situation: Situation, previous: Judgement = situation.judgement): ServerLifecycles {
   const before = situation.history.lives
   const probed = allProcesses(situation).map((each) => follow(each, situation))
   const unprobed = unprobedControllers(situation).map((each) => follow(each, situation))
   const causes = inferredCauses(probed, situation)
   const starts = inferredStarts(probed, situation)
-  const next = new Map<string, Life>()
+  const next = new Map<string, ServerLifecycle>()
   for (const server of [...probed, ...unprobed]) {
-    const key = lifeKey(server)
+    const key = lifecycleKey(server)
     const inferred = { cause: causes.get(server), log: starts.get(server) }
-    next.set(key, nextLife(before.get(key), evidenceOf(server, inferred, situation, previous), situation.at))
+    next.set(key, nextLifecycle(before.get(key), evidenceOf(server, inferred, situation, previous), situation.at))
   }
   // A stale source lists no servers, which ends no outage.
-  for (const [key, life] of before) {
-    const source = life.kind === 'zookeeper' ? 'zookeeper' : 'quorum'
-    const isStale = life.kind !== 'broker' && situation.view[source] === undefined
-    if (isStale && !next.has(key)) next.set(key, { ...life, state: 'unknown' })
+  for (const [key, lifecycle] of before) {
+    const source = lifecycle.kind === 'zookeeper' ? 'zookeeper' : 'quorum'
+    const isStale = lifecycle.kind !== 'broker' && situation.view[source] === undefined
+    if (isStale && !next.has(key)) next.set(key, { ...lifecycle, state: 'unknown' })
   }
   return isDeepStrictEqual(next, before) ? before : next
 }
@@ -76,7 +76,7 @@ const launchMs = 20_000
 
 function follow(process: Process, situation: Situation): Followed {
   const { kind, id, state, reason } = process
-  const before = situation.history.lives.get(lifeKey(process))
+  const before = situation.history.lives.get(lifecycleKey(process))
   const outage = state === 'down' ? (before?.outage ?? newOutage(process, before, situation)) : undefined
   const { since = situation.at.mono, isDated = true } = outage ?? {}
   const answeredAt = outage && lastResponseOf(process, situation)
@@ -102,30 +102,30 @@ function lastResponseOf({ kind, id }: Process, { history }: Situation): number |
 }
 
 /** After a restart of the exporter, the outage continues from what the state file has of it. */
-function newOutage({ kind, id }: Process, before: Life | undefined, situation: Situation): Outage {
+function newOutage({ kind, id }: Process, before: ServerLifecycle | undefined, situation: Situation): ServerOutage {
   const { at, history } = situation
   if (before?.hasResponded === true) return { since: at.mono, isDated: true }
-  const loss = lossesOf(situation).findLast(
+  const failure = failedServersOf(situation).findLast(
     (each) => each.kind === kind && each.id === id && (each.backAt ?? each.overAt) === undefined,
   )
   const exit = kind === 'broker' ? history.exitCauses.get(Number(id)) : undefined
-  const failedStartAt = exit?.failedStartAt ?? loss?.failedStartAt
+  const failedStartAt = exit?.failedStartAt ?? failure?.failedStartAt
   return {
-    since: at.mono - Math.max(0, at.wall - (loss?.lostAt ?? at.wall)),
-    isDated: loss?.isFoundLost === false,
+    since: at.mono - Math.max(0, at.wall - (failure?.lostAt ?? at.wall)),
+    isDated: failure?.isFoundLost === false,
     ownCause: exit && { exit },
     ...(failedStartAt !== undefined && {
-      failedStart: { id: failedStartAt, isEarly: failedStartAt === loss?.earlyStartAt },
+      failedStart: { id: failedStartAt, isEarly: failedStartAt === failure?.earlyStartAt },
     }),
   }
 }
 
 function evidenceOf(
   server: Followed,
-  inferred: { readonly cause: Outage['ownCause']; readonly log: ServerLog | undefined },
+  inferred: { readonly cause: ServerOutage['ownCause']; readonly log: ServerLog | undefined },
   situation: Situation,
   previous: Judgement,
-): LifeEvidence {
+): LifecycleEvidence {
   const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
   const own = ownLogOf(server, situation) ?? inferred.log
   // A proxy can close the port of a broker that is still shutting down, so a return does not end its signal.
@@ -134,9 +134,9 @@ function evidenceOf(
     own === undefined ? noEvidence : evidenceSince(withoutNewLaunchErrors(own, server.launchedUntil), from, respondedAt)
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined) {
-    const before = lifeOf(situation, kind, id)
+    const before = lifecycleOf(situation, kind, id)
     const wasInMaintenance = maintainedServers(situation).some(
-      (each) => lifeOf(situation, each.kind, each.id) === before,
+      (each) => lifecycleOf(situation, each.kind, each.id) === before,
     )
     return {
       kind,
@@ -164,7 +164,7 @@ function evidenceOf(
     isQuorumLost: lostQuorum(situation) !== undefined,
     ...(kind === 'broker'
       ? {
-          ...brokerSigns(Number(id), outage, situation),
+          ...brokerEvidence(Number(id), outage, situation),
           stop: brokerStop({ id: Number(id), outage, log, logAccess, situation, previous }),
           isStopSettled: isStopSettled(Number(id), log, situation),
         }
@@ -174,11 +174,11 @@ function evidenceOf(
 
 function isRunning({ kind, id, state }: Process, { view, history, judgement }: Situation): boolean {
   if (state === 'up' || kind !== 'broker') return state === 'up'
-  return runsUnseen(judgement.brokers.get(Number(id))) && !mayBeNextProcess(view, history, Number(id))
+  return isRunningUnreachable(judgement.brokers.get(Number(id))) && !mayBeNextProcess(view, history, Number(id))
 }
 
 /** A container that began and ended within the outage is a start that failed. */
-function podReportOf({ id }: Process, outage: Outage, situation: Situation): Silence['podReport'] {
+function podReportOf({ id }: Process, outage: ServerOutage, situation: Situation): UnresponsiveServer['podReport'] {
   const report = podReportsOf(situation, id, outage).at(-1)
   const isOfStart = (report?.startedAt ?? -Infinity) > wallOf(outage.since, situation.at)
   return report !== undefined && isOfStart ? { ...report, failedStartAt: report.at } : report

@@ -13,8 +13,8 @@ type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 const minListedMs = 3_000
 
 /** Since when (Unix ms) Kafka has listed a broker again that is still down. */
-export function relistedAtOf(id: number, { at, view, history }: Moment): number | undefined {
-  const relistedAt = history.departures.relistedAt.get(id)
+export function reregisteredAtOf(id: number, { at, view, history }: Moment): number | undefined {
+  const relistedAt = history.deregistrations.relistedAt.get(id)
   const confirmedAt = view.topology?.at.mono ?? -Infinity
   return relistedAt !== undefined && confirmedAt - relistedAt >= minListedMs ? wallOf(relistedAt, at) : undefined
 }
@@ -22,7 +22,7 @@ export function relistedAtOf(id: number, { at, view, history }: Moment): number 
 /** For a broker that Kafka has listed again: whether Kafka has dropped it once more, or writes wait for it. */
 export function hasFailedAgain(id: number, { history, judgement }: Moment): boolean {
   const reason = downReasonOf(judgement, id)
-  const isDropped = history.departures.unlistedAt.get(id) !== undefined
+  const isDropped = history.deregistrations.unlistedAt.get(id) !== undefined
   // A broker that is still starting does not respond either, so only the end of its new session proves a hang.
   if (!isPortClosed(reason)) return reason === 'hung' && isDropped
   if (isDropped) return true

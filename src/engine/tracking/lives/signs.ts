@@ -3,28 +3,28 @@ import { controllerIdAt } from '../../questions/servers/controllers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
-import type { Outage, Silence } from '../../subjects/lives/life.ts'
+import type { ServerOutage, UnresponsiveServer } from '../../subjects/lives/life.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
-import { hasFailedAgain, relistedAtOf } from './relisting.ts'
+import { hasFailedAgain, reregisteredAtOf } from './relisting.ts'
 import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
-export function brokerSigns(id: number, outage: Outage, moment: Situation) {
+export function brokerEvidence(id: number, outage: ServerOutage, moment: Situation) {
   const { hasNewProcess, isStopping, sessionAlive, listensSince } = moment.judgement.brokers.get(id)?.session ?? {}
   return {
     process: hasNewProcess === true || fetchesAgain(id, outage, moment) ? 'new' : isStopping && 'old',
     listensSince,
     isAlive: sessionAlive === true,
     port: earlyPort(id, moment),
-    isRelisted: relistedAtOf(id, moment) !== undefined,
+    isReregistered: reregisteredAtOf(id, moment) !== undefined,
     isMissed: hasFailedAgain(id, moment),
     mayHaveOldSession: mayHaveOldSession(id, outage, moment),
   } as const
 }
 
 /** A KRaft broker fetches the metadata log from the beginning of its start, and opens its port only at the end. */
-function fetchesAgain(id: number, { since }: Outage, moment: Moment): boolean {
+function fetchesAgain(id: number, { since }: ServerOutage, moment: Moment): boolean {
   const { view, history, judgement } = moment
   const isAfterOldProcess =
     (view.quorum?.at.mono ?? -Infinity) - since > sessionTimeoutMs(id, moment) &&
@@ -34,7 +34,7 @@ function fetchesAgain(id: number, { since }: Outage, moment: Moment): boolean {
 }
 
 /** A combined KRaft node starts its controller first. An older broker binds its own port before it loads its logs. */
-function earlyPort(id: number, moment: Moment): Silence['port'] {
+function earlyPort(id: number, moment: Moment): UnresponsiveServer['port'] {
   const controller = serversOf(moment.view, 'kraft').find((server) => controllerIdAt(moment, server.id) === id)
   // A change from the controller's open port to the broker's closed one would look like a failed start.
   if (controller === undefined && moment.history.quorums.kraft?.voters?.includes(id) === true) return undefined
@@ -47,11 +47,11 @@ function earlyPort(id: number, moment: Moment): Silence['port'] {
 /** ZooKeeper expires a session up to a tick late, and a log line is read a moment after it was written. */
 const sessionSlackMs = 3_000
 
-function mayHaveOldSession(id: number, { since }: Outage, moment: Moment): boolean {
+function mayHaveOldSession(id: number, { since }: ServerOutage, moment: Moment): boolean {
   const { at, history, judgement } = moment
   if (history.mode === 'kraft') return false
   if ((judgement.brokers.get(id)?.session.startBlockedSeconds ?? 0) > 0) return true
-  const endsAt = history.departures.unlistedAt.get(id) ?? since + sessionTimeoutMs(id, moment)
+  const endsAt = history.deregistrations.unlistedAt.get(id) ?? since + sessionTimeoutMs(id, moment)
   return at.mono <= endsAt + sessionSlackMs
 }
 

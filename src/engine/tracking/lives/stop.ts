@@ -6,73 +6,74 @@ import { probeResponsesOf } from '../../../model/facts/liveness.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import type { Judgement } from '../../judgement.ts'
 import type { LogAccess } from '../../questions/log-files.ts'
-import { lifeOf } from '../../questions/servers/exits.ts'
-import { lossesOf, type Process } from '../../questions/servers/processes.ts'
-import type { LostMember } from '../../records/failovers.ts'
+import { lifecycleOf } from '../../questions/servers/exits.ts'
+import { failedServersOf, type Process } from '../../questions/servers/processes.ts'
+import type { FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
-import { minAbsenceMs, type Outage } from '../../subjects/lives/life.ts'
+import { minDowntimeMs, type ServerOutage } from '../../subjects/lives/life.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
-import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeparture } from '../failovers/departure.ts'
+import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
 import { sessionTimeoutMs } from './signs.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
-interface SilentBroker {
+interface UnresponsiveBroker {
   readonly id: number
-  readonly outage: Outage
+  readonly outage: ServerOutage
   readonly log: ExitEvidence
   readonly logAccess: LogAccess
   readonly situation: Situation
   readonly previous: Judgement
 }
 
-/** `loss` has the times of the broker's departure, which outlast a restart of the exporter. */
-type Proof = (loss: LostMember, broker: SilentBroker) => boolean
+/** `failure` has the times of the broker's departure, which outlast a restart of the exporter. */
+type CleanStopProof = (failure: FailedServer, broker: UnresponsiveBroker) => boolean
 
 /** undefined: there is no evidence yet. */
-export function brokerStop(broker: SilentBroker): Outage['stop'] {
+export function brokerStop(broker: UnresponsiveBroker): ServerOutage['stop'] {
   const { id, outage, situation } = broker
-  const recorded = lossesOf(situation).findLast(
-    (loss) => loss.kind === 'broker' && loss.id === String(id) && (loss.backAt ?? loss.overAt) === undefined,
+  const recorded = failedServersOf(situation).findLast(
+    (failure) =>
+      failure.kind === 'broker' && failure.id === String(id) && (failure.backAt ?? failure.overAt) === undefined,
   )
-  const loss = recorded && withDeparture(recorded, situation)
-  const isShownBy = (...proofs: readonly Proof[]): boolean =>
-    loss !== undefined && proofs.some((holds) => holds(loss, broker))
+  const failure = recorded && withDeregistration(recorded, situation)
+  const isShownBy = (...proofs: readonly CleanStopProof[]): boolean =>
+    failure !== undefined && proofs.some((holds) => holds(failure, broker))
   // A start that fails deregisters just as a clean stop does.
-  const isLaterProcess = loss?.hasNeverServed === true
+  const isLaterProcess = failure?.hasNeverServed === true
   const clean = isLaterProcess ? 'presumed_clean' : 'clean'
   if (outage.stop === 'clean' && !isLaterProcess) return 'clean'
   if (isShownBy(closedSession, loggedShutdown, lateHandover)) return clean
   // Without a quorum a broker cannot deregister, so a clean stop looks like a crash.
-  if (loss?.hadNoQuorum !== true) {
+  if (failure?.hadNoQuorum !== true) {
     if (isShownBy(expiredSession)) return 'unclean'
-    if (isShownBy(promptDeparture)) return clean
+    if (isShownBy(promptDeregistration)) return clean
     if (isShownBy(exitWhileNeeded, unfinishedShutdown)) return 'unclean'
   }
   return outage.stop === 'presumed_clean' || isPresumedClean(broker) ? 'presumed_clean' : undefined
 }
 
-const hasExited = ({ id, outage, situation }: SilentBroker): boolean =>
+const hasExited = ({ id, outage, situation }: UnresponsiveBroker): boolean =>
   outage.hasExited === true || isPortClosed(downReasonOf(situation.judgement, id))
 
-const closedSession: Proof = (loss, { situation }) => sessionEndOf(loss, situation)?.kind === 'closed'
+const closedSession: CleanStopProof = (failure, { situation }) => sessionEndOf(failure, situation)?.kind === 'closed'
 
 /** The broker must have been lost during the logged shutdown, or else that shutdown may be another process's. */
-const loggedShutdown: Proof = ({ lostAt }, { log: { shutdown } }) =>
+const loggedShutdown: CleanStopProof = ({ lostAt }, { log: { shutdown } }) =>
   shutdown?.until !== undefined && shutdown.from - leavesWithinMs <= lostAt && lostAt <= shutdown.until + leavesWithinMs
 
 /**
  * A broker that seemed to have crashed hands over its partitions while it is still registered in ZooKeeper. So a proxy or
  * a firewall had refused the probes. KRaft gives no such proof: it also moves a dead broker's partitions before fencing.
  */
-const lateHandover: Proof = (loss, { id, outage, situation: { history, judgement }, previous }) => {
-  const isOldProcess = loss.givenUpAt === undefined && outage.attempt === undefined
-  if (history.mode !== 'zookeeper' || !isOldProcess || !wasStillNeeded(loss)) return false
+const lateHandover: CleanStopProof = (failure, { id, outage, situation: { history, judgement }, previous }) => {
+  const isOldProcess = failure.givenUpAt === undefined && outage.attempt === undefined
+  if (history.mode !== 'zookeeper' || !isOldProcess || !wasStillNeeded(failure)) return false
   const [before, now] = [previous, judgement].map(({ replication }) => replication?.perBroker.get(id))
   if (before?.inSync === undefined || now?.inSync === undefined) return false
   const haveLeadersMoved =
@@ -82,8 +83,8 @@ const lateHandover: Proof = (loss, { id, outage, situation: { history, judgement
 }
 
 /** A clean stop that takes long to close the logs can look like an expiry, unless `dump` showed the expiry's time. */
-const expiredSession: Proof = (loss, broker) => {
-  const end = sessionEndOf(loss, broker.situation)
+const expiredSession: CleanStopProof = (failure, broker) => {
+  const end = sessionEndOf(failure, broker.situation)
   return end?.kind === 'expired' && (end.announced !== undefined || !hasExited(broker))
 }
 
@@ -91,7 +92,10 @@ const expiredSession: Proof = (loss, broker) => {
 const minSessionShare = 0.6
 
 /** The broker left before its session could expire. Its port need not refuse: a stopped pod's address just disappears. */
-const promptDeparture: Proof = ({ isFoundLost, isUnregistered, lostAt, givenUpAt, sessionMs }, { id, situation }) => {
+const promptDeregistration: CleanStopProof = (
+  { isFoundLost, isUnregistered, lostAt, givenUpAt, sessionMs },
+  { id, situation },
+) => {
   if (isFoundLost || isUnregistered === true || givenUpAt === undefined) return false
   if (givenUpAt - lostAt <= leavesWithinMs) return true
   const { at, history } = situation
@@ -103,13 +107,14 @@ const promptDeparture: Proof = ({ isFoundLost, isUnregistered, lostAt, givenUpAt
   return givenUpAt - Math.min(lostAt, wallOf(answeredAt, at)) <= minSessionShare * timeoutMs
 }
 
-const exitWhileNeeded: Proof = (loss, broker) => !loss.isFoundLost && hasExited(broker) && wasStillNeeded(loss)
+const exitWhileNeeded: CleanStopProof = (failure, broker) =>
+  !failure.isFoundLost && hasExited(broker) && wasStillNeeded(failure)
 
 /** Several polls of a sidecar. */
 const lastLineMs = 15_000
 
 /** With ZooKeeper, a broker deregisters at the very end of its shutdown. If no last line follows, its session has expired. */
-const unfinishedShutdown: Proof = ({ givenUpAt = Infinity }, { outage, log, logAccess, situation }) => {
+const unfinishedShutdown: CleanStopProof = ({ givenUpAt = Infinity }, { outage, log, logAccess, situation }) => {
   // A log that becomes unreadable later does not take back the crash that it has shown.
   const wouldShowLastLine = logAccess === 'current' || outage.stop === 'unclean'
   const isUnfinished = wouldShowLastLine && (isShuttingDown(log) || log.wasShutdownCut === true)
@@ -121,12 +126,12 @@ const closesLogsWithinMs = 60_000
 
 /** Whether no proof of a clean stop can follow. If only a proxy refused the probes, it comes long after the last response. */
 export function isStopSettled(id: number, { phase }: ExitEvidence, moment: Moment): boolean {
-  const leftAt = moment.history.departures.unlistedAt.get(id) ?? Infinity
+  const leftAt = moment.history.deregistrations.unlistedAt.get(id) ?? Infinity
   return phase === 'stopping' ? moment.at.mono - leftAt > closesLogsWithinMs : isDeregistered(id, moment)
 }
 
 /** With ZooKeeper, a broker that has handed over its partitions stays registered until it has closed its logs. */
-function isPresumedClean(broker: SilentBroker): boolean {
+function isPresumedClean(broker: UnresponsiveBroker): boolean {
   const { id, log, situation } = broker
   const { at, history, judgement } = situation
   // The log's clock may differ too much from the exporter's for a proof.
@@ -139,12 +144,12 @@ function isPresumedClean(broker: SilentBroker): boolean {
 }
 
 /** A broker that fell behind is in no ISR either. It must have left them just now, or after its stop was announced. */
-function hasLeftIsrsToStop({ id, log, situation }: SilentBroker, answeredAt: number): boolean {
+function hasLeftIsrsToStop({ id, log, situation }: UnresponsiveBroker, answeredAt: number): boolean {
   const { history, turns, podRestarts = [] } = situation
   const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
   if (log.shutdown !== undefined && leftAt > -Infinity) return true
   // A broker that is still catching up left its ISRs in the stop before this one.
-  if (leftAt <= (lifeOf(situation, 'broker', id)?.returnedAt ?? -Infinity)) return false
+  if (leftAt <= (lifecycleOf(situation, 'broker', id)?.returnedAt ?? -Infinity)) return false
   const announced = [...turns, ...podRestarts].flatMap(({ servers }) => servers)
   const wasInSync = announced.some((server) => server.id === String(id) && server.seen?.wasInSync === true)
   return wasInSync || hasJustHandedOver(history.handovers, id, answeredAt)
@@ -160,14 +165,14 @@ export function isDeregistered(id: number, { view }: Moment): boolean {
 /** Whether a working quorum has missed a voter that went down at this time (`mono` ms). */
 export function hasLeftQuorum(kind: Process['kind'], since: number, { at, judgement }: Moment): boolean {
   const quorum = judgement.quorums.get(kind === 'zookeeper' ? 'zookeeper' : 'kraft')
-  return seemsAvailable(quorum) === true && at.mono - since >= minAbsenceMs
+  return seemsAvailable(quorum) === true && at.mono - since >= minDowntimeMs
 }
 
 /**
  * A voter has no controlled shutdown, so a clean stop and a kill look the same from outside. One that hangs or is cut off
  * has not stopped. Without a probe, or without an address, as when its pod is deleted, only the quorum shows its stop.
  */
-export function voterStop({ kind, reason }: Process, { since }: Outage, moment: Moment): Outage['stop'] {
+export function voterStop({ kind, reason }: Process, { since }: ServerOutage, moment: Moment): ServerOutage['stop'] {
   const hasVanished = (reason === undefined || reason === 'no_route') && hasLeftQuorum(kind, since, moment)
   return isPortClosed(reason) || hasVanished ? 'presumed_clean' : undefined
 }

@@ -9,7 +9,7 @@ import { namesIn, verifiedCertificate } from './client-certificate.ts'
  * A reload changes the roles. The rest is what the servers have checked since their start, which a reloaded
  * configuration may contradict.
  */
-export interface Access extends Roles {
+export interface AccessPolicy extends Roles {
   readonly checksPasswords: boolean
   readonly verifiesCertificates: boolean
   /** undefined without the eviction webhook. */
@@ -19,7 +19,7 @@ export interface Access extends Roles {
 const changes = 'take or release turns, run a failover test or reload'
 
 /** Why this client may only read; undefined if it may make changes. Its password must have been checked already. */
-export function whyForbidden(request: IncomingMessage, access: Access | undefined): string | undefined {
+export function whyForbidden(request: IncomingMessage, access: AccessPolicy | undefined): string | undefined {
   if (access?.isReadOnly === true) return `this port is read-only (--web.read-only): no client may ${changes}.`
   if (access?.admins === undefined) return undefined
   const user = access.checksPasswords ? userOf(request.headers.authorization) : undefined
@@ -41,7 +41,7 @@ export interface PortRule {
 }
 
 /** Readers see this, so it does not name the admins. */
-export function portRules(access: Access): readonly PortRule[] {
+export function portRules(access: AccessPolicy): readonly PortRule[] {
   const web = {
     port: 'web',
     isOpen: !access.isReadOnly && access.admins === undefined,

@@ -9,9 +9,9 @@ import {
 } from '../../../answers/status/sources.ts'
 import type { LogsStatus, Status } from '../../../answers/status/status-json.ts'
 import { sentence } from '../../report/sentence.ts'
-import { portRules, type Access } from '../http/access.ts'
+import { portRules, type AccessPolicy } from '../http/access.ts'
 import type { WebDeps } from '../contract.ts'
-import { runbookLink, symbolOf, type Level, type Links, type View } from './layout.ts'
+import { runbookLink, symbolOf, type Level, type Links, type PageContent } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from './view-table.ts'
 import { grantAdvice } from '../../../model/text/acl-advice.ts'
 
@@ -26,7 +26,7 @@ const css = `${tableCss}
 type Deps = Pick<WebDeps, 'state' | 'status' | 'outputs' | 'access'>
 type Fact = readonly [name: string, value: HtmlValue]
 
-export function exporterView(deps: Deps, links: Links): View {
+export function exporterView(deps: Deps, links: Links): PageContent {
   const state = deps.state()
   const status = deps.status()
   const report = sourceReportOf(state)
@@ -128,7 +128,7 @@ function stateFileState({ isStateKept, stateFileProblem: problem }: Outputs): Ht
 
 const portNames = { web: 'This port', evictions: 'Eviction webhook' } as const
 
-function accessFacts(access: Access): readonly Fact[] {
+function accessFacts(access: AccessPolicy): readonly Fact[] {
   return portRules(access).map(({ port, text }) => [portNames[port], text])
 }
 

@@ -11,7 +11,7 @@ import { refreshScript, refreshSeconds } from './refresh.ts'
 import { baseCss } from './style.ts'
 
 /** The content of one page. */
-export interface View {
+export interface PageContent {
   readonly title: string
   /** The content of `<main>`, with exactly one `<h1>`. A refresh matches elements by `id`, so give fold-outs one. */
   readonly body: Html
@@ -98,7 +98,7 @@ export function clusterNameOf({ cluster }: Pick<Status, 'cluster'>): string | un
 
 const scriptHash = hashOf(refreshScript)
 
-export function layout(view: View, frame: Frame): RenderedPage {
+export function layout(view: PageContent, frame: Frame): RenderedPage {
   const css = baseCss + (view.css ?? '')
   const styleHash = hashOf(css)
   const isLive = view.isFinal !== true

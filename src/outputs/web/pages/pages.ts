@@ -8,7 +8,7 @@ import type { WebDeps } from '../contract.ts'
 import { exporterView } from './exporter-view.ts'
 import { groupsView } from './groups/view.ts'
 import { incidentListView, incidentView } from './incidents.ts'
-import { clusterNameOf, layout, type Frame, type Links, type SectionName, type View } from './layout.ts'
+import { clusterNameOf, layout, type Frame, type Links, type SectionName, type PageContent } from './layout.ts'
 import { overviewView } from './overview/view.ts'
 import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
@@ -47,7 +47,7 @@ interface ViewRequest {
   readonly query: URLSearchParams
 }
 
-type Render = (request: ViewRequest) => View & { readonly httpStatus?: number }
+type Render = (request: ViewRequest) => PageContent & { readonly httpStatus?: number }
 
 function incidentIdIn(path: string): string {
   return decodeURIComponent(path.slice('/incidents/'.length).replace(/\.md$/, ''))
@@ -93,7 +93,7 @@ function handlerOf(deps: WebDeps, section: SectionName, render: Render): Request
   }
 }
 
-export function sendPage(response: Response, view: View, frame: Frame): void {
+export function sendPage(response: Response, view: PageContent, frame: Frame): void {
   const { html, contentSecurityPolicy } = layout(view, frame)
   response.set('Content-Security-Policy', contentSecurityPolicy).type('html').send(html)
 }

@@ -4,20 +4,20 @@ import { count, fullList, truncate } from '../../../model/text/text.ts'
 import { sentence } from '../../report/sentence.ts'
 import {
   riskReportOf,
-  type BrokerLoss,
+  type BrokerFailureImpact,
   type FixStep,
   type RiskReport,
   type RiskStatus,
 } from '../../../answers/risks/report.ts'
 import { shellLines } from '../../../answers/risks/shell-lines.ts'
 import type { WebDeps } from '../contract.ts'
-import { symbolOf, type Level, type View } from './layout.ts'
+import { symbolOf, type Level, type PageContent } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'
 
 /** More names than this go into a fold-out, which lists at most `maxNames`. */
 const maxInlineNames = 8
 const maxNames = 100
-const maxLosses = 10
+const maxFailureImpacts = 10
 
 const css = `${tableCss}
 .risks { max-width: 62rem }
@@ -36,14 +36,14 @@ const css = `${tableCss}
 
 const levels: Readonly<Record<RiskStatus['severity'], Level>> = { high: 'critical', medium: 'warning', low: 'unknown' }
 
-export function risksView(deps: Pick<WebDeps, 'state'>): View {
+export function risksView(deps: Pick<WebDeps, 'state'>): PageContent {
   const report = riskReportOf(deps.state())
   const { risks, steps, unchecked } = report
   const body = markup`<div class="risks"><h1>Risks</h1>
 <p>${summaryOf(report)}</p>
 ${risks?.map(riskCard)}
 ${steps.length > 0 && markup`<section class="card fixes" id="fixes"><h2>Fixes, in this order</h2><ol>${steps.map(stepItem)}</ol></section>`}
-${risks && markup`<section class="card"><h2>If one broker failed now</h2>${lossSection(report)}</section>`}
+${risks && markup`<section class="card"><h2>If one broker failed now</h2>${failureImpactSection(report)}</section>`}
 ${unchecked.length > 0 && markup`<section class="card"><h2>Not checked</h2><ul>${unchecked.map((text) => markup`<li>${text}</li>`)}</ul></section>`}
 </div>`
   return { title: 'Risks', css, body }
@@ -90,16 +90,17 @@ function affected({ scope, names }: RiskStatus, id: string): HtmlValue {
   return markup`${heading}<dd>${shown.slice(0, maxInlineNames).join(', ')}<details id="${id}-names"><summary>${numberText(names.length - maxInlineNames)} more</summary>${fullList(others)}</details></dd>`
 }
 
-function lossSection({ losses, lossDoubts }: RiskReport): HtmlValue {
+function failureImpactSection({ losses, failureCaveats }: RiskReport): HtmlValue {
   if (losses === undefined) return markup`<p>Not known: the state of some replicas or their min ISR is unknown.</p>`
-  const doubts = lossDoubts.join(' ')
-  if (losses.length > 0) return [doubts !== '' && markup`<p>The cost may be higher. ${doubts}</p>`, lossTable(losses)]
-  if (doubts !== '') return markup`<p>Not known. ${doubts}</p>`
+  const caveats = failureCaveats.join(' ')
+  if (losses.length > 0)
+    return [caveats !== '' && markup`<p>The cost may be higher. ${caveats}</p>`, failureImpactTable(losses)]
+  if (caveats !== '') return markup`<p>Not known. ${caveats}</p>`
   return markup`<p>After the failover, no further partition would be offline or under min ISR.</p>`
 }
 
-function lossTable(losses: readonly BrokerLoss[]): Html {
-  const table = dataTable<BrokerLoss>(
+function failureImpactTable(impacts: readonly BrokerFailureImpact[]): Html {
+  const table = dataTable<BrokerFailureImpact>(
     'The cost of a broker failure',
     [
       { title: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
@@ -110,8 +111,8 @@ function lossTable(losses: readonly BrokerLoss[]): Html {
         isNumber: true,
       },
     ],
-    losses.slice(0, maxLosses),
+    impacts.slice(0, maxFailureImpacts),
   )
-  const more = losses.length - maxLosses
+  const more = impacts.length - maxFailureImpacts
   return markup`${table}${more > 0 && markup`<p class="quiet">Not shown: ${count(more, 'broker')} whose failure would cost no more.</p>`}`
 }

@@ -4,7 +4,7 @@
  */
 import { joinHtml, markup, trustedHtml } from '../../../model/text/html.ts'
 import { Marked, type Tokens } from 'marked'
-import type { View } from './layout.ts'
+import type { PageContent } from './layout.ts'
 
 const marked = new Marked({
   renderer: {
@@ -34,7 +34,7 @@ const css = `
 .runbook nav a { display: inline-block; margin-right: 1rem; padding: .1rem 0 }
 `
 
-export function runbookView(markdown: string): View {
+export function runbookView(markdown: string): PageContent {
   const tokens = marked.lexer(markdown)
   const isSection = (token: (typeof tokens)[number]): token is Tokens.Heading =>
     token.type === 'heading' && (token as Tokens.Heading).depth === 2

@@ -13,12 +13,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
 import { localPositions } from '../../../../src/collect/logs/follow/positions.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { withoutBirthTimes, slowDisk, withStats } from './disks.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
 
-let scene: FollowerScene, log: string, positions: string, follower: Follower
+let scene: FollowerScene, log: string, positions: string, follower: LogFollower
 beforeEach(() => {
   scene = new FollowerScene()
   log = scene.path('server.log')

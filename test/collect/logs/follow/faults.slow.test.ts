@@ -11,7 +11,7 @@ import { PassThrough } from 'node:stream'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { timed } from '../../../support/connections.ts'
 import { after } from '../../../support/polls.ts'
 import { useFastClock } from '../../../support/stepped-clock.ts'
@@ -33,7 +33,7 @@ function abortedAfter(ms: number): AbortSignal {
 let scene: FollowerScene
 let log: string
 let disk: FaultyDisk
-let follower: Follower
+let follower: LogFollower
 
 beforeEach(() => {
   scene = new FollowerScene()

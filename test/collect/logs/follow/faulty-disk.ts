@@ -3,7 +3,7 @@ import {
   type Disk,
   type DiskFile,
   type FileStat,
-  type Step as MakeStep,
+  type FileOperationRunner as MakeStep,
 } from '../../../../src/collect/logs/follow/disk.ts'
 
 type Step = 'stat' | 'open' | 'list' | 'find' | 'read' | 'fstat'

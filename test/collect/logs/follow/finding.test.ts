@@ -8,7 +8,7 @@ import {
   writeFileSync as write,
 } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import type { Failure } from '../../../../src/model/helpers/result.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'
@@ -16,7 +16,7 @@ import { FollowerScene } from './scene.ts'
 
 let scene: FollowerScene
 let log: string
-let follower: Follower
+let follower: LogFollower
 
 beforeEach(() => {
   scene = new FollowerScene()

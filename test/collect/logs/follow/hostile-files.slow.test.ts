@@ -1,6 +1,6 @@
 import { appendFileSync as append, truncateSync, writeFileSync as write } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower, LinesSink } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower, LinesSink } from '../../../../src/collect/logs/follow/follower.ts'
 import { maxLineBytes } from '../../../../src/collect/logs/follow/line-cutter.ts'
 import { Prng, seeds } from '../../../../testbed/helpers/prng.ts'
 import { FaultyDisk } from './faulty-disk.ts'
@@ -10,7 +10,7 @@ const mebibyte = 1024 * 1024
 
 let scene: FollowerScene
 let log: string
-let follower: Follower
+let follower: LogFollower
 
 beforeEach(() => {
   scene = new FollowerScene()

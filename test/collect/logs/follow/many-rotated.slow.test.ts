@@ -1,7 +1,7 @@
 import { appendFileSync as append, renameSync, writeFileSync as write } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { withoutBirthTimes } from './disks.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'
@@ -13,7 +13,7 @@ const many = 50
 let scene: FollowerScene
 let log: string
 let positions: string
-let follower: Follower
+let follower: LogFollower
 let rotations: number
 
 beforeEach(() => {

@@ -8,7 +8,7 @@ import {
 } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { slowDisk } from './disks.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'
@@ -17,7 +17,7 @@ import { FollowerScene } from './scene.ts'
 let scene: FollowerScene
 let log: string
 let positions: string
-let follower: Follower
+let follower: LogFollower
 
 beforeEach(() => {
   scene = new FollowerScene()

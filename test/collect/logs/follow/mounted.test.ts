@@ -1,11 +1,11 @@
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { hasRealBirthTime } from '../../../../src/collect/logs/follow/disk.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { FollowerScene } from './scene.ts'
 
 let scene: FollowerScene
-let follower: Follower
+let follower: LogFollower
 beforeEach(() => (scene = new FollowerScene()))
 afterEach(() => scene.clean())
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { FollowerOverrides } from '../../../../src/collect/logs/follow/create-follower.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { localPositions, parsePositions, renderPositions } from '../../../../src/collect/logs/follow/positions.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { FollowerScene } from './scene.ts'
@@ -20,8 +20,8 @@ import { FollowerScene } from './scene.ts'
 let scene: FollowerScene
 let log: string
 let positions: string
-let follower: Follower
-let started: Follower[]
+let follower: LogFollower
+let started: LogFollower[]
 
 beforeEach(() => {
   started = []

@@ -2,7 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createFollower, type FollowerOverrides } from '../../../../src/collect/logs/follow/create-follower.ts'
-import type { Follower, FollowerOptions, LinesSink, LogStream } from '../../../../src/collect/logs/follow/follower.ts'
+import type {
+  LogFollower,
+  FollowerOptions,
+  LinesSink,
+  LogStream,
+} from '../../../../src/collect/logs/follow/follower.ts'
 import type { LogFile } from '../../../../src/model/facts/logs.ts'
 
 /** A temporary directory, a manual clock, and a record of everything that a follower emits. */
@@ -41,7 +46,7 @@ export class FollowerScene {
   follow(
     options: Partial<FollowerOptions> & { readonly files?: readonly string[] } = {},
     overrides: FollowerOverrides = {},
-  ): Follower {
+  ): LogFollower {
     const { files = ['server.log'], ...rest } = options
     return createFollower(
       {
@@ -61,7 +66,7 @@ export class FollowerScene {
   }
 
   /** Reads until nothing is left, and returns the new lines. */
-  async read(follower: Follower, bytes = 64 * 1024 * 1024): Promise<readonly string[]> {
+  async read(follower: LogFollower, bytes = 64 * 1024 * 1024): Promise<readonly string[]> {
     const before = this.text.length
     for (let more = true, times = 0; more; times++) {
       if (times > 10_000) throw new Error('there is always more to read')
@@ -70,7 +75,7 @@ export class FollowerScene {
     return this.text.slice(before).split('\n').slice(0, -1)
   }
 
-  file(follower: Follower, name = 'server.log'): LogFile | undefined {
+  file(follower: LogFollower, name = 'server.log'): LogFile | undefined {
     return follower.files().find(({ path }) => path === (name === '-' ? '-' : this.path(name)))
   }
 

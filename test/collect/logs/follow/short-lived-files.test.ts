@@ -1,7 +1,7 @@
 import { appendFileSync as append, renameSync, unlinkSync, writeFileSync as write } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { withoutBirthTimes } from './disks.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
@@ -9,7 +9,7 @@ import { FollowerScene } from './scene.ts'
 let scene: FollowerScene
 let log: string
 let positions: string
-let follower: Follower
+let follower: LogFollower
 
 beforeEach(() => {
   scene = new FollowerScene()

@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, renameSync, symlinkSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { HungError, localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
-import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../src/collect/logs/follow/follower.ts'
 import { DiskQueue, TimeoutDisk } from '../../../../src/collect/logs/follow/timeout-disk.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
@@ -10,7 +10,7 @@ import { FollowerScene } from './scene.ts'
 // /dev/shm is a tmpfs, whereas the temporary directory of a container is often on overlayfs, which has no stamps.
 describe.runIf(process.platform === 'linux')('a quiet file on a local disk', () => {
   let scene: FollowerScene
-  let follower: Follower
+  let follower: LogFollower
   let log: string
   let lookups = 0
   const disk: Disk = {

@@ -3,14 +3,14 @@ import {
   CanaryLedger,
   type AcknowledgedRecord,
   type Found,
-  type Leadership,
+  type PartitionLeader,
   type RecordId,
 } from '../../../../src/collect/sources/canary/ledger.ts'
 
-const first: Leadership = { broker: 1, epoch: 4, returnedAt: undefined }
-const elected: Leadership = { broker: 2, epoch: 5, returnedAt: undefined }
+const first: PartitionLeader = { broker: 1, epoch: 4, returnedAt: undefined }
+const elected: PartitionLeader = { broker: 2, epoch: 5, returnedAt: undefined }
 
-function recordAt(offset: number, leadership: Leadership, sentAt: number): AcknowledgedRecord {
+function recordAt(offset: number, leadership: PartitionLeader, sentAt: number): AcknowledgedRecord {
   return { offset, timestamp: sentAt, leadership, sentAt, acknowledgedAt: sentAt + 0.5 }
 }
 

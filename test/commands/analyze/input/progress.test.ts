@@ -1,12 +1,12 @@
 import { PassThrough } from 'node:stream'
 import { expect, it } from 'vitest'
-import { Progress } from '../../../../src/commands/analyze/input/progress.ts'
+import { ProgressBar } from '../../../../src/commands/analyze/input/progress.ts'
 
 /** What is drawn while three chunks of 30 MB arrive, 100 ms apart. */
 function drawn(terminal: { isTTY?: boolean; columns?: number }, total: number, step = 30e6): string[] {
   const err = Object.assign(new PassThrough({ encoding: 'utf8' }), terminal)
   let now = 0
-  const progress = new Progress(err, total, () => now)
+  const progress = new ProgressBar(err, total, () => now)
   for (; now < 300; now += 100) progress.add(step, 'kafka\u001b/server.log')
   progress.end()
   const text = (err.read() as string | null) ?? ''

@@ -265,7 +265,7 @@ describe('the cause of a loss', () => {
   it.each(cases)('%s', (_what, lines, ends, verdicts) => {
     const { failovers } = timelineOf(record(lines, ends))
     const found = failovers.flatMap(({ losses }) =>
-      losses.map(({ actor, how }) => `${actor.role} ${actor.id ?? actor.name} ${how}`),
+      losses.map(({ process, how }) => `${process.role} ${process.id ?? process.name} ${how}`),
     )
     expect(found).toEqual(verdicts)
   })

@@ -4,7 +4,7 @@ import type { DiskProblem } from '../../../../src/engine/subjects/brokers/disks.
 import { parseText } from '../../../collect/logs/lines.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { running } from '../../../support/restarts.ts'
-import { nextLives } from '../../../../src/engine/tracking/lives/lives.ts'
+import { nextLifecycles } from '../../../../src/engine/tracking/lives/lives.ts'
 import { judge } from '../../../../src/engine/judgement.ts'
 
 const day = Date.UTC(2026, 11, 22)
@@ -22,7 +22,7 @@ function exitCausesOf(events: readonly LogEvent[], disks: readonly DiskProblem[]
   const { state } = running()
     .poll(500, down)
     .receives('logs', logsOf({ newest: events }))
-  const lives = nextLives({ ...state, judgement: { ...state.judgement, disks } })
+  const lives = nextLifecycles({ ...state, judgement: { ...state.judgement, disks } })
   return Object.fromEntries(judge(state.view, { ...state.history, lives }, state.at).exitCauses)
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { rowsInDoubt } from '../../../../src/engine/subjects/groups/aborted.ts'
+import { uncertainRows } from '../../../../src/engine/subjects/groups/aborted.ts'
 import type { BlockedPartition } from '../../../../src/model/facts/transactions.ts'
 import { partition, Story } from './story.ts'
 
@@ -57,5 +57,5 @@ it.for<readonly [string, string, () => Story]>([
 it('has no doubt while the transaction is still open', () => {
   const commits = inDoubt().state.view.groups?.value.commits ?? expect.fail('no groups')
   const openIn = (number: number) => [{ topic: 'orders', partition: number } as BlockedPartition]
-  expect([0, 1].map((number) => rowsInDoubt(commits, openIn(number)).size)).toEqual([0, 1])
+  expect([0, 1].map((number) => uncertainRows(commits, openIn(number)).size)).toEqual([0, 1])
 })

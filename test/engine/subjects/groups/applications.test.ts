@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { breachText, commandsFor } from '../../../../src/answers/status/group-diagnosis.ts'
 import { wordingOf } from '../../../../src/answers/status/groups.ts'
-import { lossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
+import { dataLossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
 import { groupBehind, hasGroupCaughtUp } from '../../../../src/engine/tracking/faults/group-breaches.ts'
 import { Prng } from '../../../../testbed/helpers/prng.ts'
 import { backfill, changesOf, expiredGroup, partition, readInTurn, Story } from './story.ts'
@@ -111,7 +111,7 @@ describe('a restart after the offsets have expired', () => {
 
   it('states the doubt in the alert and beside the command', () => {
     const { state, verdict } = skipped()
-    const [alert] = lossBreaches(state).map(breachText)
+    const [alert] = dataLossBreaches(state).map(breachText)
     expect(alert?.text).toMatch(/probably skipped .*, unless it read them before that commit/)
     expect(verdict && commandsFor(verdict.diagnosis, verdict, state)[0]?.text).toMatch(/^If the application's output/)
   })

@@ -74,6 +74,6 @@ describe('a rewind', () => {
   })
 
   it('is not mentioned if it is a late commit of a few records', () => {
-    expect(backBy(new Story().run(60), 5).verdict?.use.resets).toEqual([])
+    expect(backBy(new Story().run(60), 5).verdict?.usage.resets).toEqual([])
   })
 })

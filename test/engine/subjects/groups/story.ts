@@ -2,7 +2,7 @@
 import { defaultGroupLimits, type GroupLimit } from '../../../../src/model/settings/group-limits.ts'
 import type { Group } from '../../../../src/model/facts/groups.ts'
 import { groupSection } from '../../../../src/outputs/state-file/groups-section.ts'
-import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
+import { isWithinLimits, lagBreaches, dataLossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
 import { verdictOnGroup } from '../../../../src/engine/questions/groups/states.ts'
 import { configs, layoutOf, topology } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
@@ -193,7 +193,7 @@ export class Story {
   }
 
   get loss() {
-    return lossBreaches(this.state).find(({ begins }) => begins)?.diagnosis
+    return dataLossBreaches(this.state).find(({ begins }) => begins)?.diagnosis
   }
 }
 

@@ -60,6 +60,6 @@ describe('of 40 partitions without a commit, only the last gets records', () => 
   })
 
   it('a group that reads one partition by design takes bounded memory', () => {
-    expect(fill(widen(new Story(minute))).verdict?.use.topics[0]?.uncommitted).toHaveLength(16)
+    expect(fill(widen(new Story(minute))).verdict?.usage.topics[0]?.uncommitted).toHaveLength(16)
   })
 })

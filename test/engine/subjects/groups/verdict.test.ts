@@ -519,7 +519,7 @@ describe('skipped records', () => {
   ])('are estimated after %s', (_, records, play) => {
     const story = play().run(60)
     expect(story.loss).toMatchObject({ records, isInferred: true })
-    expect(story.verdict?.use.skippedTotal).toBe(records)
+    expect(story.verdict?.usage.skippedTotal).toBe(records)
     expect(groupDetailOf(story.state, story.id)?.partitions[0]?.diagnosis).toBe('records_skipped')
   })
 

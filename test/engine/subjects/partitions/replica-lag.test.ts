@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { lagTrend, type LagTrend, type ReplicaLag } from '../../../../src/engine/subjects/partitions/replica-lag.ts'
+import {
+  lagTrend,
+  type ReplicaLagTrend,
+  type ReplicaLag,
+} from '../../../../src/engine/subjects/partitions/replica-lag.ts'
 import { replicaLags } from '../../../../src/engine/questions/partitions/followers.ts'
 import { replicaEnds, topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
@@ -85,7 +89,7 @@ it('is dropped when the facts go stale or the cluster id changes', () => {
 })
 
 describe('whether the lag shrinks', () => {
-  const trendOf = (lags: readonly number[]): LagTrend =>
+  const trendOf = (lags: readonly number[]): ReplicaLagTrend =>
     lagTrend(
       2,
       lags.map((records, i) => ({ at: i * 2_000, behind: new Map([[2, records]]) })),
@@ -93,7 +97,7 @@ describe('whether the lag shrinks', () => {
   const polls = (length: number, lag: (i: number) => number): readonly number[] =>
     Array.from({ length }, (_, i) => lag(i))
 
-  it.each<[why: string, lags: readonly number[], expected: LagTrend]>([
+  it.each<[why: string, lags: readonly number[], expected: ReplicaLagTrend]>([
     ['never read', [], 'unknown'],
     ['two polls are too few', [1_000, 500], 'unknown'],
     ['three falling polls', [1_000, 900, 800], 'shrinking'],

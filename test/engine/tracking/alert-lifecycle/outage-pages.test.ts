@@ -1,6 +1,6 @@
 /** When each page of an outage ends in Prometheus, given what is known about its fault. */
 import { expect, it } from 'vitest'
-import { noDecisions, type Decision } from '../../../../src/engine/tracking/alert-lifecycle/decisions.ts'
+import { noDecisions, type AlertDecision } from '../../../../src/engine/tracking/alert-lifecycle/decisions.ts'
 import { withPagesEndingTogether } from '../../../../src/engine/tracking/alert-lifecycle/outage-pages.ts'
 import type { AlertName } from '../../../../src/engine/tracking/faults/alerts.ts'
 
@@ -25,7 +25,7 @@ function decided(timelines: Timelines): readonly string[] {
   for (let step = 0; step < (entries[0]?.[1].length ?? 0); step++) {
     const now = entries.map(([name, line]) => ({ name, labels: {}, ...phases[line[step] as keyof typeof phases] }))
     const alerts = now.map((each) => ({ ...each, since: 0, startsAt: 0 }))
-    const known = now.flatMap(({ name, labels, state }): readonly Decision[] =>
+    const known = now.flatMap(({ name, labels, state }): readonly AlertDecision[] =>
       state === undefined ? [] : [{ name, labels, state, agreement: 'any', isPlanned: false }],
     )
     const next = withPagesEndingTogether({ ...noDecisions, known, alerts: { any: alerts, all: [] }, openPages })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { labelText } from '../../../../src/outputs/metrics/family.ts'
 import { withCauseOfProcess } from '../../../../src/engine/tracking/failovers/server-loss.ts'
-import type { LossCause, LostMember, Failover } from '../../../../src/engine/records/failovers.ts'
+import type { ServerFailureCause, FailedServer, Failover } from '../../../../src/engine/records/failovers.ts'
 import { dead, ensemble, follows, leads, znodes } from '../../../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
@@ -264,7 +264,7 @@ describe('failovers', () => {
 })
 
 describe('a controller that has exited', () => {
-  const lost = (kind: LostMember['kind'], host: string, cause: LossCause): LostMember => {
+  const lost = (kind: FailedServer['kind'], host: string, cause: ServerFailureCause): FailedServer => {
     return {
       kind,
       id: '1',
@@ -278,7 +278,7 @@ describe('a controller that has exited', () => {
     }
   }
 
-  it.each<[string, readonly LostMember[], LossCause]>([
+  it.each<[string, readonly FailedServer[], ServerFailureCause]>([
     ['takes the cause of the broker in its process', [lost('broker', 'a', 'crash')], 'crash'],
     ['takes none from another host', [lost('broker', 'b', 'crash')], 'unknown'],
     [

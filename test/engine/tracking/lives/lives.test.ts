@@ -1,7 +1,7 @@
 /** One record decides a server's state, so each case is read from the outputs. */
 import { describe, expect, it } from 'vitest'
 import { restoreTurn, savedTurn, saveTurn } from '../../../../src/answers/turns/saved-turns.ts'
-import { exitOfServer, lifeOf } from '../../../../src/engine/questions/servers/exits.ts'
+import { exitOfServer, lifecycleOf } from '../../../../src/engine/questions/servers/exits.ts'
 import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
 import type { PodReport } from '../../../../src/model/facts/pod-state.ts'
 import { dead, ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'
@@ -128,7 +128,7 @@ it.each([
   ['zk1', 'down'],
 ])('a failure of a broker 1 on the host %s leaves our broker 1 %s', (host, state) => {
   const cluster = logs(running().poll(500, stopped), [wrongSetting], { host })
-  expect(lifeOf(cluster.state, 'broker', 1)?.state).toBe(state)
+  expect(lifecycleOf(cluster.state, 'broker', 1)?.state).toBe(state)
   const { wall } = cluster.now
   const error = {
     file: 'server.log',
@@ -233,7 +233,7 @@ it('a broker that responds for long after its handover has stopped cleanly', () 
 })
 
 const completed = 'INFO [KafkaServer id=1] shut down completed (kafka.server.KafkaServer)'
-const stateOf = (cluster: Restarts) => lifeOf(cluster.state, 'broker', 1)?.state
+const stateOf = (cluster: Restarts) => lifecycleOf(cluster.state, 'broker', 1)?.state
 const lossOf = (cluster: Restarts) => cluster.state.failovers.records[0]?.members[0]
 const crashes = (cluster: Restarts) => cluster.poll(500, killed).poll(4_000, killed).poll(20_000, stopped)
 
@@ -370,7 +370,7 @@ it('a ZooKeeper server of unknown myid is still starting once it has loaded its 
   } as const
   for (const events of [['zk_started'], ['zk_started', 'zk_snapshot']]) {
     cluster.receives('logs', logsOf({ newest: events.map((event) => ({ ...line, event })) }))
-    expect(lifeOf(cluster.state, 'zookeeper', 'zk1:2181')?.state, events.join()).toBe('starting')
+    expect(lifecycleOf(cluster.state, 'zookeeper', 'zk1:2181')?.state, events.join()).toBe('starting')
   }
 })
 
@@ -401,6 +401,8 @@ describe.each([undefined, 'kafka1'])('a slow stop without its last line, in the 
     const unreadable = [file('server.log', { up: false })]
     const cluster = withFiles(stopsSlowly(unreadable), [file('server.log')]).poll(1_000, stopped)
     expect(lossOf(cluster)?.cause).toBe('crash')
-    expect(lifeOf(withFiles(cluster, unreadable).poll(1_000, stopped).state, 'broker', 1)?.outage?.stop).toBe('unclean')
+    expect(lifecycleOf(withFiles(cluster, unreadable).poll(1_000, stopped).state, 'broker', 1)?.outage?.stop).toBe(
+      'unclean',
+    )
   })
 })

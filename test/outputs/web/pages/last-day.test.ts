@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Lane, Segment } from '../../../../src/model/records/incident.ts'
+import type { TimelineRow, Segment } from '../../../../src/model/records/incident.ts'
 import { dayMs } from '../../../../src/outputs/report/time.ts'
 import { statesByRank } from '../../../../src/outputs/report/timeline-rows.ts'
 import { lastDay } from '../../../../src/outputs/web/pages/fleet/last-day.ts'
@@ -8,13 +8,13 @@ import { sampleIncident } from '../../../support/sample-incidents.ts'
 const hourMs = 3_600_000
 
 /** The hours count from the start of the strip. */
-function lane(kind: Lane['kind'], state: Segment['state'], from: number, until: number): Lane {
+function lane(kind: TimelineRow['kind'], state: Segment['state'], from: number, until: number): TimelineRow {
   return { kind, name: kind, segments: [{ state, label: '', from: from * hourMs, until: until * hourMs }] }
 }
 
 const healthy = lane('writes', 'ok', -1, 24)
 
-it.each<[string, readonly Lane[], string]>([
+it.each<[string, readonly TimelineRow[], string]>([
   ['nothing was observed', [], 'unknown'],
   ['a healthy day', [healthy], 'ok'],
   ['the newest sample is a second old', [lane('writes', 'ok', 0, 24 - 1 / 3_600)], 'ok'],

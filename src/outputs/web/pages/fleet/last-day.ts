@@ -1,19 +1,19 @@
 /** Reduces a cluster's timeline of the last 24 hours to the one strip in its row of the fleet page. */
-import type { Incident, Lane, Segment } from '../../../../model/records/incident.ts'
+import type { Incident, TimelineRow, Segment } from '../../../../model/records/incident.ts'
 import { categories } from '../../../report/summary.ts'
 import { dayMs } from '../../../report/time.ts'
 import { columnCount, columnsOf, openAt, statesByRank } from '../../../report/timeline-rows.ts'
-import type { LaneState, TimeWindow } from '../../../report/timeline-rows.ts'
+import type { SegmentState, TimeWindow } from '../../../report/timeline-rows.ts'
 
 export interface LastDay {
   /** For each column of the strip, an index into `statesByRank`. */
   readonly columns: Uint8Array
   /** How long the cluster was in each state. At each moment only the worst state counts. */
-  readonly durationsMs: Readonly<Record<LaneState, number>>
+  readonly durationsMs: Readonly<Record<SegmentState, number>>
 }
 
-interface Stretch extends TimeWindow {
-  readonly state: LaneState
+interface StateInterval extends TimeWindow {
+  readonly state: SegmentState
 }
 
 /** A column is several minutes wide. Shorter gaps are routine, as after a new topic, and would shred every strip. */
@@ -21,16 +21,16 @@ const minGapMs = 10_000
 /** The strip is narrow. However short a fault or a gap is, it gets this many columns, which are about 3 px. */
 const minColumns = 4
 
-export function lastDay(lanes: readonly Lane[], now: number, incidents: readonly Incident[] = []): LastDay {
+export function lastDay(rows: readonly TimelineRow[], now: number, incidents: readonly Incident[] = []): LastDay {
   const window = { from: now - dayMs, until: now }
   const columns = new Uint8Array(columnCount).fill(statesByRank.indexOf('ok'))
   const durationsMs = { ok: 0, unknown: 0, maintenance: 0, warning: 0, critical: 0 }
-  for (const stretch of stretchesOf(openAt(lanes, now), window)) {
-    const { from, until } = stretch
-    const state = shownState(stretch, incidents)
+  for (const interval of intervalsOf(openAt(rows, now), window)) {
+    const { from, until } = interval
+    const state = shownState(interval, incidents)
     durationsMs[state] += until - from
     if (state === 'ok' || (state === 'unknown' && until - from < minGapMs)) continue
-    const [first, end] = columnsOf(stretch, window)
+    const [first, end] = columnsOf(interval, window)
     const start = Math.min(first, columnCount - minColumns)
     const rank = statesByRank.indexOf(state)
     for (let i = start; i < Math.max(end, start + minColumns); i++) columns[i] = Math.max(columns[i] ?? 0, rank)
@@ -39,7 +39,7 @@ export function lastDay(lanes: readonly Lane[], now: number, incidents: readonly
 }
 
 /** A routine failover, maintenance and a test have the colour that they have in the list of incidents. */
-function shownState({ state, from, until }: Stretch, incidents: readonly Incident[]): LaneState {
+function shownState({ state, from, until }: StateInterval, incidents: readonly Incident[]): SegmentState {
   if (state === 'ok' || state === 'unknown') return state
   const middle = (from + until) / 2
   const incident = incidents.find((other) => other.from <= middle && middle <= (other.until ?? Infinity))
@@ -53,16 +53,16 @@ function shownState({ state, from, until }: Stretch, incidents: readonly Inciden
  * What a segment says about the whole cluster. Only the lane of writes is evidence that it was healthy. A lost server
  * is critical in its own lane, but for the cluster it is a warning unless clients are affected.
  */
-function meaningOf(kind: Lane['kind'], { state }: Segment): LaneState | undefined {
+function meaningOf(kind: TimelineRow['kind'], { state }: Segment): SegmentState | undefined {
   if (state === 'unknown') return undefined
   if (state === 'ok') return kind === 'writes' ? 'ok' : undefined
   return kind === 'server' && state === 'critical' ? 'warning' : state
 }
 
 /** Covers the window without overlap. */
-function stretchesOf(lanes: readonly Lane[], window: TimeWindow): readonly Stretch[] {
+function intervalsOf(rows: readonly TimelineRow[], window: TimeWindow): readonly StateInterval[] {
   const clipped = (at: number): number => Math.min(window.until, Math.max(window.from, at))
-  const edges = lanes.flatMap(({ kind, segments }) =>
+  const edges = rows.flatMap(({ kind, segments }) =>
     segments.flatMap((segment) => {
       const state = meaningOf(kind, segment)
       if (state === undefined) return []
@@ -73,11 +73,11 @@ function stretchesOf(lanes: readonly Lane[], window: TimeWindow): readonly Stret
     }),
   )
   const open = { ok: 0, unknown: 0, maintenance: 0, warning: 0, critical: 0 }
-  const stretches: Stretch[] = []
+  const intervals: StateInterval[] = []
   let from = window.from
   const extendTo = (until: number): void => {
     if (until > from)
-      stretches.push({ from, until, state: statesByRank.findLast((state) => open[state] > 0) ?? 'unknown' })
+      intervals.push({ from, until, state: statesByRank.findLast((state) => open[state] > 0) ?? 'unknown' })
     from = until
   }
   for (const { at, state, change } of edges.sort((a, b) => a.at - b.at)) {
@@ -85,5 +85,5 @@ function stretchesOf(lanes: readonly Lane[], window: TimeWindow): readonly Stret
     open[state] += change
   }
   extendTo(window.until)
-  return stretches
+  return intervals
 }

@@ -6,7 +6,7 @@ import { dayMs } from '../../../report/time.ts'
 import { clusterSummary, failedSummary } from '../../../../answers/status/cluster-summary.ts'
 import { fleetStatusOf, type ClusterSummary, type FleetStatus } from '../../../../answers/status/fleet.ts'
 import type { FleetCluster, FleetDeps } from '../../fleet-contract.ts'
-import type { Frame, View } from '../layout.ts'
+import type { Frame, PageContent } from '../layout.ts'
 import { shownLevel } from '../overview/verdict.ts'
 import { queryOf, sendJson, type Page } from '../../http/page-table.ts'
 import { linksOf, sendPage } from '../pages.ts'
@@ -16,7 +16,13 @@ import { lastDay } from './last-day.ts'
 import { fleetView, type RowDetails } from './view.ts'
 
 export function fleetPages(deps: FleetDeps): readonly Page[] {
-  function send(request: Request, response: Response, section: Frame['section'], status: FleetStatus, view: View) {
+  function send(
+    request: Request,
+    response: Response,
+    section: Frame['section'],
+    status: FleetStatus,
+    view: PageContent,
+  ) {
     sendPage(response, view, {
       ...linksOf(request, deps),
       scope: 'fleet',
@@ -39,7 +45,7 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
   }
 
   /** The runbook shows no status, so it reads no cluster. */
-  function runbookPage(view: View): Page {
+  function runbookPage(view: PageContent): Page {
     const noStatus = fleetStatusOf([], deps.version, Date.now())
     return { path: '/runbook', handler: (request, response) => send(request, response, 'runbook', noStatus, view) }
   }

@@ -9,7 +9,7 @@ import { legendOf, stateNames, stripSvg } from '../../../report/timeline.ts'
 import { statesByRank } from '../../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../../../answers/status/fleet.ts'
 import { incidentHref } from '../incidents.ts'
-import { badge, highRiskBadge, type Level, type Links, type View } from '../layout.ts'
+import { badge, highRiskBadge, type Level, type Links, type PageContent } from '../layout.ts'
 import { brokerCount, quorumCount, toleratedCount, type Count } from '../overview/counts.ts'
 import { incidentLine } from '../overview/verdict.ts'
 import { lastDay, type LastDay } from './last-day.ts'
@@ -28,7 +28,7 @@ export interface RowDetails {
   readonly lastDay: LastDay
 }
 
-export function fleetView(status: FleetStatus, details: ReadonlyMap<string, RowDetails>, links: Links): View {
+export function fleetView(status: FleetStatus, details: ReadonlyMap<string, RowDetails>, links: Links): PageContent {
   const now = Date.parse(status.time)
   const rows = status.clusters.map((cluster) => {
     const unread = { level: cluster.level, now, lastDay: lastDay([], now) }

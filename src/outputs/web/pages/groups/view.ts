@@ -16,7 +16,7 @@ import {
   type LagOverTime,
 } from '../../../../answers/status/groups.ts'
 import type { WebDeps } from '../../contract.ts'
-import { symbolOf, type Links, type View } from '../layout.ts'
+import { symbolOf, type Links, type PageContent } from '../layout.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
 import { groupLink, labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
 import { chartCss, historyText, trendCell } from './chart.ts'
@@ -37,7 +37,7 @@ type Deps = Pick<WebDeps, 'state' | 'lagSamples'>
 type History = (group: GroupVerdict) => LagOverTime
 
 /** The query selects one group (`group=ID`), the groups with a label (`label=team=payments`), or a page (`page=2`). */
-export function groupsView(deps: Deps, { root }: Links, query: URLSearchParams): View {
+export function groupsView(deps: Deps, { root }: Links, query: URLSearchParams): PageContent {
   const state = deps.state()
   const { groups, gaps } = groupListOf(state)
   const notes = gaps.map((gap) => markup`<p>${symbolOf('unknown')} ${gap}</p>`)

@@ -43,10 +43,10 @@ function row(id: string, status: Status, { root }: Links): Html {
   const isOwn = (group: { readonly id: string }): boolean => group.id === id
   const alert = status.groupAlerts?.worst.find(isOwn)
   const stall = status.stalledGroups?.longest.find(isOwn)
-  const trouble = status.groupsInTrouble?.worst.find(isOwn)
+  const problem = status.groupsInTrouble?.worst.find(isOwn)
   const lags = status.groupsBehind?.furthest.filter(isOwn) ?? []
   const labels = new Set(
-    [stall && diagnosisLabels.stalled, alert?.label, trouble?.label].flatMap((label) => label ?? []),
+    [stall && diagnosisLabels.stalled, alert?.label, problem?.label].flatMap((label) => label ?? []),
   )
   const facts = [
     ...[...labels].map((label, index) =>
@@ -56,7 +56,7 @@ function row(id: string, status: Status, { root }: Links): Html {
       ({ seconds, topic, text }) => `lag of ${durationText(seconds)} in ${topic}${labels.has(text) ? '' : `, ${text}`}`,
     ),
   ]
-  const diagnosis = trouble && markup`<div class="quiet">${sentence(`${trouble.text} ${trouble.advice}`.trim())}</div>`
+  const diagnosis = problem && markup`<div class="quiet">${sentence(`${problem.text} ${problem.advice}`.trim())}</div>`
   return markup`<li><strong>${groupLink(id, root)}</strong> ${sentence(facts.join(' · '))}${alertHtml(alert)}${diagnosis}</li>\n`
 }
 

@@ -38,8 +38,8 @@ export function timelineCard(
   )
   const report =
     ongoing === undefined ? [] : [markup`<a href="${links.root}${incidentHref(ongoing)}">report of this incident</a>`]
-  const lanes = withPlannedPauses(deps.lanes(shown.ms), incidents)
-  const chart = timelineSvg(lanes, { from: now - shown.ms, until: now }, { id: 'timeline-text' })
+  const rows = withPlannedPauses(deps.lanes(shown.ms), incidents)
+  const chart = timelineSvg(rows, { from: now - shown.ms, until: now }, { id: 'timeline-text' })
   return card('timeline', shown.title, chart, joinHtml([...choices, ...report], ' · '))
 }
 

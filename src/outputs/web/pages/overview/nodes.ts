@@ -7,7 +7,7 @@ import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
-import type { DiskUsage, NodeLevel, NodeOverview, StopOverview } from '../../../../answers/status/overview-nodes.ts'
+import type { FullestLogDir, NodeLevel, NodeOverview, StopOverview } from '../../../../answers/status/overview-nodes.ts'
 import type { StepStatus } from '../../../../answers/status/status-json.ts'
 import { symbolOf } from '../layout.ts'
 import { card, foldOut, scrollable, thousands } from './parts.ts'
@@ -117,7 +117,7 @@ function factsOf({ role, leaders, writeMs, doWritesFail, answers }: NodeOverview
   ]
 }
 
-function diskGauge(disk: DiskUsage | undefined): HtmlValue {
+function diskGauge(disk: FullestLogDir | undefined): HtmlValue {
   if (disk === undefined) return undefined
   const { usedShare, text, hasProblem } = disk
   const bar =

@@ -6,8 +6,8 @@ import { sentence } from '../../../report/sentence.ts'
 import type {
   AffectedPartitions,
   AffectedTopic,
-  Fault,
-  Placement,
+  PartitionFault,
+  ReplicaLayout,
   Replica,
 } from '../../../../answers/status/overview-partitions.ts'
 import { ageText } from '../../../../answers/status/sections.ts'
@@ -17,7 +17,7 @@ import { card, foldOut, thousands } from './parts.ts'
 /** More rows would push the timeline off the first screen of a laptop. */
 const maxOpenRows = 4
 
-const faultTexts: Readonly<Record<Fault, string>> = {
+const faultTexts: Readonly<Record<PartitionFault, string>> = {
   leaderless: 'no leader',
   unreachable_leader: 'leader unreachable',
   under_min_isr: 'under min ISR',
@@ -25,7 +25,7 @@ const faultTexts: Readonly<Record<Fault, string>> = {
   under_replicated: 'under-replicated',
 }
 
-const effects: Readonly<Record<Fault, string>> = {
+const effects: Readonly<Record<PartitionFault, string>> = {
   leaderless: 'no reads or writes',
   unreachable_leader: 'no reads or writes from here',
   under_min_isr: 'writes with acks=all are rejected',
@@ -62,7 +62,7 @@ function moreText(folded: readonly AffectedTopic[], omitted: AffectedPartitions[
 const partitionNoun = (number: number): string => (number === 1 ? 'partition' : 'partitions')
 
 /** `partitions 0-3, 7`, or undefined if the list of numbers is cut off. */
-function numbered({ partitions, count: number }: Pick<Placement, 'partitions' | 'count'>): string | undefined {
+function numbered({ partitions, count: number }: Pick<ReplicaLayout, 'partitions' | 'count'>): string | undefined {
   return partitions.endsWith('...') ? undefined : `${partitionNoun(number)} ${partitions}`
 }
 
@@ -98,7 +98,7 @@ function age({ since, mayBeOlder }: AffectedTopic, { time }: Status): HtmlValue 
 }
 
 function placements({ placements: all, hasMorePlacements }: AffectedTopic): HtmlValue {
-  const labelled = ({ replicas }: Placement, label?: string): Html =>
+  const labelled = ({ replicas }: ReplicaLayout, label?: string): Html =>
     markup`<span class="placement">${replicas.map(chip)}${label !== undefined && markup` <small>${label}</small>`}</span>`
   const [first] = all
   if (first === undefined) return undefined

@@ -4,21 +4,21 @@
  */
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { sentence } from '../../../report/sentence.ts'
-import { lossDoubtsOf } from '../../../../answers/risks/report.ts'
+import { failureCaveatsOf } from '../../../../answers/risks/report.ts'
 import { brokerTally, countGroups } from '../../../../answers/status/key-figures.ts'
 import { overviewNodes } from '../../../../answers/status/overview-nodes.ts'
 import { affectedPartitions } from '../../../../answers/status/overview-partitions.ts'
 import {
   migrationSentences,
   sectionsOf,
-  type Line,
+  type SectionLine,
   type Piece,
-  type Section,
+  type StatusSection,
 } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { toleratedFailures } from '../../../../engine/questions/what-if/tolerance.ts'
 import type { WebDeps } from '../../contract.ts'
-import { runbookLink, type Links, type View } from '../layout.ts'
+import { runbookLink, type Links, type PageContent } from '../layout.ts'
 import { countsCard, type Tallies } from './counts.ts'
 import { groupsCard } from './groups.ts'
 import { historyCard, timelineCard } from './history.ts'
@@ -28,7 +28,7 @@ import { card, foldOut } from './parts.ts'
 import { overviewCss } from './style.ts'
 import { verdictCard } from './verdict.ts'
 
-export function overviewView(deps: WebDeps, status: Status, links: Links, query: URLSearchParams): View {
+export function overviewView(deps: WebDeps, status: Status, links: Links, query: URLSearchParams): PageContent {
   const state = deps.state()
   const nodes = overviewNodes(state)
   const partitions = affectedPartitions(state)
@@ -43,10 +43,10 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
     groups: countGroups(state),
     brokers: brokerTally(nodes),
     tolerated: toleratedFailures(state),
-    doubts: status.margin === undefined ? [] : lossDoubtsOf(state),
+    doubts: status.margin === undefined ? [] : failureCaveatsOf(state),
   }
   const sections = sectionsOf(status, 0, [])
-  const section = (id: Section['id'], frame: (id: string, title: string, body: Html) => Html): HtmlValue => {
+  const section = (id: StatusSection['id'], frame: (id: string, title: string, body: Html) => Html): HtmlValue => {
     const found = sections.find((candidate) => candidate.id === id)
     return found && frame(id, found.title, listOf(found, links))
   }
@@ -80,8 +80,8 @@ function migrationCard(status: Status): HtmlValue {
 /** Keeps the log of changes from being longer than the rest of the page. */
 const maxOpenLines = 6
 
-function listOf({ id, lines, more }: Section, links: Links): Html {
-  const item = ({ pieces, runbook, steps = [] }: Line): Html => {
+function listOf({ id, lines, more }: StatusSection, links: Links): Html {
+  const item = ({ pieces, runbook, steps = [] }: SectionLine): Html => {
     const stepItems = steps.map((step) => markup`<li>${step.map(pieceHtml)}</li>`)
     const stepList = steps.length > 0 && markup`<ul>${stepItems}</ul>`
     return markup`<li>${pieces.map(pieceHtml)}${runbookLink(runbook, links)}${stepList}</li>\n`

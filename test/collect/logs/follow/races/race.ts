@@ -1,5 +1,5 @@
 import { createFollower } from '../../../../../src/collect/logs/follow/create-follower.ts'
-import type { Follower } from '../../../../../src/collect/logs/follow/follower.ts'
+import type { LogFollower } from '../../../../../src/collect/logs/follow/follower.ts'
 import { MemoryDisk, type MemoryFile } from './memory-disk.ts'
 
 export interface Race {
@@ -96,7 +96,7 @@ export async function race(
     quiet: () => undefined,
     ended: () => undefined,
   }
-  const start = (): Follower =>
+  const start = (): LogFollower =>
     createFollower(
       {
         patterns: [{ pattern, component: 'kafka' }],
