@@ -14,7 +14,7 @@ import type { Judgement } from './judgement.ts'
 import type { ConditionName, ConditionState } from './records/faults.ts'
 import type { FailoverRecords } from './records/failovers.ts'
 import type { SourceStatus } from '../model/source-status.ts'
-import type { RepeatedError } from './subjects/complaints.ts'
+import type { RepeatedError } from './subjects/repeated-errors.ts'
 
 export interface Situation {
   readonly at: Instant

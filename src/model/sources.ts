@@ -80,7 +80,7 @@ export type PollTrigger =
 interface SourceRecord<Fact> {
   readonly pace: Pace
   readonly triggeredBy: readonly PollTrigger[]
-  /** Its values are offsets, which age quickly, so a poll precedes each regular scrape (collect/sources/scrape-rhythm.ts). */
+  /** Its values are offsets, which age quickly, so a poll precedes each regular scrape (collect/sources/scrape-schedule.ts). */
   readonly precedesScrapes?: true
   /**
    * What the source reads from. --help lists the source under this heading. ZooKeeper sources are off if no ZooKeeper

@@ -23,7 +23,7 @@ import {
 } from './create-sources.ts'
 import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
 import { Runner, type PollReport } from '../collect/sources/runner.ts'
-import { PollsBeforeScrapes, ScrapeSchedules } from '../collect/sources/scrape-rhythm.ts'
+import { PollsBeforeScrapes, ScrapeSchedules } from '../collect/sources/scrape-schedule.ts'
 import type { SourceCounters } from '../collect/sources/source-status.ts'
 import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.ts'
 import { triggered } from '../engine/pace.ts'

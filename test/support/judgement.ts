@@ -8,7 +8,7 @@ import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.
 import type { QuorumKind } from '../../src/engine/subjects/quorum/quorum.ts'
 import type { ExitCause } from '../../src/model/facts/exit-lines.ts'
 import type { ServerExit } from '../../src/engine/subjects/brokers/exit-causes.ts'
-import { nextLifecycles } from '../../src/engine/tracking/lives/lives.ts'
+import { nextLifecycles } from '../../src/engine/tracking/server-lifecycle/lifecycles.ts'
 
 /** The state with these verdicts, and with the conditions that follow from them. */
 export function withJudgement(state: State, verdicts: Partial<Judgement>): State {

@@ -1,9 +1,9 @@
 /** Builds the fact of the source `groups` from a few words per group, for the tests of the status and its views. */
 import type { Group, Groups } from '../../src/model/facts/groups.ts'
 import { nextGroupUsages } from '../../src/engine/subjects/groups/history.ts'
-import { readCommitHistory, writeCommitHistory } from '../../src/engine/subjects/groups/pasts.ts'
+import { readCommitHistory, writeCommitHistory } from '../../src/engine/subjects/groups/commit-history.ts'
 import { pollMs } from '../../src/engine/subjects/groups/times.ts'
-import type { GroupUsage } from '../../src/engine/subjects/groups/use.ts'
+import type { GroupUsage } from '../../src/engine/subjects/groups/usage.ts'
 import { layoutOf } from './facts.ts'
 import type { TestStore } from './state.ts'
 

@@ -1,4 +1,4 @@
-import { handoverDelayMs } from '../../src/engine/subjects/brokers/unsettled.ts'
+import { handoverDelayMs } from '../../src/engine/subjects/brokers/undecided.ts'
 import type { Instant } from '../../src/model/time/instant.ts'
 import type { FactName, Facts } from '../../src/model/view.ts'
 import { sources } from '../../src/model/sources.ts'

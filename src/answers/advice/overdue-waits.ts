@@ -5,7 +5,7 @@
 import { quorumBackAt } from '../../engine/questions/quorum/proof.ts'
 import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
+import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumName } from './failover-text.ts'
 import { brokerStep, type Step } from './recovery.ts'

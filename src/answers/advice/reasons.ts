@@ -46,7 +46,7 @@ import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
-import { withRepeatedError } from './complaint-text.ts'
+import { withRepeatedError } from './repeated-error-text.ts'
 
 interface Row {
   /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */

@@ -24,16 +24,16 @@ import {
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import { isNoResponse } from '../../engine/questions/servers/hosts.ts'
-import { isContradicted } from '../../engine/questions/servers/silence.ts'
+import { isContradicted } from '../../engine/questions/servers/reachability.ts'
 import { brokerFailure, type Situation } from '../../engine/situation.ts'
-import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
+import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
 import { isPortClosed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { Server } from '../../engine/subjects/quorum/metadata-mode.ts'
 import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { isWithoutSession, presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { lateExpiryMs } from '../../engine/subjects/brokers/session-timeout.ts'
-import { sessionTimeoutMs } from '../../engine/tracking/lives/signs.ts'
+import { sessionTimeoutMs } from '../../engine/tracking/server-lifecycle/evidence.ts'
 
 /** The values of the label `action` of `kafka_ha_next_step`. */
 export type Action =

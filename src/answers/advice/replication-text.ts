@@ -5,7 +5,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import { hasStuckRequest } from '../../engine/subjects/brokers/standing.ts'
+import { hasStuckRequest } from '../../engine/subjects/brokers/details.ts'
 import type { ThrottleKeys } from '../../engine/subjects/partitions/throttles.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { tool, toolsDuringFault, type KafkaTools } from './commands.ts'

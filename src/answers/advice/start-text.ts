@@ -13,7 +13,7 @@ import { targetsText } from './step-words.ts'
 import { hostsOf } from './host-steps.ts'
 import { keepDisks } from './shared-cautions.ts'
 import { currentAttempt, withoutStartMs, lifecycleOf, mayBeStarting } from '../../engine/questions/servers/exits.ts'
-import { unloggedStartAdvice } from './life-text.ts'
+import { unloggedStartAdvice } from './lifecycle-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {

@@ -7,7 +7,7 @@ import { isOfCertificate } from './cause-kinds.ts'
 import { evidenceRanks } from './cause-traits.ts'
 import { briefMs, isConfirmed, isPlanned, lengthOf, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
-import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './suspects.ts'
+import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './candidate-causes.ts'
 
 /**
  * Replication takes up to this long to resume once a broker or the controller is back. The value is a choice: less

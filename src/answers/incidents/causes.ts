@@ -9,10 +9,10 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { sources } from '../../model/sources.ts'
 import { causeKinds, type IncidentCause } from './cause-kinds.ts'
 import { bystanderRuleOf, symptomRuleOf } from './cause-rules.ts'
-import { distinct, serversByKindText } from './loss-text.ts'
+import { distinct, serversByKindText } from './failure-text.ts'
 import { briefMs, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
-import { candidateCausesOf, type CandidateCause } from './suspects.ts'
+import { candidateCausesOf, type CandidateCause } from './candidate-causes.ts'
 
 export interface CauseAnalysis {
   readonly candidates: readonly CandidateCause[]

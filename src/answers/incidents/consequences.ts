@@ -2,7 +2,7 @@
 import { isSameServer } from '../../model/records/turns.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { diagnose } from './causes.ts'
-import type { ServerIdentity } from './loss-text.ts'
+import type { ServerIdentity } from './failure-text.ts'
 import { lengthOf, minImpactMs, type RecordFacts, type ImpactRun } from './record.ts'
 import { simultaneousWithinMs, type Consequence } from './story.ts'
 

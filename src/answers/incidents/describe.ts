@@ -20,7 +20,7 @@ import {
   serverName,
   serversByKindText,
   serversWere,
-} from './loss-text.ts'
+} from './failure-text.ts'
 import { failoverSlackMs } from './outcome.ts'
 import { testNote } from './older-records.ts'
 import {
@@ -47,7 +47,7 @@ import {
   isUnconfirmed,
   mayHaveBeenKilled,
   type CandidateCause,
-} from './suspects.ts'
+} from './candidate-causes.ts'
 import { worstRun, worstText } from './worst.ts'
 
 /** `now` is the time of the last observation. Whatever an open record shows until then still lasts. */

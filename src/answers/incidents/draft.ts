@@ -16,7 +16,7 @@ import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
-import { OverlappingUnconfirmedFailure } from './overlapping-doubt.ts'
+import { OverlappingUnconfirmedFailure } from './overlapping-unconfirmed-failure.ts'
 import {
   isConfirmed,
   keepEnds,

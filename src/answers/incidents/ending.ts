@@ -8,7 +8,7 @@
 import type { Ending } from '../../model/records/incident.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { diagnose } from './causes.ts'
-import { serversByKindText, serversWere } from './loss-text.ts'
+import { serversByKindText, serversWere } from './failure-text.ts'
 import {
   briefMs,
   isConfirmed,
@@ -19,7 +19,7 @@ import {
   type RecordFacts,
 } from './record.ts'
 import { maxFailoverMs, ongoing, simultaneousWithinMs } from './story.ts'
-import { howItFailed, shareServer, traitsOf, type CandidateCause } from './suspects.ts'
+import { howItFailed, shareServer, traitsOf, type CandidateCause } from './candidate-causes.ts'
 
 type EndingChange = Omit<Ending, 'at'>
 

@@ -11,7 +11,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
 import { diagnose } from './causes.ts'
 import { isDataAtRisk } from './draft.ts'
-import type { ServerIdentity } from './loss-text.ts'
+import type { ServerIdentity } from './failure-text.ts'
 import {
   bounded,
   briefMs,

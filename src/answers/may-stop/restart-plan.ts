@@ -3,7 +3,7 @@
  * needs. Later rounds are judged as if every replica were in sync again, by the same rule that may-stop uses.
  */
 import { listOf } from '../../model/helpers/int-lists.ts'
-import type { Broker } from '../../engine/subjects/brokers/standing.ts'
+import type { Broker } from '../../engine/subjects/brokers/details.ts'
 import { isCanary, type PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { judgeStop, type StopVerdict } from './may-stop.ts'

@@ -2,7 +2,7 @@
 import { isRejection, type Failure, type FailureReason } from '../../model/helpers/result.ts'
 import { brokers, capitalize } from '../../model/text/text.ts'
 import { receivesRecords } from '../../engine/subjects/brokers/brokers.ts'
-import { connectionFailureOf } from '../../engine/subjects/brokers/standing.ts'
+import { connectionFailureOf } from '../../engine/subjects/brokers/details.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { failureText } from './servers.ts'
 

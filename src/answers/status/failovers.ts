@@ -5,7 +5,7 @@
 import { crashLoopPodText } from '../advice/pod-text.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
-import { failureTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
+import { failureTitle, memberEvents, type TimelineEvent } from '../incidents/failure-text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { failedServersOf } from '../../engine/questions/servers/processes.ts'
 import { isPodCause } from '../../model/facts/pod-state.ts'
@@ -20,8 +20,8 @@ import type { ServerFailureCause, FailedServer, Failover, FailureRun } from '../
 import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
-import { failureCause } from '../advice/life-text.ts'
-import { withQuote } from '../advice/complaint-text.ts'
+import { failureCause } from '../advice/lifecycle-text.ts'
+import { withQuote } from '../advice/repeated-error-text.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.

@@ -7,7 +7,7 @@ import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts
 import { idsOf, type Step } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import type { LoggedErrorStatus } from './status-json.ts'
-import { repeatedErrorQuote } from '../../engine/subjects/complaints.ts'
+import { repeatedErrorQuote } from '../../engine/subjects/repeated-errors.ts'
 
 /** `others` are the findings that come before these. If none of them is a problem, an error may become the headline. */
 export function errorFindingsOf(situation: Situation, others: readonly TypedFinding[]): readonly TypedFinding[] {

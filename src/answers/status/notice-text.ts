@@ -24,8 +24,8 @@ import * as unknowns from './unknowns.ts'
 import { canaryUnansweredText, unansweredText } from './unanswered.ts'
 import { crashLoopText } from './failovers.ts'
 import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
-import { withQuote } from '../advice/complaint-text.ts'
-import { votersOf } from '../../engine/questions/servers/complaints.ts'
+import { withQuote } from '../advice/repeated-error-text.ts'
+import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 

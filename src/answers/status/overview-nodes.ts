@@ -7,7 +7,7 @@ import { addressText } from '../../model/helpers/address.ts'
 import { bytesText, capitalize, count, durationText, records } from '../../model/text/text.ts'
 import { stopOf, type ServerName } from '../../model/records/turns.ts'
 import type { State } from '../../engine/store.ts'
-import type { Broker } from '../../engine/subjects/brokers/standing.ts'
+import type { Broker } from '../../engine/subjects/brokers/details.ts'
 import type { ReplicaLag } from '../../engine/subjects/partitions/replica-lag.ts'
 import { canaryWriteMs, diskFigures } from '../../engine/questions/servers/broker-figures.ts'
 import {

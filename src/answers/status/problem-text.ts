@@ -48,9 +48,9 @@ import { migrationSentence } from '../advice/migration-steps.ts'
 import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { allBrokersText } from '../advice/step-words.ts'
 import { cannotStart } from '../../engine/questions/servers/exits.ts'
-import { missingStartText } from '../advice/life-text.ts'
-import { withQuote } from '../advice/complaint-text.ts'
-import { absentVotersOf } from '../../engine/questions/servers/complaints.ts'
+import { missingStartText } from '../advice/lifecycle-text.ts'
+import { withQuote } from '../advice/repeated-error-text.ts'
+import { absentVotersOf } from '../../engine/questions/servers/repeated-errors.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {

@@ -19,8 +19,8 @@ import { controllerIdAt, isSingleNode } from '../../engine/questions/servers/con
 import { currentAttempt, lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import { isOutsideQuorum, quorumServers, type QuorumRole } from '../../engine/questions/servers/quorum-servers.ts'
 import { symptoms } from '../advice/replication-clauses.ts'
-import { failureClause } from '../advice/life-text.ts'
-import { slowStartMs } from '../../engine/subjects/lives/attempt.ts'
+import { failureClause } from '../advice/lifecycle-text.ts'
+import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
 
 /** A broker, a ZooKeeper server or a KRaft controller. Part of the public JSON. */
 export interface ServerStatus {

@@ -8,7 +8,7 @@ import { unwatchedGroups } from '../../engine/questions/groups/unwatched.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 import { noRestartWithoutQuorum } from '../advice/shared-cautions.ts'
 import type { Wording } from './finding.ts'
-import { withQuote } from '../advice/complaint-text.ts'
+import { withQuote } from '../advice/repeated-error-text.ts'
 
 const subjects: Readonly<Record<RequestSubject, string>> = {
   topics: 'topic metadata',

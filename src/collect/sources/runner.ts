@@ -8,7 +8,7 @@ import type { PollFailure } from '../../model/source-status.ts'
 import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
-import type { PollsBeforeScrapes } from './scrape-rhythm.ts'
+import type { PollsBeforeScrapes } from './scrape-schedule.ts'
 import type { Poll, Source } from './source.ts'
 
 /** The result of one poll. */

@@ -9,7 +9,7 @@ import type { View } from '../../model/view.ts'
 import { listOffsetsCall, newestTimestamp, oldestTimestamp } from '../kafka/list-offsets.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
-import { mayBeTiered, SearchBudgets, storageOf, type Search } from './search-rations.ts'
+import { mayBeTiered, SearchBudgets, storageOf, type Search } from './search-budgets.ts'
 import { requestMarginMs, type Poll, type Source } from './source.ts'
 import { offsetsByRow } from './tier-offsets.ts'
 

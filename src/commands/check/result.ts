@@ -16,7 +16,7 @@ import type { Status } from '../../answers/status/status-json.ts'
 import { deniedFacts, unreadTopics } from '../../engine/questions/readiness.ts'
 import { riskSeverities } from '../../engine/subjects/risks/config-kinds.ts'
 import type { CheckedRisk, CheckResult, FleetCheckResult, PlanOutcome } from './check-json.ts'
-import { finalFindings, isIncomplete, limitsOf, missingFacts } from './doubts.ts'
+import { finalFindings, isIncomplete, limitsOf, missingFacts } from './uncertainties.ts'
 import type { CheckObservation } from './observe.ts'
 
 /** The values of --fail-on. Each also fails on everything before it. */

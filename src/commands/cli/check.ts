@@ -1,6 +1,6 @@
 /** The `check` command: checks the configured clusters once, and prints the verdict and the review of risks. */
 import type { CheckResult, FleetCheckResult, PlanOutcome, CheckVerdict } from '../check/check-json.ts'
-import { isIncomplete } from '../check/doubts.ts'
+import { isIncomplete } from '../check/uncertainties.ts'
 import { factsText } from '../check/fact-text.ts'
 import { observe, type CheckObservation } from '../check/observe.ts'
 import { holdsPlan, retirePlan, writePlan } from '../check/plan-file.ts'

@@ -2,7 +2,7 @@
 import type { LogFile, Logs } from '../../model/facts/logs.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../situation.ts'
-import type { ServerLog } from '../subjects/lives/server-logs.ts'
+import type { ServerLog } from '../subjects/server-lifecycle/server-logs.ts'
 import { processesOn } from './servers/processes.ts'
 
 /** A smaller lag is normal, because servers keep writing to their logs while the exporter reads them. */

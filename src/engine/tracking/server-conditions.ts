@@ -2,7 +2,7 @@
  * Gives each process of the cluster its one most important condition. A combined KRaft node is one process, and is judged
  * as a broker.
  */
-import { isImpaired, type Broker } from '../subjects/brokers/standing.ts'
+import { isImpaired, type Broker } from '../subjects/brokers/details.ts'
 import { crashLoopOf } from './faults/redundancy.ts'
 import { serversInMaintenance } from './turn-phases.ts'
 import type { Situation, Watched } from '../situation.ts'
@@ -14,9 +14,9 @@ import {
   type QuorumRole,
   type QuorumServer,
 } from '../questions/servers/quorum-servers.ts'
-import { isContradicted } from '../questions/servers/silence.ts'
+import { isContradicted } from '../questions/servers/reachability.ts'
 import { lifecycleOf } from '../questions/servers/exits.ts'
-import type { ServerLifecycle } from '../subjects/lives/life.ts'
+import type { ServerLifecycle } from '../subjects/server-lifecycle/lifecycle.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 

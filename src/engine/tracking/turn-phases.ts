@@ -3,7 +3,7 @@
  *
  * A server is in maintenance if it stopped cleanly during a turn. The turn must be neither forced nor expired.
  * Maintenance lasts while the server is down, starts and catches up. The server's record
- * (subjects/lives/life.ts) says how it stopped, and whether it has failed since.
+ * (subjects/server-lifecycle/lifecycle.ts) says how it stopped, and whether it has failed since.
  * pod-restarts.ts applies the same phases to a pod that is deleted without a turn.
  */
 import { listOf } from '../../model/helpers/int-lists.ts'
@@ -28,7 +28,7 @@ import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
 import { mayBeCleanStop, outageOf } from '../questions/servers/exits.ts'
-import { hasLeftQuorum, isDeregistered } from './lives/stop.ts'
+import { hasLeftQuorum, isDeregistered } from './server-lifecycle/stop.ts'
 import { controllerReach } from '../questions/servers/controllers.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>

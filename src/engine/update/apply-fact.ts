@@ -36,7 +36,7 @@ import {
   updateRegistrations,
   updateChangeTimes,
 } from './steps.ts'
-import { nextServerLogs } from '../subjects/lives/server-logs.ts'
+import { nextServerLogs } from '../subjects/server-lifecycle/server-logs.ts'
 
 interface Settings extends ServiceSettings {
   readonly brokerRetentionMs: number

@@ -21,8 +21,8 @@ import {
   livenessChanged,
   knownBrokersChanged,
 } from '../subjects/brokers/brokers.ts'
-import { judgeRunningUnreachable, provenAlive } from '../subjects/brokers/unseen.ts'
-import { nextUndecidedBrokers } from '../subjects/brokers/unsettled.ts'
+import { judgeRunningUnreachable, provenAlive } from '../subjects/brokers/running-unreachable.ts'
+import { nextUndecidedBrokers } from '../subjects/brokers/undecided.ts'
 import { nextSlowPeriods, type SlowPeriods } from '../subjects/brokers/slowness.ts'
 import { nextRacks } from '../subjects/brokers/racks.ts'
 import { nextAddressProblems, settledMisrouted } from '../subjects/brokers/addresses.ts'
@@ -47,7 +47,7 @@ import {
   type Deregistrations,
 } from '../subjects/partitions/elr.ts'
 import { nextStallHistory } from '../subjects/partitions/stalls.ts'
-import { nextUnresponsiveFollowers, fetchingFollowers } from '../subjects/partitions/silent-followers.ts'
+import { nextUnresponsiveFollowers, fetchingFollowers } from '../subjects/partitions/unresponsive-followers.ts'
 import type { WriteEvidence, PartitionHealth } from '../subjects/partitions/health.ts'
 import { nextPartitionVerdicts, type PartitionVerdicts } from '../subjects/partitions/partitions.ts'
 import { countMovements, type Movements } from '../subjects/partitions/leader-changes.ts'

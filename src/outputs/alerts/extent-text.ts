@@ -13,7 +13,7 @@ import { cannotStart, isStarting, exitOfBroker } from '../../engine/questions/se
 import { unreachableHostOf } from '../../engine/questions/servers/hosts.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { failureCause, failureClause } from '../../answers/advice/life-text.ts'
+import { failureCause, failureClause } from '../../answers/advice/lifecycle-text.ts'
 
 /** undefined if it is not known. */
 type Extent = (situation: Situation, labels: Labels) => string | undefined

@@ -5,7 +5,7 @@ import type { StepReason } from '../../answers/advice/recovery.ts'
 import type { State } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { chatSafe } from './chat-safe.ts'
-import { repeatedErrorOfStep } from '../../answers/advice/complaint-text.ts'
+import { repeatedErrorOfStep } from '../../answers/advice/repeated-error-text.ts'
 
 export interface StepQuote {
   /** The sentence of the step. */

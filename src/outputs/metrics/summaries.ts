@@ -1,7 +1,7 @@
 /** Families that put several of the engine's answers into one series, so that a dashboard only has to display it. */
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
-import type { Broker } from '../../engine/subjects/brokers/standing.ts'
+import type { Broker } from '../../engine/subjects/brokers/details.ts'
 import { exceeds, areAllGroupsKnown } from '../../engine/questions/groups/breaches.ts'
 import { labelsOf } from '../../model/settings/limit-matching.ts'
 import { blockedGroups } from '../../engine/questions/groups/blocked.ts'

@@ -3,7 +3,7 @@ import { joinHtml, markup, type Html, type HtmlValue } from '../../model/text/ht
 import type { CitedLine, Incident } from '../../model/records/incident.ts'
 import { capitalize, count } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
-import { withPlannedPauses } from './planned-lanes.ts'
+import { withPlannedPauses } from './planned-rows.ts'
 import { sentence } from './sentence.ts'
 import {
   bookkeepingTitle,

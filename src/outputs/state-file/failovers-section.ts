@@ -15,7 +15,7 @@ import {
   type AllUnresponsivePeriod,
 } from '../../engine/records/failovers.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { savedMember } from './lost-server.ts'
+import { savedMember } from './failed-server.ts'
 import { encodeReason } from './start-reasons.ts'
 
 const record = objectOf<Failover>({

@@ -13,11 +13,11 @@ import {
   noCommitHistories,
   commitHistoriesFor,
   type CommitHistoryRows,
-} from '../../engine/subjects/groups/pasts.ts'
+} from '../../engine/subjects/groups/commit-history.ts'
 import { stemOf } from '../../engine/subjects/groups/succession.ts'
 import { pausedMs } from '../../engine/subjects/groups/times.ts'
-import { maxUncommitted, type TopicUsage } from '../../engine/subjects/groups/topic-use.ts'
-import type { GroupUsage, GroupUsages } from '../../engine/subjects/groups/use.ts'
+import { maxUncommitted, type TopicUsage } from '../../engine/subjects/groups/topic-usage.ts'
+import type { GroupUsage, GroupUsages } from '../../engine/subjects/groups/usage.ts'
 import type { Section } from './file.ts'
 import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'

@@ -15,7 +15,7 @@ import {
 } from '../../model/records/incident.ts'
 import type { SavedDurations, SavedImpact, Total } from '../../answers/incidents/client-impact.ts'
 import type { DraftFacts, SavedDraft } from '../../answers/incidents/draft.ts'
-import { degradedLabels } from '../../answers/incidents/loss-text.ts'
+import { degradedLabels } from '../../answers/incidents/failure-text.ts'
 import { completed } from '../../answers/incidents/older-records.ts'
 import { originKinds } from '../../answers/incidents/origins.ts'
 import {
@@ -33,7 +33,7 @@ import {
 import { maxIncidentRecords, type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
 import type { StoredRow } from '../../answers/incidents/timeline.ts'
 import type { Section } from './file.ts'
-import { savedFailure } from './lost-server.ts'
+import { savedFailure } from './failed-server.ts'
 import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
 import { memoize } from '../../model/helpers/memoize.ts'

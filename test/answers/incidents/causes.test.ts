@@ -6,7 +6,7 @@ import {
   type SymptomRule,
 } from '../../../src/answers/incidents/cause-rules.ts'
 import type { IncidentRecord, ServerFailure } from '../../../src/answers/incidents/record.ts'
-import { candidateCausesOf } from '../../../src/answers/incidents/suspects.ts'
+import { candidateCausesOf } from '../../../src/answers/incidents/candidate-causes.ts'
 import { crash, fault, noWrites, notWriting, recordOf, span, stop, told } from './records.ts'
 
 type Facts = Partial<IncidentRecord>

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
-import { finalFindings } from '../../../src/commands/check/doubts.ts'
+import { finalFindings } from '../../../src/commands/check/uncertainties.ts'
 import { changeBlocker } from '../../../src/engine/questions/risks/change-blockers.ts'
 import { steadyUntil } from '../../../src/engine/steady.ts'
 import { isFiring, nextAlerts, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'

@@ -238,7 +238,7 @@ export const triggerPlants: readonly Plant[] = [
 export const advicePlants: readonly Plant[] = [
   {
     name: 'advice: a quoted step loses its cautions',
-    file: 'src/answers/advice/complaint-text.ts',
+    file: 'src/answers/advice/repeated-error-text.ts',
     find: 'return { ...words, details:',
     replace: 'return { ...words, cautions: [], details:',
   },

@@ -23,7 +23,7 @@ import { mapRows, type Layout, type Offsets, type Partitions } from '../../../mo
 import type { Observed, View } from '../../../model/view.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
-import { mayBeTiered } from '../search-rations.ts'
+import { mayBeTiered } from '../search-budgets.ts'
 import { earlierCommits, type PolledCommits } from './earlier-commits.ts'
 import { RecordTimes, type Span } from './record-times.ts'
 import { TimeBudget } from '../time-budget.ts'

@@ -7,7 +7,7 @@ import { notOffered } from '../../kafka/api.ts'
 import type { Pool } from '../../kafka/pool.ts'
 import type { TimeBudget } from '../time-budget.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
-import { SearchBudgets, storageOf, type Search } from '../search-rations.ts'
+import { SearchBudgets, storageOf, type Search } from '../search-budgets.ts'
 import { offsetsByRow } from '../tier-offsets.ts'
 import type { TimeIndex } from './time-index.ts'
 

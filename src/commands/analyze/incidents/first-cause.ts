@@ -1,6 +1,6 @@
 /** Finds what caused an incident, the first cause first, and leaves out consequences and repairs. */
 import type { IncidentCause } from '../../../answers/incidents/cause-kinds.ts'
-import { degradedLabels } from '../../../answers/incidents/loss-text.ts'
+import { degradedLabels } from '../../../answers/incidents/failure-text.ts'
 import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { truncateQuoting } from '../../../model/text/quote.ts'

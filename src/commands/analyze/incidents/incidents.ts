@@ -17,10 +17,10 @@ import { endingOf } from './ending.ts'
 import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
 import { longestOf, topicImpactsOf } from './impact.ts'
-import { timelineRowsOf } from './lanes.ts'
+import { timelineRowsOf } from './timeline-rows.ts'
 import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf, serverFailuresOf } from './servers.ts'
 import { allIntervalsOf, peakMsOf, worstRunOf } from './worst-run.ts'
-import { repeatedErrorText } from './complaints.ts'
+import { repeatedErrorText } from './repeated-errors.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {

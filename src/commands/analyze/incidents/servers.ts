@@ -4,7 +4,7 @@ import type { CauseKind } from '../../../answers/incidents/cause-kinds.ts'
 import type { Event, ServerEpisode } from '../../../model/records/incident.ts'
 import { capitalize, list } from '../../../model/text/text.ts'
 import { keyDurationsText } from '../report/durations.ts'
-import { loggedProcessName } from '../timeline/actors.ts'
+import { loggedProcessName } from '../timeline/processes.ts'
 import type {
   LoggedProcess,
   DirectoryFailure,

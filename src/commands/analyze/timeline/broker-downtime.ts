@@ -1,7 +1,7 @@
 /** Works out when each broker served no clients, how long the cluster waited for it, and when all brokers were down. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
 import { isCleanStop, type ExplainedOutage } from './causes.ts'
 import { earlyFetchOf, type EarlyFetch } from './early-fetch.ts'

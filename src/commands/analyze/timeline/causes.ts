@@ -3,8 +3,8 @@
  * end of the file are tried in order. The first match supplies the cause and the lines that prove it.
  */
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
-import { isElectionClose, isTransient, type ProcessOutage } from './absences.ts'
-import { loggedProcessName } from './actors.ts'
+import { isElectionClose, isTransient, type ProcessOutage } from './process-outages.ts'
+import { loggedProcessName } from './processes.ts'
 import type { Observation, ObservationKind } from './observations.ts'
 import type { How, ProvenReason } from './types.ts'
 import { openEnd } from './timing.ts'

@@ -1,7 +1,7 @@
 /** Builds the warnings and notes about missing input that affects the whole timeline. */
 import { fullList } from '../../../model/text/text.ts'
 import type { ParsedLogs } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import { clockNotesOf } from './clocks.ts'
 
 /**

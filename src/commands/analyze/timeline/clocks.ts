@@ -5,8 +5,8 @@
 import { fullList } from '../../../model/text/text.ts'
 import type { TimedEvent, LogFileFacts } from '../parsed-logs.ts'
 import { duration } from '../wording.ts'
-import type { ProcessOutage } from './absences.ts'
-import { loggedProcessKey, type ProcessResolver } from './actors.ts'
+import type { ProcessOutage } from './process-outages.ts'
+import { loggedProcessKey, type ProcessResolver } from './processes.ts'
 import type { ExporterView } from './exporter.ts'
 
 /** Events that several logs record at the same moment, for the same session, partition or epoch. */

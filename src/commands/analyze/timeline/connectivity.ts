@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
 
 export interface Connectivity {

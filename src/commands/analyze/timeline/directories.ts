@@ -2,7 +2,7 @@
 import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
 import type { ExplainedOutage } from './causes.ts'
 import { directoryExceptionIn } from './error-text.ts'

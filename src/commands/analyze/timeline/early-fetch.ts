@@ -4,7 +4,7 @@
  * That happens after a quick restart, and after a lost quorum, because a new controller begins all sessions anew.
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import { between } from './by-time.ts'
 import type { ExplainedOutage } from './causes.ts'
 import { openEnd } from './timing.ts'

@@ -5,7 +5,7 @@
 import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
 import type { KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { hostOf, type ProcessResolver } from './actors.ts'
+import { hostOf, type ProcessResolver } from './processes.ts'
 import type { LoggedProcess, QuorumLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 

@@ -8,7 +8,7 @@
  * - new sessions with which a broker fails to register
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import { loggedProcessKey, type ProcessResolver } from './actors.ts'
+import { loggedProcessKey, type ProcessResolver } from './processes.ts'
 import { between, countUntil, lastUntil } from './by-time.ts'
 import { connectionEvents, type Observation } from './observations.ts'
 import type { LoggedDowntime, OwnLogs } from './own-log.ts'

@@ -5,7 +5,7 @@
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { hostOf, isSession, type ProcessResolver } from './actors.ts'
+import { hostOf, isSession, type ProcessResolver } from './processes.ts'
 import type { ExplainedOutage } from './causes.ts'
 import { electionMs, type MemberStates } from './member-states.ts'
 import { between } from './by-time.ts'

@@ -3,7 +3,7 @@
  * (leaderless).
  */
 import type { TimedEvent } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
+import type { ProcessResolver } from './processes.ts'
 import type { LeaderlessTime } from './types.ts'
 
 /** A partition got a new leader. */

@@ -1,6 +1,6 @@
 /** Tracks for each ZooKeeper server or KRaft node whether it was leading, following or looking for a leader. */
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { zookeeper, type ProcessResolver } from './actors.ts'
+import { zookeeper, type ProcessResolver } from './processes.ts'
 import type { Connectivity } from './connectivity.ts'
 import { countUntil, lastUntil } from './by-time.ts'
 import { runsAt, type OwnLogs } from './own-log.ts'

@@ -5,7 +5,7 @@
 import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
-import { hostOf, isSession, type ProcessResolver } from './actors.ts'
+import { hostOf, isSession, type ProcessResolver } from './processes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { sameEventMs } from './timing.ts'
 import { electionMs, type MemberStates } from './member-states.ts'

@@ -1,8 +1,8 @@
 /** Reads a process's life cycle from its own log: when it was stopped, crashed, restarted or was paused. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs, LogGap } from '../parsed-logs.ts'
-import type { ProcessResolver } from './actors.ts'
-import { firstLineEvents, isFailedStartLine, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import type { ProcessResolver } from './processes.ts'
+import { firstLineEvents, isFailedStartLine, readyEvents, shutdownEvents, startEvents } from './lifecycle-events.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { minPauseMs, pausesIn, type Pause, type Pauses } from './pauses.ts'
 import type { LoggedProcess, ProofLine } from './types.ts'

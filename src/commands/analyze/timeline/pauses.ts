@@ -4,7 +4,7 @@
  */
 import { isTimeout, maxLogGaps, type TimedEvent, type LogFileFacts, type LogGap } from '../parsed-logs.ts'
 import { between, countUntil } from './by-time.ts'
-import { startEvents } from './life-cycle-events.ts'
+import { startEvents } from './lifecycle-events.ts'
 import { sameEventMs } from './timing.ts'
 import type { ProvenReason } from './types.ts'
 

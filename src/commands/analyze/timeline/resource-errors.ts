@@ -2,7 +2,7 @@
 import { abandonedWorkText } from '../../../model/text/abandoned-work.ts'
 import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import { loggedProcessName, type ProcessResolver } from './actors.ts'
+import { loggedProcessName, type ProcessResolver } from './processes.ts'
 import { describeExitCause } from './error-text.ts'
 import type { LoggedFailover, ResourceError } from './types.ts'
 

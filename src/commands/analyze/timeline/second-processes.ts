@@ -6,9 +6,9 @@ import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import { processResolverOf } from './actors.ts'
+import { processResolverOf } from './processes.ts'
 import { between } from './by-time.ts'
-import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './lifecycle-events.ts'
 import type { ResourceError } from './types.ts'
 
 /** Only a living process holds the lock of a log directory. */

@@ -1,19 +1,19 @@
 /**
  * Builds the timeline from the parsed logs, in these stages:
  *
- * 1. Identify the processes (actors.ts), and read the life cycle of each (own-log.ts).
+ * 1. Identify the processes (processes.ts), and read the life cycle of each (own-log.ts).
  * 2. Collect what the logs say about each process (observations.ts).
- * 3. Derive the periods in which it was down (absences.ts), and why (causes.ts).
- * 4. Add the exporter's view (outages.ts).
+ * 3. Derive the periods in which it was down (process-outages.ts), and why (causes.ts).
+ * 4. Add the exporter's view (exporter-outages.ts).
  * 5. Group those periods into failovers (groups.ts), and describe each failover (phases.ts, titles.ts).
  * 6. Work out which partitions were unavailable (broker-downtime.ts, early-fetch.ts, fetch-stalls.ts, availability.ts).
  */
 import type { LogFileFacts, ParsedLogs, TimedEvent } from '../parsed-logs.ts'
-import { processResolverOf, type ProcessResolver } from './actors.ts'
+import { processResolverOf, type ProcessResolver } from './processes.ts'
 import { connectivityOf } from './connectivity.ts'
 import { between, lastUntil } from './by-time.ts'
 import { exporterZoneWarnings, zoneWarningsOf } from './clocks.ts'
-import { processOutagesOf } from './absences.ts'
+import { processOutagesOf } from './process-outages.ts'
 import { availabilityOf, unavailabilityPerExporter } from './availability.ts'
 import { brokerDowntimeOf, brokersIn } from './broker-downtime.ts'
 import { explain, type ExplainedOutage } from './causes.ts'
@@ -23,11 +23,11 @@ import { fetchStallsIn, isExplainedBy } from './fetch-stalls.ts'
 import { quorumLossesOf, zookeeperLossesOf } from './gaps.ts'
 import { groupsOf, type OutageGroup } from './groups.ts'
 import { leadershipIn } from './leadership.ts'
-import { isFailedStartLine } from './life-cycle-events.ts'
+import { isFailedStartLine } from './lifecycle-events.ts'
 import { electionMs, memberStatesOf, type MemberStates } from './member-states.ts'
 import { connectionEvents } from './observations.ts'
 import { otherChangesIn } from './other-changes.ts'
-import { withExporterOutages } from './outages.ts'
+import { withExporterOutages } from './exporter-outages.ts'
 import { ownLogsOf } from './own-log.ts'
 import { retryMs } from './pauses.ts'
 import { lacksRejoin, phasesOf, type FailoverFacts } from './phases.ts'

@@ -1,6 +1,6 @@
 /** Builds the text of a failover: its title, and whether ZooKeeper or Kafka failed over first. */
-import type { ProcessOutage } from './absences.ts'
-import { hostOf, type ProcessResolver } from './actors.ts'
+import type { ProcessOutage } from './process-outages.ts'
+import { hostOf, type ProcessResolver } from './processes.ts'
 import { exitLinesOf, type ExplainedOutage } from './causes.ts'
 import { describeExitCause, errorTextOf } from './error-text.ts'
 import { recordedExitCause } from './exporter.ts'

@@ -9,10 +9,10 @@ import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/p
 import type { Situation } from '../../situation.ts'
 import { candidatesFor, limitsOfGroup, strictestOf } from '../../../model/settings/limit-matching.ts'
 import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
-import { partitionAt } from '../../subjects/groups/pasts.ts'
+import { partitionAt } from '../../subjects/groups/commit-history.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import { isLaterThan } from '../../subjects/groups/times.ts'
-import type { TopicUsage } from '../../subjects/groups/topic-use.ts'
+import type { TopicUsage } from '../../subjects/groups/topic-usage.ts'
 import type { GroupVerdict } from '../../subjects/groups/verdict.ts'
 
 export type Blockage = { readonly limit: GroupLimit; readonly durationMs: number } & (

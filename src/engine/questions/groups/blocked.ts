@@ -5,10 +5,10 @@
 import { findRow, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import { partitionAt } from '../../subjects/groups/pasts.ts'
+import { partitionAt } from '../../subjects/groups/commit-history.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
-import type { TopicUsage } from '../../subjects/groups/topic-use.ts'
-import { hasNoConsumers, type GroupUsages } from '../../subjects/groups/use.ts'
+import type { TopicUsage } from '../../subjects/groups/topic-usage.ts'
+import { hasNoConsumers, type GroupUsages } from '../../subjects/groups/usage.ts'
 import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 
 export interface BlockedGroup {

@@ -7,7 +7,7 @@ import { blockagesOf, mayBeBlockedTooLong, type Blockage } from './blockages.ts'
 import type { Diagnosis } from '../../subjects/groups/diagnosis.ts'
 import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
 import { suspectGroups, verdictOnGroup } from './states.ts'
-import { isInUse } from '../../subjects/groups/use.ts'
+import { isInUse } from '../../subjects/groups/usage.ts'
 import {
   withoutAbandoned,
   worstTopicFirst,

@@ -4,7 +4,7 @@ import type { Situation } from '../../situation.ts'
 import { activityOf, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
 import { lagOf, totalsOf, type Lag } from '../../subjects/groups/lag-totals.ts'
 import { Partition, PartitionJudge } from '../../subjects/groups/partition-rules.ts'
-import { readCommitHistory, type CommitHistories } from '../../subjects/groups/pasts.ts'
+import { readCommitHistory, type CommitHistories } from '../../subjects/groups/commit-history.ts'
 import { pollFactsOf, verdictOnGroup } from './states.ts'
 import { withoutAbandoned, worstTopicFirst, type TopicVerdict } from '../../subjects/groups/verdict.ts'
 

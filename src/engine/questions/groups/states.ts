@@ -17,7 +17,7 @@ import {
   type LimitOf,
 } from '../../../model/settings/limit-matching.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
-import { neverUsed, type GroupUsages } from '../../subjects/groups/use.ts'
+import { neverUsed, type GroupUsages } from '../../subjects/groups/usage.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from '../../subjects/groups/verdict.ts'
 import { isGroupAbsent, setOf } from '../../subjects/groups/history.ts'
 

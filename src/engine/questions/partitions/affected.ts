@@ -6,7 +6,7 @@ import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts
 import { wallOf } from '../../../model/time/instant.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Topic } from '../../../model/facts/topology.ts'
-import { isImpaired } from '../../subjects/brokers/standing.ts'
+import { isImpaired } from '../../subjects/brokers/details.ts'
 import type { Situation } from '../../situation.ts'
 import { awaitedReplicas } from '../data-loss/election-loss.ts'
 import { health as states, isUnwritable, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'

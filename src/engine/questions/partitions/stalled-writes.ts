@@ -6,7 +6,7 @@ import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryCause, CanaryFailure } from '../../subjects/canary/canary.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
-import { connectionFailureOf } from '../../subjects/brokers/standing.ts'
+import { connectionFailureOf } from '../../subjects/brokers/details.ts'
 
 /**
  * Whether log end offsets are missing for a reason that waiting does not remove, and that is no sign of a faulty broker:

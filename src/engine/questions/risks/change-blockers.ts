@@ -4,7 +4,7 @@
  */
 import { isHeld } from '../../../model/records/turns.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
-import { hasStuckRequest, type Broker } from '../../subjects/brokers/standing.ts'
+import { hasStuckRequest, type Broker } from '../../subjects/brokers/details.ts'
 import { lostQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 

@@ -2,7 +2,7 @@
 import { safeReplicationFactor } from '../../../model/facts/configs.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Topic } from '../../../model/facts/topology.ts'
-import type { Broker } from '../../subjects/brokers/standing.ts'
+import type { Broker } from '../../subjects/brokers/details.ts'
 import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import { countedReplicas } from '../../subjects/partitions/reassignments.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'

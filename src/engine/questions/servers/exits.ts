@@ -1,8 +1,8 @@
-/** Looks up the record of a server (subjects/lives/life.ts): its state, and why it exited or cannot start. */
+/** Looks up the record of a server (subjects/server-lifecycle/lifecycle.ts): its state, and why it exited or cannot start. */
 import type { Situation } from '../../situation.ts'
 import type { ServerExit } from '../../subjects/brokers/exit-causes.ts'
-import { lifecycleKey, type ServerLifecycle, type ServerOutage } from '../../subjects/lives/life.ts'
-import { isInProgress, type StartAttempt } from '../../subjects/lives/attempt.ts'
+import { lifecycleKey, type ServerLifecycle, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { isInProgress, type StartAttempt } from '../../subjects/server-lifecycle/attempt.ts'
 
 type Known = Pick<Situation, 'history'>
 

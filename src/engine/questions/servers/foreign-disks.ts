@@ -7,7 +7,7 @@ import { surveyOf } from '../what-if/start-order.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { lifecycleOf, exitOfBroker } from './exits.ts'
 import { quorumServers, type QuorumServer } from './quorum-servers.ts'
-import { evidenceSince } from '../../subjects/lives/server-logs.ts'
+import { evidenceSince } from '../../subjects/server-lifecycle/server-logs.ts'
 import { ownLogOf } from './processes.ts'
 
 /**

@@ -9,7 +9,7 @@ import { brokerFailure, type Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
-import { isContradicted, reachabilityVerdictOf } from './silence.ts'
+import { isContradicted, reachabilityVerdictOf } from './reachability.ts'
 
 /** `id` is a broker's id, or the `host:port` of another server. */
 type Named = Pick<Server, 'kind' | 'id'>

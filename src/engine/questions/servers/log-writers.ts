@@ -4,7 +4,7 @@ import type { Logs } from '../../../model/facts/logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import { hostWarningsIn, type ErrorCandidate } from '../../subjects/complaints.ts'
+import { hostWarningsIn, type ErrorCandidate } from '../../subjects/repeated-errors.ts'
 import { candidatesFor, processesOn } from './processes.ts'
 
 export interface LogWriter {

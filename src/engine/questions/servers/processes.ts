@@ -8,8 +8,8 @@ import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
-import type { ServerLog } from '../../subjects/lives/server-logs.ts'
-import { lifecycleKey } from '../../subjects/lives/life.ts'
+import type { ServerLog } from '../../subjects/server-lifecycle/server-logs.ts'
+import { lifecycleKey } from '../../subjects/server-lifecycle/lifecycle.ts'
 import type { LogOrigin } from '../../../model/facts/logs.ts'
 
 export interface Process extends Pick<Server, 'kind' | 'id' | 'state' | 'reason'> {

@@ -5,7 +5,7 @@
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { freshSince } from '../../../model/refresh.ts'
 import type { FactName } from '../../../model/view.ts'
-import { isMember } from '../../subjects/brokers/standing.ts'
+import { isMember } from '../../subjects/brokers/details.ts'
 import { pendingCoordinators } from '../../subjects/groups/coordinators.ts'
 import { needsFreshWrite } from '../migration/notifications.ts'
 import { isMinIsrFresh } from '../../subjects/partitions/min-isr.ts'

@@ -1,5 +1,5 @@
 /** Reduces the margins to one number for the whole cluster, and says why a failure may cost more than they show. */
-import { isImpaired } from '../../subjects/brokers/standing.ts'
+import { isImpaired } from '../../subjects/brokers/details.ts'
 import { countUnwritable } from '../partitions/affected.ts'
 import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'

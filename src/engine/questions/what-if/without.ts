@@ -8,7 +8,7 @@ import { listCount, listHas, listLength, listOf } from '../../../model/helpers/i
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { noLeader, topicsByName, type Partitions, type Topic } from '../../../model/facts/topology.ts'
 import { isOnSharedStorage } from '../../../model/facts/service.ts'
-import { isImpaired } from '../../subjects/brokers/standing.ts'
+import { isImpaired } from '../../subjects/brokers/details.ts'
 import { minIsrPending, minIsrUnknown, neededAfterFailover, neededInSync } from '../../subjects/partitions/min-isr.ts'
 import { countedReplicas } from '../../subjects/partitions/reassignments.ts'
 import { needsReplicas, type PartitionTable } from '../../subjects/partitions/table.ts'

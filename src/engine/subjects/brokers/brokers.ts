@@ -151,7 +151,7 @@ export type BrokerVerdict =
     }
   | {
       readonly state: 'unknown'
-      /** Why the probes fail, if the broker runs nevertheless (unseen.ts). */
+      /** Why the probes fail, if the broker runs nevertheless (running-unreachable.ts). */
       readonly runningUnreachable?: Failure
       /** Its followers have just copied new records from it, so at least one client reaches it. */
       readonly receivesRecords?: boolean

@@ -7,7 +7,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'
 import type { BrokerVerdicts } from './brokers.ts'
-import { lifecycleKey, type ServerLifecycles } from '../lives/life.ts'
+import { lifecycleKey, type ServerLifecycles } from '../server-lifecycle/lifecycle.ts'
 
 /** A log directory that is offline, full or filling up. For a broker that is down, this is the last known state. */
 export interface DiskProblem {

@@ -16,7 +16,7 @@ import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs, lateExpiryMs, zookeeperTimeoutMs } from './session-timeout.ts'
 import { isPortClosed, downReasonOf, type BrokerVerdicts } from './brokers.ts'
 import type { ServerExit } from './exit-causes.ts'
-import type { RunningUnreachableHistory } from './unseen.ts'
+import type { RunningUnreachableHistory } from './running-unreachable.ts'
 import type { LiveSessions } from './live-sessions.ts'
 import { hasNoSession, type SessionHistory } from './sessions.ts'
 import type { Deregistrations } from '../partitions/elr.ts'
@@ -40,7 +40,7 @@ export interface SessionState {
    * heartbeats, or it is down and the controller does not work. A closed port rules out the first.
    */
   readonly isFencingOverdue?: true
-  /** The port, the session or the vote is that of a new process. lives/life.ts decides what to expect of it. */
+  /** The port, the session or the vote is that of a new process. server-lifecycle/lifecycle.ts decides what to expect of it. */
   readonly hasNewProcess?: true
   /**
    * The process is shutting down. With ZooKeeper, the broker has handed over its partitions and closes its logs. With

@@ -5,7 +5,7 @@
 import { offsetsTopic, topicNameAt, type Commits } from '../../../model/facts/groups.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
 import { transactionTopic, type BlockedPartition } from '../../../model/facts/transactions.ts'
-import type { CommitHistory } from './pasts.ts'
+import type { CommitHistory } from './commit-history.ts'
 import { pausedMs, pollMs } from './times.ts'
 
 /** Twice the time for which a broker gets no Fetch after a lost one. A stuck consumer is unnoticed for at most this long. */

@@ -2,11 +2,11 @@
 import type { Commits } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
 import { lagTrendOf, type LagTrend } from './lag-trend.ts'
-import type { CommitHistory } from './pasts.ts'
+import type { CommitHistory } from './commit-history.ts'
 import type { Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { brieflyMs, pollMs } from './times.ts'
-import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from './use.ts'
+import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from './usage.ts'
 
 /** Worst first. An `idle` group has no consumers and is not missed, or is ignored. */
 export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const

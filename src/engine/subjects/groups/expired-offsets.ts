@@ -3,7 +3,7 @@
  * which is the default, they start at the log end, and their first commit erases every trace of the unread records.
  */
 import { topicsByName, type Offsets } from '../../../model/facts/topology.ts'
-import { readCommitHistory, type CommitHistory, type CommitHistoryRows } from './pasts.ts'
+import { readCommitHistory, type CommitHistory, type CommitHistoryRows } from './commit-history.ts'
 import type { Position, Skip } from './skips.ts'
 import { maxBatchMs, settledMs } from './times.ts'
 

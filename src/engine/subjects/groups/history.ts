@@ -1,5 +1,5 @@
 /**
- * Adds each poll to the memory of consumer groups (use.ts). A poll that lacks a group is a gap in that group's past.
+ * Adds each poll to the memory of consumer groups (usage.ts). A poll that lacks a group is a gap in that group's past.
  * Only the group's deletion ends it.
  */
 import type { Configs } from '../../../model/facts/configs.ts'
@@ -18,7 +18,7 @@ import {
   type LimitOf,
 } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
-import { detached } from './pasts.ts'
+import { detached } from './commit-history.ts'
 import { noProgress, CommitTracker, type Movement } from './progress.ts'
 import { nextResets, type Reset } from './resets.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
@@ -33,7 +33,7 @@ import {
   withoutGroup,
   type TopicFacts,
   type TopicUsage,
-} from './topic-use.ts'
+} from './topic-usage.ts'
 import {
   graceMsOf,
   isEndless,
@@ -45,7 +45,7 @@ import {
   type Period,
   type Rebalances,
   type Skipped,
-} from './use.ts'
+} from './usage.ts'
 
 /** Bounds the memory where applications generate group ids. Further groups are forgotten, so their skips are missed. */
 const maxExpiredGroups = 1_000

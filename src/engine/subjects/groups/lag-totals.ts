@@ -1,6 +1,6 @@
 /** Sums the consumer lag of each group and topic over its partitions. */
 import type { Commits } from '../../../model/facts/groups.ts'
-import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './pasts.ts'
+import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './commit-history.ts'
 import { settledMs } from './times.ts'
 
 /** The totals of some rows of `Commits`. */

@@ -1,6 +1,6 @@
 /** Finds the committed offsets at which a Fetch fails with OFFSET_OUT_OF_RANGE. */
 import type { Diagnosis, DiagnosisKind } from './diagnosis.ts'
-import { CommitHistory, readCommitHistory } from './pasts.ts'
+import { CommitHistory, readCommitHistory } from './commit-history.ts'
 import type { GroupVerdict } from './verdict.ts'
 
 export interface OutsideLog {

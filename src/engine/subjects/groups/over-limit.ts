@@ -4,7 +4,7 @@ import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
 import { expectsTopic } from '../../../model/settings/limit-matching.ts'
 import { pollMs, settledMs } from './times.ts'
-import type { TopicUsage } from './topic-use.ts'
+import type { TopicUsage } from './topic-usage.ts'
 
 export interface TopicMeasure {
   readonly topic: string

@@ -1,13 +1,13 @@
 /**
- * Diagnoses one partition of a group from its stored past (pasts.ts): the first rule that holds gives the answer.
+ * Diagnoses one partition of a group from its stored past (commit-history.ts): the first rule that holds gives the answer.
  * No alert depends on which rule that is, because a group alerts by its limit. So in doubt a rule does not hold.
  */
 import { membersOf, topicNameAt, type Group, type Member } from '../../../model/facts/groups.ts'
 import type { GroupActivity, PartitionKind, PollFacts } from './diagnosis.ts'
 import type { TopicMeasure } from './over-limit.ts'
-import { CommitHistory, readCommitHistory } from './pasts.ts'
+import { CommitHistory, readCommitHistory } from './commit-history.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
-import type { GroupUsage } from './use.ts'
+import type { GroupUsage } from './usage.ts'
 
 type Rule = readonly [PartitionKind, (partition: Partition, group: GroupActivity) => boolean]
 

@@ -15,7 +15,7 @@ import {
   writeCommitHistory,
   type CommitHistoryRows,
   type CommitHistories,
-} from './pasts.ts'
+} from './commit-history.ts'
 import {
   hasBacklog,
   isAtRetention,

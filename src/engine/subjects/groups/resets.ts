@@ -1,6 +1,6 @@
 /** Remembers that a group's offsets were moved other than by consuming. That explains a lag or its end, and raises no alert. */
 import { commitsIn } from './expired-offsets.ts'
-import type { CommitHistoryRows } from './pasts.ts'
+import type { CommitHistoryRows } from './commit-history.ts'
 import type { Position } from './skips.ts'
 import { keepSkippedMs, newsMs } from './times.ts'
 

@@ -3,7 +3,7 @@
  * a consumer has read at least what it committed, so a deletion beyond the commit proves no loss by itself. A consumer
  * that finds its position deleted jumps to the start or the end of the log, and its next commit erases every trace.
  */
-import type { CommitHistory } from './pasts.ts'
+import type { CommitHistory } from './commit-history.ts'
 import { brieflyMs, isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
 
 export interface Position {

@@ -1,6 +1,6 @@
 /** Recognizes the groups of an application that generates a new id at each start, and which of them are replaced. */
 import { brieflyMs } from './times.ts'
-import { hasNoConsumers, type GroupUsage } from './use.ts'
+import { hasNoConsumers, type GroupUsage } from './usage.ts'
 
 const generatedPart = new RegExp(
   [

@@ -8,12 +8,12 @@ import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.t
 import type { Bounds, LimitOf } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
-import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './pasts.ts'
+import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './commit-history.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { isLaterThan, newsMs, pausedMs, settledMs } from './times.ts'
-import type { TopicUsage } from './topic-use.ts'
-import { isMissed, isRetired, type GroupUsage } from './use.ts'
+import type { TopicUsage } from './topic-usage.ts'
+import { isMissed, isRetired, type GroupUsage } from './usage.ts'
 
 export interface TopicVerdict extends TopicMeasure {
   /** What is wrong in the topic, worst first. `diagnosis` is the first. */

@@ -78,7 +78,7 @@ export interface WriteEvidence {
   readonly fetching: ReadonlySet<number>
   /** The brokers that run, although the exporter cannot connect to them. */
   readonly runningUnreachable: ReadonlySet<number>
-  /** The brokers that are down, but may have handed over their partitions or have just started (unsettled.ts). */
+  /** The brokers that are down, but may have handed over their partitions or have just started (undecided.ts). */
   readonly undecidedBrokers: ReadonlySet<number>
   /** The topics whose min ISR came to exceed their replication factor by a change. */
   readonly raisedTopics: ReadonlySet<string>

@@ -24,7 +24,7 @@ import { nextMetadataLog } from './metadata-log.ts'
 import { sameQuorum, seemsAvailable, type QuorumKind, type QuorumVerdict, type QuorumVerdicts } from './quorum.ts'
 import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from './zookeeper.ts'
 import { isRunningUnreachable, probeFailureIfRunning, type BrokerVerdicts } from '../brokers/brokers.ts'
-import type { CutHosts } from './zookeeper-unseen.ts'
+import type { CutHosts } from './zookeeper-unreachable.ts'
 
 /** The state of the ZooKeeper ensemble and of the KRaft quorum. Each is undefined if it is not watched. */
 export interface Quorums {

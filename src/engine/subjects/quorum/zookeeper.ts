@@ -31,7 +31,7 @@ import {
   type VoterState,
 } from './zookeeper-tally.ts'
 import { judgeUncounted } from './zookeeper-uncounted.ts'
-import { isServingBrokers, runningUnreachableVoters, type IndependentEvidence } from './zookeeper-unseen.ts'
+import { isServingBrokers, runningUnreachableVoters, type IndependentEvidence } from './zookeeper-unreachable.ts'
 import { nextVoters, type Voters } from './zookeeper-voters.ts'
 
 /** The state kept about a ZooKeeper ensemble between polls. Times are `mono` ms. */

@@ -6,7 +6,7 @@ import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { findRow, topicsByName } from '../../../model/facts/topology.ts'
 import { stillWorks, type Degradation } from '../brokers/degraded.ts'
-import type { Broker, Brokers } from '../brokers/standing.ts'
+import type { Broker, Brokers } from '../brokers/details.ts'
 import { hasClosedPort } from '../brokers/brokers.ts'
 import type { PartitionTable } from '../partitions/table.ts'
 

@@ -1,6 +1,6 @@
 /**
  * Decides whether a loss was real, or a fault between the exporter and the cluster. The two look the same at first, so
- * the verdict of silence.ts is followed over time. Failovers and incidents take back the impact of a loss that is refuted.
+ * the verdict of reachability.ts is followed over time. Failovers and incidents take back the impact of a loss that is refuted.
  *
  * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. Its failure is `probable`.
  * - If its session expires at 18 s, or it leaves an ISR, the failure is `confirmed`.
@@ -15,7 +15,7 @@ import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import { isMetadataCurrent } from '../../history.ts'
 import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
-import { isContradicted, reachabilityVerdictOf } from '../../questions/servers/silence.ts'
+import { isContradicted, reachabilityVerdictOf } from '../../questions/servers/reachability.ts'
 import type { Confirmation, Failover, FailedServer, AllUnresponsivePeriod } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'

@@ -7,7 +7,7 @@ import { eachOf, fieldsOf, fixed, time } from '../../../model/time/time-shift.ts
 import type { Situation } from '../../situation.ts'
 import type { FailedServer, FailureRun } from '../../records/failovers.ts'
 import { isDisprovedByStart } from '../../subjects/brokers/exit-causes.ts'
-import { isMember } from '../../subjects/brokers/standing.ts'
+import { isMember } from '../../subjects/brokers/details.ts'
 
 /** A second failure may be an operator's attempt at a repair. */
 export const minLoopFailures = 3

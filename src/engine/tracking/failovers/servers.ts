@@ -1,7 +1,7 @@
 /** Lists the brokers, ZooKeeper servers and controllers whose loss is a failover, and since when each has been down. */
 import { addressText } from '../../../model/helpers/address.ts'
 import { isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
-import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
+import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
 import { leavesWithinMs } from './departure.ts'

@@ -1,7 +1,7 @@
 /** The faults of brokers that run, but to which the exporter cannot open a connection. */
 import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
 import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
-import { connectionFailureOf, type Broker } from '../../subjects/brokers/standing.ts'
+import { connectionFailureOf, type Broker } from '../../subjects/brokers/details.ts'
 import type { Situation } from '../../situation.ts'
 import type { Measured, FaultReading } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'

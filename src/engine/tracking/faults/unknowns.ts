@@ -9,7 +9,7 @@ import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certi
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
-import { hasUnansweredOffsets } from '../../subjects/brokers/standing.ts'
+import { hasUnansweredOffsets } from '../../subjects/brokers/details.ts'
 import type { Unanswered } from '../../subjects/brokers/unanswered.ts'
 import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
 import { minIsrUnknown, neededInSync } from '../../subjects/partitions/min-isr.ts'

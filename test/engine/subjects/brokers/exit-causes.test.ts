@@ -4,7 +4,7 @@ import type { DiskProblem } from '../../../../src/engine/subjects/brokers/disks.
 import { parseText } from '../../../collect/logs/lines.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { running } from '../../../support/restarts.ts'
-import { nextLifecycles } from '../../../../src/engine/tracking/lives/lives.ts'
+import { nextLifecycles } from '../../../../src/engine/tracking/server-lifecycle/lifecycles.ts'
 import { judge } from '../../../../src/engine/judgement.ts'
 
 const day = Date.UTC(2026, 11, 22)

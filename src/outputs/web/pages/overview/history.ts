@@ -4,7 +4,7 @@ import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/t
 import type { Incident } from '../../../../model/records/incident.ts'
 import { incidentStrip, outcomeOf, stripDays } from '../../../report/history.ts'
 import { badgesOf } from '../../../report/html.ts'
-import { withPlannedPauses } from '../../../report/planned-lanes.ts'
+import { withPlannedPauses } from '../../../report/planned-rows.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { measuredText } from '../../../report/summary.ts'
 import { dayMs, momentText, utc } from '../../../report/time.ts'

@@ -1,4 +1,4 @@
-/** Gathers the evidence about each server, and advances its record (subjects/lives/life.ts). */
+/** Gathers the evidence about each server, and advances its record (subjects/server-lifecycle/lifecycle.ts). */
 import { isDeepStrictEqual } from 'node:util'
 import { wallOf } from '../../../model/time/instant.ts'
 import { accessTo } from '../../questions/log-files.ts'
@@ -10,7 +10,7 @@ import type { Situation } from '../../situation.ts'
 import { isPortClosed, isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
 import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
-import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
+import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
 import {
   lifecycleKey,
   nextLifecycle,
@@ -19,17 +19,17 @@ import {
   type ServerLifecycles,
   type ServerOutage,
   type UnresponsiveServer,
-} from '../../subjects/lives/life.ts'
+} from '../../subjects/server-lifecycle/lifecycle.ts'
 import {
   dirErrorsSince,
   evidenceSince,
   withoutNewLaunchErrors,
   type ServerLog,
-} from '../../subjects/lives/server-logs.ts'
+} from '../../subjects/server-lifecycle/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
 import { lifecycleOf } from '../../questions/servers/exits.ts'
 import { maintainedServers } from '../turn-phases.ts'
-import { brokerEvidence } from './signs.ts'
+import { brokerEvidence } from './evidence.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
 

@@ -3,9 +3,9 @@ import { controllerIdAt } from '../../questions/servers/controllers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
-import type { ServerOutage, UnresponsiveServer } from '../../subjects/lives/life.ts'
+import type { ServerOutage, UnresponsiveServer } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
-import { hasFailedAgain, reregisteredAtOf } from './relisting.ts'
+import { hasFailedAgain, reregisteredAtOf } from './reregistration.ts'
 import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>

@@ -1,7 +1,7 @@
 /** Merges the server failures in the exporter's log (outages) with those in Kafka's and ZooKeeper's logs (absences). */
 import { pageTextOfLogLine, type KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import { loggedProcessKey } from './actors.ts'
+import { loggedProcessKey } from './processes.ts'
 import type { ExplainedOutage } from './causes.ts'
 import {
   isNoticedByCluster,

@@ -1,6 +1,6 @@
 /**
  * The life of a server: one record for each broker, separate controller and ZooKeeper server. The status, the steps, the
- * alerts, the turns, may-stop and the failovers read it. tracking/lives/ gathers the evidence.
+ * alerts, the turns, may-stop and the failovers read it. tracking/server-lifecycle/ gathers the evidence.
  *
  * The first row that matches gives the next state:
  *
@@ -51,7 +51,7 @@ export interface ServerOutage {
   /** The port was closed. A process that only hung still has its earlier lines when it responds again. */
   readonly hasExited?: boolean
   /**
-   * How the process went down (tracking/lives/stop.ts). `presumed_clean`: its shutdown has not completed yet, or nothing
+   * How the process went down (tracking/server-lifecycle/stop.ts). `presumed_clean`: its shutdown has not completed yet, or nothing
    * can witness it. That is enough for maintenance, but not for the cause of a failover.
    */
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined

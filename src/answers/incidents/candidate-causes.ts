@@ -16,7 +16,7 @@ import {
   unconfirmedVerb,
   were,
   type ServerIdentity,
-} from './loss-text.ts'
+} from './failure-text.ts'
 import { inBrackets, originKinds } from './origins.ts'
 import {
   briefMs,

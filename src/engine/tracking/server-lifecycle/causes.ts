@@ -6,14 +6,14 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import { diskExitCause, loggedExit } from '../../subjects/brokers/exit-causes.ts'
-import type { ServerOutage, OwnCause } from '../../subjects/lives/life.ts'
+import type { ServerOutage, OwnCause } from '../../subjects/server-lifecycle/lifecycle.ts'
 import {
   evidenceSince,
   withoutNewLaunchErrors,
   type LogEvidence,
   type ServerLog,
-} from '../../subjects/lives/server-logs.ts'
-import { repeatedErrorOf } from '../../questions/servers/complaints.ts'
+} from '../../subjects/server-lifecycle/server-logs.ts'
+import { repeatedErrorOf } from '../../questions/servers/repeated-errors.ts'
 
 export interface Followed extends Process {
   /** Set while the server is down. */

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { PollsBeforeScrapes, ScrapeSchedules } from '../../../src/collect/sources/scrape-rhythm.ts'
+import { PollsBeforeScrapes, ScrapeSchedules } from '../../../src/collect/sources/scrape-schedule.ts'
 import { Prng } from '../../../testbed/helpers/prng.ts'
 import { after, Polls } from '../../support/polls.ts'
 

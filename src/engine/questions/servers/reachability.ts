@@ -7,7 +7,7 @@
  * | `contradicted` | keeps its session, or keeps replicating | is counted by the leader, or see `runningUnreachableVoters` |
  * | `unwitnessed`  | neither, so far                         | neither, as with ZooKeeper's default whitelist  |
  */
-import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
+import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
 import { downReasonOf, probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'

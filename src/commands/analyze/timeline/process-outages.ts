@@ -6,7 +6,7 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
-import { loggedProcessKey, type ProcessResolver } from './actors.ts'
+import { loggedProcessKey, type ProcessResolver } from './processes.ts'
 import type { Connectivity } from './connectivity.ts'
 import { between } from './by-time.ts'
 import type { MemberStates } from './member-states.ts'

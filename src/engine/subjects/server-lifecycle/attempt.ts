@@ -1,6 +1,6 @@
-/** Decides whether a start of a silent server is in progress. life.ts keeps the result in the server's record. */
+/** Decides whether a start of a silent server is in progress. lifecycle.ts keeps the result in the server's record. */
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
-import type { ServerOutage, UnresponsiveServer } from './life.ts'
+import type { ServerOutage, UnresponsiveServer } from './lifecycle.ts'
 
 /** A start that was not seen to end. */
 export interface StartAttempt {

@@ -5,7 +5,7 @@ import {
   isFailoverPending,
   quorumUncertainties,
   unresponsiveZookeeperServers,
-} from '../../engine/tracking/faults/doubts.ts'
+} from '../../engine/tracking/faults/uncertainties.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'

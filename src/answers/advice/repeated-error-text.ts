@@ -1,8 +1,8 @@
 /** Quotes what a faulty server has logged. The quote may be noise, so it stands beside the check, and never replaces it. */
 import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { repeatedErrorQuote, isRepeated } from '../../engine/subjects/complaints.ts'
-import { lifecycleKey, type ServerLifecycle } from '../../engine/subjects/lives/life.ts'
+import { repeatedErrorQuote, isRepeated } from '../../engine/subjects/repeated-errors.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../engine/subjects/server-lifecycle/lifecycle.ts'
 import { serverText } from '../../model/records/turns.ts'
 import { isRecovery, type StepReason, type Step } from './recovery.ts'
 import type { StepWords } from './step-words.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withPlannedPauses } from '../../../src/outputs/report/planned-lanes.ts'
+import { withPlannedPauses } from '../../../src/outputs/report/planned-rows.ts'
 
 it.each([
   ['maintenance', 'outage', 0, 'warning'],

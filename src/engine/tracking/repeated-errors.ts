@@ -1,8 +1,8 @@
-/** Follows since when each server has had a fault of any kind, and its complaint (subjects/complaints.ts). */
+/** Follows since when each server has had a fault of any kind, and its complaint (subjects/repeated-errors.ts). */
 import { parseAddressText } from '../../model/helpers/address.ts'
 import { wallOf } from '../../model/time/instant.ts'
 import { linesOf, logWritersOf, processOf, type LogWriter } from '../questions/servers/log-writers.ts'
-import { absentVotersOf, votersOf } from '../questions/servers/complaints.ts'
+import { absentVotersOf, votersOf } from '../questions/servers/repeated-errors.ts'
 import type { Watched } from '../situation.ts'
 import {
   repeatedErrorIn,
@@ -12,8 +12,8 @@ import {
   mayExplainFault,
   type RepeatedError,
   type ErrorCandidate,
-} from '../subjects/complaints.ts'
-import { lifecycleKey, type ServerLifecycle } from '../subjects/lives/life.ts'
+} from '../subjects/repeated-errors.ts'
+import { lifecycleKey, type ServerLifecycle } from '../subjects/server-lifecycle/lifecycle.ts'
 import { faultsOf, shownFaults, type Fault } from './faults/faults.ts'
 import type { FaultKind } from './faults/kinds.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'

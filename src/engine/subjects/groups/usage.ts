@@ -8,7 +8,7 @@ import type { LagMarks } from './lag-trend.ts'
 import type { Reset } from './resets.ts'
 import type { Skip } from './skips.ts'
 import { groupAbandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
-import type { TopicUsage } from './topic-use.ts'
+import type { TopicUsage } from './topic-usage.ts'
 
 /** A run of skips in one topic. `partition` and `at` are those of the last one. */
 export interface Skipped extends Skip {

@@ -6,7 +6,7 @@ import {
   isrDetectionMs,
   maxRepeatGapMs,
   type ErrorCandidate,
-} from '../../../engine/subjects/complaints.ts'
+} from '../../../engine/subjects/repeated-errors.ts'
 import { capitalize } from '../../../model/text/text.ts'
 import { between } from '../timeline/by-time.ts'
 import type { LoggedProcess, ProcessFailure } from '../timeline/types.ts'

@@ -1,7 +1,7 @@
-/** Looks up what faulty servers keep logging (tracking/complaints.ts). */
+/** Looks up what faulty servers keep logging (tracking/repeated-errors.ts). */
 import type { Situation } from '../../situation.ts'
-import { repeatedErrorQuote } from '../../subjects/complaints.ts'
-import { lifecycleKey, type ServerLifecycle } from '../../subjects/lives/life.ts'
+import { repeatedErrorQuote } from '../../subjects/repeated-errors.ts'
+import { lifecycleKey, type ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { kraftVoters } from './controllers.ts'
 import { lifecycleOf } from './exits.ts'

@@ -15,10 +15,10 @@ import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-c
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
-import { minDowntimeMs, type ServerOutage } from '../../subjects/lives/life.ts'
+import { minDowntimeMs, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
-import { sessionTimeoutMs } from './signs.ts'
+import { sessionTimeoutMs } from './evidence.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
