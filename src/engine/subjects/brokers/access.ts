@@ -30,7 +30,10 @@ export function mayDescribeCluster({
   return asked.length === 0 ? undefined : asked.every(([, directories]) => directories.length > 0)
 }
 
-/** The ACLs on the cluster that this process has seen work. may-stop makes assumptions only for the others. */
+/**
+ * The reads that need an ACL on the cluster and have succeeded in this process. may-stop makes assumptions only about
+ * the reads that are not listed.
+ */
 export type Granted = readonly ('reassignments' | 'brokerConfigs')[]
 
 export function nextGranted(before: Granted, { reassignments, configs }: View): Granted {
@@ -43,7 +46,7 @@ export function nextGranted(before: Granted, { reassignments, configs }: View): 
 export function judgeAccess(view: View): HiddenResources {
   const { topology, configs, groups } = view
   const describesCluster = mayDescribeCluster(view)
-  // No ACL would grant what the service itself refuses.
+  // If the service itself hides its internals, a refusal is reported as unknown, because no ACL would grant access.
   const ofCluster = (refused: number | undefined) =>
     view.service.hidesInternals && refused !== 0 ? undefined : refused
   const hidden = topology?.value.deniedTopics.length

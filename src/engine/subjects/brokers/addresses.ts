@@ -58,7 +58,7 @@ export function settledProblems(problems: AddressProblems, now: number): readonl
   return [...problems.values()].filter(({ problem, since }) => now - since >= (settleMs[problem] ?? 0))
 }
 
-/** Those of `misroutedBrokers` for which this has lasted longer than pods take to swap addresses. */
+/** The brokers of `misroutedBrokers` whose address has had its problem for longer than pods take to swap addresses. */
 export function settledMisrouted(
   misrouted: ReadonlyMap<number, string>,
   problems: AddressProblems,

@@ -29,10 +29,16 @@ const maxBrokers = 10_000
  */
 const retiredAfterMs = 10_000
 
-/** A stateless service may list only some of its brokers in each response. */
+/**
+ * Replaces `retiredAfterMs` on a stateless service. It is longer, because such a service may list only some of its
+ * brokers in each response.
+ */
 const statelessRetiredAfterMs = 300_000
 
-/** A new broker opens its listeners, and a probe finds that, within this time after its registration. */
+/**
+ * For this long after a new broker has registered, failed probes leave it unknown instead of down. The broker needs the
+ * time to open its listeners, and a probe to reach them.
+ */
 const joiningMs = 5_000
 
 /**
@@ -63,7 +69,8 @@ export function nextKnownBrokers(
     const address = knownBrokers.get(id)?.address
     return address === undefined || taken.has(addressText(address)) ? undefined : address
   }
-  // On other services an unlisted leader may simply be dead.
+  // Look for hidden brokers only on a service with real ISRs and stateful brokers. On other services, a leader that is
+  // missing from the broker list may simply be dead.
   const hidden = hasRealIsr(service) && !service.isStateless ? hiddenBrokers(topology) : new Set<number>()
   const ofCanary = [...replicasOfTopic(topology.partitions, canary).keys()].filter(
     (id) => hidden.has(id) || !isSpare(topology, canary, id),
@@ -83,12 +90,16 @@ export function nextKnownBrokers(
   return next
 }
 
-/** A broker that has failed on shared storage may be replaced under another id, so its alert must end by itself. */
+/**
+ * How long a failed broker stays expected on shared storage. The time is limited so that its alert resolves by itself,
+ * because the broker may be replaced under another id.
+ */
 const failedForMs = 3_600_000
 
 /**
- * On shared storage a broker loses its partitions whenever it stops. In a scale-in it hands them over first, so a broker
- * that went down with partitions stays expected.
+ * Adds to `expected` the brokers that went down while they had partitions. On shared storage, a broker has no
+ * partitions after any stop, so it would no longer be expected. In a scale-in it hands them over first, so going down
+ * with partitions indicates a failure.
  */
 export function withFailed(
   expected: KnownBrokers,
@@ -106,7 +117,10 @@ export function withFailed(
   return next
 }
 
-/** A stateless broker that has left the metadata and no longer responds was scaled in or replaced, which is no failure. */
+/**
+ * Removes the stateless brokers that have left the metadata and no longer respond. They were scaled in or replaced,
+ * which is not a failure.
+ */
 export function withoutScaledIn(knownBrokers: KnownBrokers, liveness: Liveness | undefined): KnownBrokers {
   const responding = respondingAddresses(knownBrokers, liveness)
   const kept = [...knownBrokers].filter(([id, { unlistedSince }]) => unlistedSince === undefined || responding.has(id))
@@ -153,7 +167,7 @@ export type BrokerVerdict =
       readonly state: 'unknown'
       /** Why the probes fail, if the broker runs nevertheless (running-unreachable.ts). */
       readonly runningUnreachable?: Failure
-      /** Its followers have just copied new records from it, so at least one client reaches it. */
+      /** The broker's followers have recently copied new records from it, so at least one client reaches it. */
       readonly receivesRecords?: boolean
     }
 
@@ -195,7 +209,8 @@ export function judgeBrokers(
     const previous = before.get(id)
     const broker = knownBrokers.get(id)
     const verdict = judgeBroker(id, broker, probes) ?? previous ?? { state: 'unknown' }
-    // A configured address fails its probes long before its broker exists. That says nothing about the new broker.
+    // A broker that has just registered stays unknown despite failed probes, because its address may be a configured
+    // one that has been failing since before the broker existed.
     const isJoining = now - (broker?.joinedAt ?? -Infinity) < joiningMs && (previous?.state ?? 'unknown') === 'unknown'
     return isJoining && verdict.state === 'down' ? { state: 'unknown' } : withStartTime(verdict, previous, now)
   }

@@ -32,16 +32,22 @@ export interface CommonCause {
   readonly partitions: number
 }
 
-/** With one peer, the peer is as likely to be the cause. */
+/**
+ * A broker is named as the cause only if its links to at least this many peers are bad. With a single peer, that peer
+ * is just as likely to be the cause.
+ */
 const minPeers = 2
 
-/** One fault may reach a broker's links this far apart: one poll at the calm pace. */
+/**
+ * Links that fail within this time of each other may have failed for the same reason. It is one poll at the calm pace.
+ */
 const spreadMs = 5_000
 
 /**
- * A broker is a suspect if its links to several peers are bad, and no link in the same direction has worked since. A
- * suspect is named only if it explains a link that no other suspect explains. For example, two broken followers make
- * their healthy leader a suspect too, and if all links are bad then no broker stands out.
+ * Returns the brokers that cause the bad links, by id. A broker is a candidate if its links to several peers are bad,
+ * and none of its links in the same direction has worked since. A candidate is named only if it explains a link that no
+ * other candidate explains. For example, two broken followers make their healthy leader a candidate too, and if all
+ * links are bad then no broker stands out.
  */
 export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[]): ReadonlyMap<number, CommonCause> {
   const causes = new Map<number, CommonCause>()
@@ -55,7 +61,7 @@ export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[])
       (id) => new Set(linksOf(id).map((link) => peerOf(id, link))).size >= minPeers,
     ),
   )
-  /** The peers on the broker's bad links that none of `others` explains. */
+  /** Counts the broker's peers on those bad links that no broker in `others` explains. */
   const ownPeers = (id: number, others: ReadonlySet<number>): number => {
     const isExplained = (link: ReplicationLink): boolean => {
       const peer = peerOf(id, link)
@@ -64,7 +70,7 @@ export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[])
     return new Set(linksOf(id).flatMap((link) => (isExplained(link) ? [] : [peerOf(id, link)]))).size
   }
   const likely = new Set([...suspects].filter((id) => ownPeers(id, suspects) > 0))
-  // A link between two likely causes is evidence against neither.
+  // A link between two likely causes counts for neither, so each must have enough other bad links to be named.
   for (const id of [...likely].filter((each) => ownPeers(each, likely) >= minPeers).sort((a, b) => a - b)) {
     const links = linksOf(id)
     const oneSide = asFollower.has(id) ? 'follower' : 'leader'
@@ -89,7 +95,10 @@ function unrefutedLinks(
   return new Map([...groupBy(bad, (link) => link[side])].filter(([id, links]) => !isRefuted(id, earliest(links))))
 }
 
-/** A link that failed while the broker's other links went on working had a fault of its own, and does not date this one. */
+/**
+ * When the broker's fault began (`mono` ms). A link that failed while the broker's other links kept working is ignored,
+ * because it had a separate, earlier fault.
+ */
 function commonStart(links: readonly BadLink[]): number {
   const workedAt = Math.max(...links.map(({ since, copiedAfter = -Infinity }) => Math.min(since, copiedAfter)))
   return earliest(links.filter(({ since }) => since >= workedAt - spreadMs))
@@ -100,8 +109,9 @@ function earliest(links: readonly BadLink[]): number {
 }
 
 /**
- * A lower bound. Links to different leaders carry different partitions, but the followers of one leader may all wait
- * for the same partitions.
+ * A lower bound for the number of affected partitions. Links to different leaders carry different partitions, so they
+ * are added up. The followers of one leader may all wait for the same partitions, so only the largest of those links
+ * counts.
  */
 function partitionsOf(asFollower: readonly BadLink[], asLeader: readonly BadLink[]): number {
   const followed = asFollower.reduce((sum, { partitions }) => sum + partitions, 0)

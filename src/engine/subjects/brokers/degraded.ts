@@ -48,7 +48,7 @@ export interface DegradedBroker {
   readonly times?: SlowResponses
   /** For `slow`: replicas also keep dropping out of ISRs because of this broker. */
   readonly isFlapping?: boolean
-  /** A partition that it leads has recently committed records, so its disk does not hang. */
+  /** A partition that the broker leads has recently committed records, so the broker's disk does not hang. */
   readonly isCommitting?: boolean
   /** The controller has not reached the broker since its start, so the broker does not know of its replicas. */
   readonly hasNoMetadata?: boolean
@@ -76,9 +76,9 @@ export interface SuspectLink {
   readonly since: number
   /** The follower is not stuck, but keeps leaving and rejoining the ISRs of this leader. */
   readonly isFlapping?: boolean
-  /** Another follower has copied records from this leader since then. */
+  /** Another follower has copied records from this leader since the link failed. */
   readonly leaderServesOthers?: boolean
-  /** This follower has copied records from another leader since then. */
+  /** This follower has copied records from another leader since the link failed. */
   readonly followerFetchesOthers?: boolean
 }
 
@@ -96,19 +96,19 @@ export interface ReplicationThrottle {
 }
 
 export interface Degradation {
-  /** A broker stays here while its probes time out and Kafka still lists it. */
+  /** The degraded brokers by id. A broker stays in this map while its probes time out and Kafka still lists it. */
   readonly brokers: ReadonlyMap<number, DegradedBroker>
   /** Only response times are known, so a broker that is not listed may be degraded too. */
   readonly isOnlyFromProbes?: true
   /** The brokers that were degraded when they exited or lost their registration, until they are back. */
   readonly stopped?: ReadonlyMap<number, DegradedReason>
-  /** Symptoms that no degraded broker explains. */
+  /** The failing or flapping links that no degraded broker explains. */
   readonly links: readonly SuspectLink[]
   /** Links that have failed and are not known to work again, whatever the cause was. */
   readonly unprovenLinks?: readonly Pick<SuspectLink, 'follower' | 'leader'>[]
-  /** Symptoms that neither a degraded broker nor a link explains. */
+  /** The stuck replicas that neither a degraded broker nor a failing link explains. */
   readonly replicas: readonly StuckReplica[]
-  /** The number of such replicas. `replicas` and `links` list at most `maxListed` each. */
+  /** The total number of unexplained stuck replicas. `replicas` and `links` list at most `maxListed` each. */
   readonly stuckReplicas?: number
   /**
    * Followers that have copied every record for over a minute, and that the leader does not add to the ISR. The fault is
@@ -123,18 +123,24 @@ export interface Degradation {
 
 const maxListed = 100
 
-/** A broker that has just started may take this long to start the fetchers of thousands of partitions. */
+/**
+ * For this long after a broker's start, its out-of-sync replicas do not count as stuck. Starting the fetchers of
+ * thousands of partitions may take that long.
+ */
 const startGraceMs = 30_000
 
-/** A commit proves for this long that a leader writes: three polls at the calm pace. */
+/** How long an advance of a high watermark counts as proof that its leader can write: three polls at the calm pace. */
 const recentCommitMs = 15_000
 
-/** After a network fault the links recover one by one, because each connection has its own retransmission timer. */
+/**
+ * How long a broker remains the cause after its last confirmation, while some of its links still fail. After a network
+ * fault the links recover one by one, because each connection has its own retransmission timer.
+ */
 const recoveryMs = 15_000
 
 /**
- * A slow broker or a long GC pause looks like a hung disk for a few seconds. The cure of a hung disk is delayed by no
- * more than this.
+ * Until a symptom has lasted this long, the broker is marked `isRecent`, because a slow broker or a long GC pause looks
+ * like a hung disk for a few seconds. The remedy for a hung disk is delayed by no more than this time.
  */
 const lastingMs = 10_000
 
@@ -164,7 +170,10 @@ export interface DegradationHistory {
   readonly restoredSuspects?: readonly number[] | undefined
 }
 
-/** Followed only while the replicas point to a broker, because it takes a pass over all partitions. */
+/**
+ * When each leader last committed records. This is tracked only while stuck replicas point to a broker, because it
+ * takes a pass over all partitions.
+ */
 interface CommitProgress {
   readonly offsets: Offsets
   /** Leader's broker id -> one of its high watermarks has advanced after this time, in `mono` ms. */
@@ -311,7 +320,8 @@ function withReplicaEnds(
     canChangeIsr: failsOver,
     slow: slowBrokerTimes(view),
   })
-  // A hung disk uses up the request threads, and then the broker stops responding. Silence is no recovery.
+  // An unresponsive broker has not recovered, although its symptoms can no longer be read. A hung disk uses up the
+  // request threads, and the broker then stops responding.
   const isUnresponsive = (id: number): boolean => {
     const ends = replicas.value.byBroker.get(id)
     return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
@@ -324,19 +334,24 @@ function withReplicaEnds(
   return { ...history, progress, causes, unprovenLinks }
 }
 
-/** The test for replicas that may make no progress without a fault: they are throttled, or their broker has just started. */
+/**
+ * Returns a test for the replicas that may make no progress without a fault: they are throttled, or their broker has
+ * just started.
+ */
 function exemptReplicas(
   history: DegradationHistory,
   { partitions, reassignments }: PartitionVerdicts,
   configs: Configs | undefined,
 ): (row: number, follower: number, isInSync: boolean) => boolean {
   const { rowsByFollower, inSyncRows } = history.throttles?.value ?? noThrottles
-  // A forgotten throttle must not hide a faulty broker, so in-sync replicas are excused only during a reassignment.
+  // A forgotten throttle must not hide a faulty broker, so throttled in-sync replicas are exempt only during a
+  // reassignment.
   const isReassigning = reassignments.adding.value.size > 0
   const mayBeThrottled = (row: number, follower: number): boolean => {
     if (reassignments.adding.value.get(row)?.includes(follower) !== true) return false
     const topic = partitions.layout.topics[partitions.layout.topicOf[row] ?? -1]?.name ?? ''
-    // A reassignment sets its throttle when it starts, so only configs that were read after that can rule it out.
+    // A reassignment sets its throttle when it starts, so only configs that were read after the start can rule out a
+    // throttle.
     const readAt = configs?.deniedTopics.has(topic) === false ? configs.topics.get(topic)?.observedAt : undefined
     return readAt === undefined || readAt < reassignments.presumed.since
   }
@@ -348,7 +363,10 @@ function exemptReplicas(
   }
 }
 
-/** A broker remains a cause while it is silent, and while its links recover one by one. */
+/**
+ * Updates the brokers that the failing links have in common. A broker remains a cause while it is unresponsive, and
+ * while its links recover one by one.
+ */
 function nextCauses(
   before: DegradationHistory['causes'],
   progress: ReplicaProgress,
@@ -372,8 +390,9 @@ function nextCauses(
 }
 
 /**
- * A restart of the follower ends its symptoms, but repairs no firewall. So a link that has failed stays unproven until
- * records cross it, or the follower is in all of that leader's ISRs. The ISRs of a silent leader prove nothing.
+ * The links that have failed and are not yet known to work again. A restart of the follower ends the symptoms, but does
+ * not repair a firewall. So a link stays unproven until records cross it, or the follower is in all of that leader's
+ * ISRs. The ISRs of an unresponsive leader prove nothing.
  */
 function stillUnproven(
   known: readonly BadLink[],
@@ -413,7 +432,7 @@ export interface DegradationEvidence {
   readonly slowPeriods: SlowPeriods
 }
 
-/** undefined: unknown. */
+/** Finds the degraded brokers and the symptoms that they do not explain. Returns undefined if that is unknown. */
 export function judgeDegradation(
   history: DegradationHistory,
   evidence: DegradationEvidence,
@@ -460,7 +479,10 @@ function roundedWallOf(mono: number, now: Instant): number {
   return Math.round(now.wall - (now.mono - mono))
 }
 
-/** A slow broker that stops responding is left out, so that its failure shows like any other. */
+/**
+ * The brokers that have been slow for long enough to be degraded. One that has stopped responding is left out, so that
+ * it is reported like any other failed broker.
+ */
 function slowResponders(
   { slowPeriods, brokers, replication }: DegradationEvidence,
   now: Instant,

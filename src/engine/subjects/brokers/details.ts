@@ -42,7 +42,7 @@ export interface BrokerDetails {
   /** The KRaft controller has fenced the broker. */
   readonly isFenced: boolean
   readonly degraded: DegradedBroker | undefined
-  /** Set from the first slow response on. The broker is `degraded` only once that has lasted. */
+  /** Set from the first slow response on. The broker is `degraded` only once the slowness has lasted. */
   readonly slowness?: Slowness | undefined
   /** Why new connections fail, although the broker responds on an older one. */
   readonly newConnectionFailure?: Failure | undefined
@@ -61,7 +61,7 @@ export type Broker = BrokerVerdict & BrokerDetails
 /** Broker id -> each expected broker, sorted by id. */
 export type Brokers = ReadonlyMap<number, Broker>
 
-/** The facts, and the verdicts that are made before the brokers' standing. */
+/** The facts and the earlier verdicts from which `BrokerDetails` is built. */
 export interface BrokerEvidence extends SessionEvidence, PresenceEvidence {
   /** The newest probe results and topology, however old. */
   readonly liveness: Liveness | undefined
@@ -107,7 +107,10 @@ export function judgeBrokerDetails(evidence: BrokerEvidence): Brokers {
   return brokers
 }
 
-/** A request says nothing more about a broker that has exited, or that is silent and has left the cluster. */
+/**
+ * The broker's unanswered request, if any. It is omitted if the broker has exited, or is unresponsive and no longer
+ * listed, because the request then adds no information.
+ */
 function unansweredOf(
   { at, view, liveness, topology }: BrokerEvidence,
   id: number,
@@ -119,7 +122,7 @@ function unansweredOf(
   const advertised = view.knownBrokers.get(id)?.address
   if (advertised === undefined || topology === undefined || !listedIds(topology).has(id)) return undefined
   const address = addressText(advertised)
-  // If the address responds, the request went to another broker.
+  // This broker does not respond. If its address does, then the request went to another broker and is ignored.
   return liveness.targets.get(address)?.up === true ? undefined : judgeUnanswered(liveness, address, at.mono)
 }
 

@@ -116,7 +116,8 @@ function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHi
 
 function nextDirectory(before: Directory | undefined, newest: LogDir, at: number): Directory {
   const { usableBytes: free, totalBytes = before?.totalBytes } = newest
-  // A move to a smaller volume is no growth. The size of a ZFS dataset changes too, but gradually.
+  // If the volume's size has more than halved, the directory has moved. Discard its samples, because the drop in free
+  // space is not data growth. The size of a ZFS dataset changes too, but gradually.
   const hasMoved = totalBytes !== undefined && totalBytes < (before?.totalBytes ?? 0) / 2
   const known = hasMoved ? [] : (before?.levels ?? [])
   if (!newest.isOnline || free === undefined) return { newest, levels: known, totalBytes, fullInMs: undefined }

@@ -26,13 +26,19 @@ export interface ServerExit {
   readonly detail: string
   /** The logged line with its exception, fit for display. */
   readonly error?: string | undefined
-  /** Set if the exit ended a start. It is the log's time of the first fatal line, and so identifies the attempt. */
+  /**
+   * Set if the server exited during startup. It is the log's time of the first fatal line, and so identifies the
+   * attempt.
+   */
   readonly failedStartAt?: number | undefined
-  /** The JVM, or a tool in the start script, failed before the server ran. A logged start disproves that. */
+  /**
+   * The JVM, or a tool in the start script, failed before the server ran. Such an exit is discarded once the server
+   * logs a start.
+   */
   readonly isLaunchError?: true
 }
 
-/** The causes that can only end a start. The other causes can also end a running broker. */
+/** The causes that can only occur during startup. The other causes can also make a running broker exit. */
 export const startupCauses: readonly ExitCause[] = [
   'port_taken',
   'wrong_disk',
@@ -50,8 +56,9 @@ export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<ServerEx
 }
 
 /**
- * Whether a start that succeeds disproves the cause of a failed one. A start that died without a line may have lacked
- * memory. A disk can fail again, but a damaged checkpoint file has been replaced.
+ * Whether a successful start shows that the cause of an earlier failed start is gone. That is not so if the start died
+ * without an error line, because it may have lacked memory. Nor is it so for a failed disk, which can fail again,
+ * unless the error was a damaged checkpoint file: that file has been replaced.
  */
 export function isDisprovedByStart(cause: ExitCause | undefined, error: string | undefined): boolean {
   if (cause === undefined || error === undefined) return false
@@ -60,12 +67,18 @@ export function isDisprovedByStart(cause: ExitCause | undefined, error: string |
   )
 }
 
-/** If a log directory fails a start, its path does not say what to repair. The error does. */
+/**
+ * The detail to display for an exit. If a log directory made a start fail, this is the error, because the path alone
+ * does not say what to repair.
+ */
 export function detailOf({ cause, detail, error, failedStartAt }: ServerExit): string {
   return cause === 'disk_failed' && failedStartAt !== undefined ? (error ?? detail) : detail
 }
 
-/** Whether it is the cluster id that differs. A disk with another node id may hold the last copy of that node's data. */
+/**
+ * Whether a `wrong_disk` exit is about the cluster id rather than the node id. The difference matters, because a disk
+ * with another node id may hold the last copy of that node's data.
+ */
 export function isOfOtherCluster({ cause, detail }: ServerExit): boolean {
   return cause === 'wrong_disk' && /cluster[ ._]?id/i.test(detail)
 }
@@ -78,15 +91,21 @@ export interface ExitEvidence {
   readonly clue?: ServerExit | undefined
   /** Whether the broker last logged a startup, its outcome, or a shutdown. A signal interrupts a startup. */
   readonly phase?: 'starting' | 'started' | 'failed' | 'interrupted' | 'stopping' | undefined
-  /** A signal has ended a start since the last one that succeeded. */
+  /** A signal has interrupted a startup since the last successful one. */
   readonly wasInterrupted?: boolean
-  /** The log's times of the signal to a broker that was not starting, and of the completed shutdown, if nothing has failed since. */
+  /**
+   * The log's times of a shutdown: `from` is the signal to a broker that was not starting, and `until` is the
+   * completion. Cleared if anything fails afterwards.
+   */
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
-  /** A start has followed a signal without a completed shutdown. */
+  /** The server started again after a signal, without having logged a completed shutdown. */
   readonly wasShutdownCut?: boolean
-  /** The event with which this server's starts begin. */
+  /** The first event that this server logs at each start. */
   readonly firstEvent?: string | undefined
-  /** The log's time of the server's last start, and of the last one that followed a start without an outcome. */
+  /**
+   * `begunAt` is the log's time of the server's last start. `retriedAt` is that of the last start whose previous
+   * attempt logged no outcome.
+   */
   readonly begunAt?: number | undefined
   readonly retriedAt?: number | undefined
   /** The errors that took log directories offline. The `detail` of each is a directory or a file. */
@@ -99,8 +118,8 @@ export const isShuttingDown = ({ shutdown }: ExitEvidence): boolean =>
   shutdown !== undefined && shutdown.until === undefined
 
 /**
- * Why the log says that a server is down, given its failed probe. An OutOfMemoryError needs no fatal line, because it can
- * keep the JVM from writing one.
+ * The logged exit cause of a server whose probe fails with `reason`. If the port is closed, an OutOfMemoryError counts
+ * without a fatal line, because it can keep the JVM from writing one.
  */
 export function loggedExit({ exit, clue }: ExitEvidence, reason: FailureReason | undefined): ServerExit | undefined {
   return exit ?? (clue?.cause === 'out_of_memory' && isPortClosed(reason) ? clue : undefined)
@@ -119,7 +138,10 @@ export const startEvents: ReadonlySet<string> = new Set([
   'zk_started',
   'zk_standalone',
 ])
-/** ZooKeeper has no line for a completed start. It logs these after it has loaded its database. */
+/**
+ * The events that show a completed start. ZooKeeper has no line for that, so two lines that it logs after loading its
+ * database are used.
+ */
 export const startedEvents: ReadonlySet<string> = new Set(['kafka_started', 'zk_listening', 'zk_snapshot'])
 /** An error that was logged up to this long before an exit counts as the cause of that exit. */
 const maxCauseAgeMs = 60_000
@@ -127,7 +149,7 @@ const maxPaths = 100
 
 type TimedEvent = LogEvent & { readonly at: number }
 
-/** `events` are those of one server, in their order. */
+/** Collects the evidence of an exit from the events of one server, which must be in log order. */
 export function exitEvidenceIn(events: readonly TimedEvent[]): ExitEvidence {
   const relevant = events.filter((event) => exitClasses.has(event.class))
   return relevant.reduce((evidence, event) => addEvidence(evidence, event, event.at), noEvidence)
@@ -167,7 +189,10 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
   }
 }
 
-/** One start may log several of these lines, but each only once. */
+/**
+ * Adds one of the `startEvents`. One start may log several of them, but each only once, so only `firstEvent` marks a
+ * new attempt.
+ */
 function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEvidence {
   const exit = before.exit?.isLaunchError === true ? undefined : before.exit
   const cut = isShuttingDown(before) && { wasShutdownCut: true }
@@ -186,7 +211,10 @@ function addSignal(before: ExitEvidence, at: number): ExitEvidence {
   return { dirErrors: before.dirErrors, phase: 'stopping', shutdown: { from: at } }
 }
 
-/** An operator may restart a server that is still starting, so only the second such start has failed. */
+/**
+ * Records a startup that a signal interrupted. Only the second such startup counts as failed, because an operator may
+ * restart a server that is still starting.
+ */
 function interrupted({ dirErrors, wasInterrupted }: ExitEvidence, at: number): ExitEvidence {
   const clue: ServerExit = { cause: 'start_interrupted', at, detail: '', failedStartAt: at }
   return {
@@ -198,7 +226,10 @@ function interrupted({ dirErrors, wasInterrupted }: ExitEvidence, at: number): E
   }
 }
 
-/** A service manager restarts a broker at once, and the error of that start does not name the full disk. */
+/**
+ * Keeps `disk_full` as the cause if the next start fails on a memory-mapped file. A service manager restarts a broker
+ * at once, and the error of that start does not name the full disk.
+ */
 function stillFull({ exit }: ExitEvidence, event: LogEvent, at: number): ServerExit | undefined {
   if (exit?.cause !== 'disk_full' || !mappedFileFault.test(event.fields.reason ?? '')) return undefined
   return { cause: exit.cause, at, detail: exit.detail, error: errorOf(event) }
@@ -216,7 +247,7 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
   if (!isNewAttempt && !event.text.startsWith(lastLineOfFailedStart))
     return { ...before, exit: known ?? recent ?? { cause: 'fatal_error', ...quoted } }
 
-  // The start that this signal ended was not read.
+  // The signal was taken for a shutdown because the lines of the start were not read. It really interrupted a startup.
   if (isShuttingDown(before) && known === undefined && !beforeLoggedStart.test(event.text))
     return interrupted(before, at)
 

@@ -3,20 +3,26 @@ import { quoteOfLine, shortened } from '../../../model/facts/exit-lines.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { distinctMessages, fairLength, withoutClassNames } from '../../../model/text/exception-text.ts'
 
-/** Fits into the first sentence of an alert. */
+/** The maximum length of the short quote, which must fit into the first sentence of an alert. */
 const maxShortLength = 230
 const maxFullLength = 400
 
-/** These lines say only that the server exits, as the sentence around the quote does. */
+/**
+ * Log lines that say only that the server exits. They are not quoted, because the sentence around the quote already
+ * says so.
+ */
 const onlyExit =
   /Fatal error during \w+ startup|^Exiting Kafka|^Unexpected exception, exiting|fatal fault: caught exception|^Exception in thread "main"/
 
-/** In alerts and reports, backticks mark the exporter's own commands. */
+/**
+ * Cleans log text for display. Backticks are replaced, because in alerts and reports they mark the exporter's own
+ * commands.
+ */
 const displayed = (text: string): string =>
   text.replaceAll('`', "'").replace(/\p{C}/gu, ' ').replace(/ +/g, ' ').trim().replace(/:$/, '')
 
 export function quoteOf(chain: readonly string[], maxLength: number): string {
-  // Not every event was redacted when it was read.
+  // Redact the text here, because not every event was redacted when it was read.
   const messages = distinctMessages(chain.map((text) => displayed(quoteOfLine(text, Infinity))))
   const length = fairLength(messages, maxLength)
   return messages
@@ -24,12 +30,12 @@ export function quoteOf(chain: readonly string[], maxLength: number): string {
     .reduce((outer, inner) => `${outer.replace(/\.$/, '')}: ${inner}`)
 }
 
-/** The distinct messages of an error's exceptions, or else its line. */
+/** The short quote: the distinct messages of an error's exceptions, or the log line if there is no exception. */
 export function messageOf({ fields: { reason }, text, causes = [] }: LogEvent): string {
   return quoteOf(reason === undefined ? [text] : [reason, ...causes], maxShortLength)
 }
 
-/** The same after the words of the line, if they add something. */
+/** The full quote: the log line, if it adds information, followed by the messages of its exceptions. */
 export function errorOf({ fields: { reason, name }, text, causes = [] }: LogEvent): string {
   if (reason === undefined) return quoteOf([text], maxFullLength)
   const namesSameFile = name !== undefined && text.endsWith(` file ${name}`) && reason.includes(name)
@@ -37,7 +43,9 @@ export function errorOf({ fields: { reason, name }, text, causes = [] }: LogEven
   return quoteOf([...line, reason, ...causes], maxFullLength)
 }
 
-/** Whether a quote of `errorOf` has this exception's message, of which it may lack the end. */
+/**
+ * Whether a quote from `errorOf` contains this exception's message, even if the quote cuts off the end of the message.
+ */
 export function hasMessage(quote: string, exception: string): boolean {
   const [message = ''] = withoutClassNames(displayed(exception)).split('…')
   const at = quote.lastIndexOf(message.slice(0, 20))

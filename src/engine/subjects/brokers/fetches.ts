@@ -21,7 +21,7 @@ export function metadataFetchOf(view: Pick<View, 'quorum'>, id: number): 'fetchi
   return times.leaderNow - times.last > stoppedAfterMs ? 'stopped' : 'fetching'
 }
 
-/** In ms on the quorum leader's clock. */
+/** The time of the node's last metadata fetch, in ms on the quorum leader's clock. */
 export function lastMetadataFetchOf(view: Pick<View, 'quorum'>, id: number): number | undefined {
   return fetchTimesOf(view, id)?.last
 }

@@ -16,8 +16,8 @@ export interface Handovers {
 export const noHandovers: Handovers = { sharing: new Set(), leftAt: new Map() }
 
 /**
- * A broker's port closes within this time of its handover, as far as polls at the calm pace can tell. Leaders need 30 s
- * to remove a dead follower.
+ * The longest time between a broker's handover and the closing of its port, as seen by polls at the calm pace. It
+ * excludes a crash, because leaders need 30 s to remove a dead follower from the ISR.
  */
 const maxHandoverGapMs = 10_000
 
@@ -43,7 +43,10 @@ export function nextHandovers(before: Handovers, partitions: Partitions | undefi
   return { sharing, leftAt: new Map(left.filter(([id]) => !sharing.has(id) && !leadsReplicated(partitions, id))) }
 }
 
-/** Such a broker has handed nothing over. If it shares no ISR, then it is because its followers have left. */
+/**
+ * Whether the broker still leads a partition with several replicas. If so, it has not handed over its partitions, and
+ * shares no ISR only because its followers have left.
+ */
 function leadsReplicated({ leader, replicas }: Partitions, id: number): boolean {
   for (let row = leader.indexOf(id); row >= 0; row = leader.indexOf(id, row + 1)) {
     if (listLength(replicas, row) > 1) return true

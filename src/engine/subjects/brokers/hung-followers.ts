@@ -6,16 +6,19 @@
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 
-/** A controlled shutdown also leaves the ISRs, and on a busy machine it may miss a probe or two while doing so. */
+/**
+ * A broker's removals from ISRs count only after its probes have timed out for this long. A broker in a controlled
+ * shutdown also leaves the ISRs, and on a busy machine it may miss a probe or two while doing so.
+ */
 const minHungMs = 8_000
 
 export interface HungFollower {
   /** `mono` ms since which its probes time out. */
   readonly since: number
-  /** Its replicas `minHungMs` later. */
+  /** The broker's numbers of in-sync and out-of-sync replicas, taken `minHungMs` after `since`. */
   readonly inSync: number
   readonly outOfSync: number
-  /** The number of ISRs from which it has been removed since then. */
+  /** The number of ISRs from which the broker has been removed since those numbers were taken. */
   readonly removed: number
 }
 

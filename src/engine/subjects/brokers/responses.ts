@@ -1,4 +1,4 @@
-/** Tracks when each broker last responded to the exporter, and its last period of silence. */
+/** Tracks when each broker last responded to the exporter, and the last period in which it was unresponsive. */
 import type { Instant } from '../../../model/time/instant.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 

@@ -1,7 +1,7 @@
 /**
- * Finds the brokers that fail the exporter's probes although they run. Their state is unknown instead of down, because the
- * exporter's credentials or network say nothing about clients. A failure counts as a loss until evidence refutes that, so
- * a real loss is never shown later.
+ * Finds the brokers that are running but fail the exporter's probes. Their state is unknown instead of down, because a
+ * problem with the exporter's credentials or network says nothing about clients. A broker that fails its probes counts
+ * as down until there is evidence that it runs, so the report of a real failure is never delayed.
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import { configuredSessionTimeoutMs, zookeeperReadAt } from '../../../model/facts/configs.ts'
@@ -28,19 +28,24 @@ import { kraftTimeoutMs } from './session-timeout.ts'
 import type { SessionHistory } from './sessions.ts'
 import type { DegradationHistory } from './degraded.ts'
 
-/** An unbroken time in which a broker's probes fail in one way, and the cluster shows no fault of that broker. */
+/**
+ * A continuous period in which a broker's probes fail in the same way, and the cluster shows no fault of that broker.
+ */
 interface ProbeFailurePeriod {
   readonly isPortClosed: boolean
   /** `mono` ms. */
   readonly since: number
-  /** The broker's last fetch of the metadata log, as first read in this time. It is on the quorum leader's clock. */
+  /** The time of the broker's last metadata fetch, as first read in this period. It is on the quorum leader's clock. */
   readonly firstFetchMs: number | undefined
-  /** The first offsets that were read in this time, if the quorum cannot be seen. */
+  /** The first offsets that were read in this period. Set only if the exporter cannot see the quorum. */
   readonly firstOffsets?: Offsets | undefined
-  /** When a broker first read from an unwatched ZooKeeper in this time (`mono` ms). */
+  /**
+   * When any broker first read from ZooKeeper in this period (`mono` ms). Set only if the exporter does not watch
+   * ZooKeeper.
+   */
   readonly firstZookeeperReadAt?: number | undefined
   readonly isProvenAlive: boolean
-  /** Once it is proven alive: the followers' last log end offsets, and when they last grew (`mono` ms). */
+  /** Set once the broker is proven alive: its followers' last log end offsets, and when they last grew (`mono` ms). */
   readonly followerEnds?: ReplicaEnds | undefined
   readonly appendedAt?: number | undefined
 }
@@ -48,9 +53,15 @@ interface ProbeFailurePeriod {
 /** By broker id. Only brokers that fail their probes are listed. */
 export interface RunningUnreachableHistory {
   readonly silences: ReadonlyMap<number, ProbeFailurePeriod>
-  /** When the broker was last known to run (`mono` ms). A later loss began after that, however old the failed probes are. */
+  /**
+   * When the broker was last known to run (`mono` ms). If it fails later, the failure began after this time, however
+   * long its probes have been failing.
+   */
   readonly aliveAt: ReadonlyMap<number, number>
-  /** The partitions when the broker last responded. Followers that it had lost by then say nothing about its silence. */
+  /**
+   * The partitions as they were when the broker last responded. Followers that had already left its ISRs by that time
+   * are no evidence that the broker has failed.
+   */
   readonly lastPartitions: ReadonlyMap<number, Partitions>
 }
 
@@ -85,13 +96,20 @@ interface Facts {
   readonly now: Instant
 }
 
-/** Several fetches, so that none of them can have been under way when the broker failed. */
+/**
+ * How long a broker must keep fetching after its probes begin to fail, to be proven alive. This spans several fetches,
+ * because a single one may have been in flight when the broker failed.
+ */
 const minFetchingMs = 2_000
 /** How much later than its timeout a session may be seen to expire. */
 const expirySlackMs = 6_000
-/** Half the default of replica.lag.time.max.ms. Later, a leader may commit without a follower that stale metadata lists. */
+/**
+ * For this long after a broker's last response, a commit in one of its ISRs proves that it still fetches. Later, the
+ * leader may have removed it from an ISR in which stale metadata still lists it. The value is half the default of
+ * `replica.lag.time.max.ms`.
+ */
 const isrHoldsForMs = 15_000
-/** For how long a new record shows that clients reach its leader. */
+/** How long a new record counts as evidence that clients reach the partition's leader. */
 const appendHoldsForMs = 60_000
 
 export function judgeRunningUnreachable(facts: Facts): {
@@ -115,7 +133,8 @@ export function judgeRunningUnreachable(facts: Facts): {
       : undefined
     if (period !== undefined) periods.set(id, period)
     const isAlive = isRejection(failure) ? !isDropped(facts, id) : period?.isProvenAlive === true
-    // Without an older connection, a full listener cannot be distinguished from a hang. Only the common part is claimed.
+    // If the broker has never responded, a listener at its connection limit cannot be distinguished from a hung broker.
+    // So the state is unknown, and only the failed probe is reported.
     const mayBeFull = period !== undefined && failure.reason === 'hung' && !hasEverResponded(facts, id)
     const receivesRecords = now.mono - (period?.appendedAt ?? -Infinity) < appendHoldsForMs
     if (isAlive || mayBeFull)
@@ -141,7 +160,10 @@ export function provenAlive({ silences }: RunningUnreachableHistory): readonly n
   return [...silences].flatMap(([id, { isProvenAlive }]) => (isProvenAlive ? [id] : []))
 }
 
-/** Clients fail at such an address too, so its broker stays down. It may still replicate over another listener. */
+/**
+ * The periods of the brokers at whose address another server responds. Such a broker stays down, because clients fail
+ * at that address too. But it may still replicate over another listener.
+ */
 function misroutedPeriods(facts: Facts): Map<number, ProbeFailurePeriod> {
   const periods = new Map<number, ProbeFailurePeriod>()
   for (const id of facts.probed.keys()) {
@@ -151,7 +173,10 @@ function misroutedPeriods(facts: Facts): Map<number, ProbeFailurePeriod> {
   return periods
 }
 
-/** Whether another server responds at the address of a broker that is down. That says nothing about its process. */
+/**
+ * Whether another server responds at the address of a broker that is down. The broker's own process may still be
+ * running.
+ */
 function isMisrouted({ knownBrokers, liveness, probed }: Facts, id: number): boolean {
   const advertised = knownBrokers.get(id)?.address
   const target = advertised && liveness?.targets.get(addressText(advertised))
@@ -171,7 +196,11 @@ function hasEverResponded({ liveness }: Facts, id: number): boolean {
   return liveness?.lastAddresses?.has(id) === true
 }
 
-/** Heartbeats excuse no invalid certificate, and no request that hangs: deadlocked request threads do not stop them. */
+/**
+ * Whether the probe failure may affect only the exporter, so that the broker's heartbeats can refute it. An invalid
+ * certificate affects clients too. So does a request that hangs, because a broker with deadlocked request threads still
+ * sends heartbeats.
+ */
 function mayBeOnlyOurs(failure: Failure, verdict: BrokerVerdict): boolean {
   if (failure.reason !== 'hung')
     return failure.reason !== 'protocol' && !isRejection(failure) && !isOutOfValidity(failure)
@@ -217,7 +246,10 @@ function isMember({ view, liveness, probed, before, now }: Facts, id: number): b
   )
 }
 
-/** A broker can keep its session while it is cut off from the other brokers, or while it shuts down. */
+/**
+ * Whether the broker takes part in replication without a symptom. A live session is not enough, because a broker can
+ * keep its session while it is cut off from the other brokers, or while it shuts down.
+ */
 function isReplicating({ before }: Facts, id: number): boolean {
   const { partitions: known, brokerStates, degradation, stalls } = before
   if (known === undefined || degradation.causes.has(id) || degradation.notWriting.has(id)) return false
@@ -231,8 +263,8 @@ function isReplicating({ before }: Facts, id: number): boolean {
 }
 
 /**
- * By leader: the partitions that have lost all followers although those respond. Followers that have also dropped out
- * under a leader that responds have a fault of their own.
+ * Leader's id -> its partitions whose followers all respond but have all left the ISR. A partition is omitted if each
+ * of those followers has also left the ISR of a responding leader, because the fault then lies with the followers.
  */
 const rowsWithoutFollowers = memoize(({ leader, isr, replicas }: Partitions, brokers: BrokerVerdicts) => {
   const isUp = (id: number): boolean => brokers.get(id)?.state === 'up'
@@ -249,7 +281,10 @@ const rowsWithoutFollowers = memoize(({ leader, isr, replicas }: Partitions, bro
   return groupBy(unexplained, (row) => leader[row])
 })
 
-/** Each broker that is the only silent member of a stalled ISR. Under min ISR, no high watermark moves. */
+/**
+ * The brokers that are the only unresponsive member of a stalled partition's ISR. Partitions under min ISR are skipped,
+ * because their high watermark does not move anyway.
+ */
 const stallSuspectsOf = memoize(
   ({ layout, isr }: Partitions, brokers: BrokerVerdicts, stalls: Stalls | undefined, { state }: PartitionHealth) => {
     const suspects = new Set<number>()
@@ -272,7 +307,10 @@ function hasKeptFetching(
   return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before.quorums, since)
 }
 
-/** Fetches from behind a closed port are enough to doubt an outage, but not to report that the broker is back. */
+/**
+ * Whether the metadata fetches of a KRaft broker with a closed port may come from a restarted process. Such fetches
+ * make an outage uncertain, but are not enough to report that the broker is back.
+ */
 export function mayBeNextProcess(
   view: View,
   { runningUnreachable, coordinator, quorums }: Pick<EarlierVerdicts, 'runningUnreachable' | 'coordinator' | 'quorums'>,
@@ -283,7 +321,10 @@ export function mayBeNextProcess(
   return !hasOutlastedSession(view, quorums, period.since)
 }
 
-/** After a crash, the next process fetches too, while it waits for the old session to expire. */
+/**
+ * Whether Kafka has kept listing the broker for longer than a session timeout. Fetches alone do not prove that the
+ * session is alive: after a crash, the next process fetches too, while it waits for the old session to expire.
+ */
 function hasOutlastedSession(view: View, quorums: Quorums, since: number): boolean {
   const electedAt = quorums.kraft?.elections.recent.at(-1)?.at ?? since
   const listedForMs = (view.topology?.at.mono ?? since) - Math.max(since, electedAt)
@@ -304,7 +345,10 @@ function hasRenewedSession(
   return lastsUntil - Math.max(since, sessions.leaderChangedAt, session.foundAt) > timeoutMs + expirySlackMs
 }
 
-/** A broker that the exporter has never reached is taken to have the longest timeout of the others. */
+/**
+ * The broker's ZooKeeper session timeout. A broker that the exporter has never reached is assumed to have the longest
+ * timeout of the others.
+ */
 function sessionTimeoutMs({ configs }: View, id: number): number {
   const timeoutOf = (broker: number): number | undefined => configuredSessionTimeoutMs(configs?.value, broker)
   const others = [...(configs?.value.brokers.keys() ?? [])].flatMap((broker) => timeoutOf(broker) ?? [])
@@ -312,9 +356,12 @@ function sessionTimeoutMs({ configs }: View, id: number): number {
 }
 
 /**
- * Needs neither traffic nor ZooKeeper's addresses. Brokers read topic configs from ZooKeeper, so two such reads show a
- * quorum before and after a whole session timeout. A controller that responds has dropped a dead broker by then, unless
- * an election in ZooKeeper has restarted the timeout.
+ * Proves a broker alive by showing that it is still registered after a whole session timeout. This needs neither
+ * traffic nor ZooKeeper's addresses.
+ *
+ * Brokers read topic configs from ZooKeeper, so two such reads show that ZooKeeper had a quorum before and after the
+ * timeout. A controller that responds would have removed a dead broker by the second read, unless an election in
+ * ZooKeeper has restarted the timeout.
  */
 function byRegistration({ view, before }: Facts, id: number, last: ProbeFailurePeriod): Partial<ProbeFailurePeriod> {
   const { configs, topology, reassignments, zookeeper } = view
@@ -329,8 +376,8 @@ function byRegistration({ view, before }: Facts, id: number, last: ProbeFailureP
 }
 
 /**
- * Notes when an in-sync follower last copied a client's record from this broker. A follower that catches up copies old
- * ones, and brokers write to internal topics without any client.
+ * Records when an in-sync follower last copied a client's record from this broker. Out-of-sync followers are ignored
+ * because they copy old records, and internal topics because brokers write to them without any client.
  */
 function withAppends({ view, before, now }: Facts, id: number, period: ProbeFailurePeriod): ProbeFailurePeriod {
   const [followerEnds, earlier] = [view.replicas?.value, period.followerEnds]
@@ -352,7 +399,10 @@ function withAppends({ view, before, now }: Facts, id: number, period: ProbeFail
   return { ...period, followerEnds, appendedAt: hasGrown ? now.mono : period.appendedAt }
 }
 
-/** Needs traffic, but no view of the quorum: a leader commits a record only after each in-sync follower has fetched it. */
+/**
+ * Proves a broker alive by a new commit in a partition whose ISR contains it: a leader commits a record only after each
+ * in-sync follower has fetched it. This needs traffic, but no view of the quorum.
+ */
 function byCommits(
   { view: { offsets, topology }, before, now }: Facts,
   id: number,
@@ -361,7 +411,8 @@ function byCommits(
   const answeredAt = lastResponseAt(before.sessions.responseTimes, id) ?? -Infinity
   if (offsets === undefined || topology === undefined || now.mono - answeredAt > isrHoldsForMs) return {}
   const firstOffsets = last.firstOffsets ?? (offsets.at.mono > answeredAt + minFetchingMs ? offsets.value : undefined)
-  // Older metadata may list a follower that a failover has just removed.
+  // Wait for metadata that is newer than the offsets, because older metadata may list a follower that a failover has
+  // just removed from the ISR.
   if (firstOffsets === undefined || topology.at.mono <= offsets.at.mono) return { firstOffsets }
   const hasCommitted = committersOf(offsets.value, firstOffsets, topology.value.partitions).has(id)
   return hasCommitted ? { isProvenAlive: true } : { firstOffsets }

@@ -26,8 +26,8 @@ export interface SessionState {
   /** Seconds until the session expires and other brokers take over the partitions. Absent if not known. */
   readonly expiresInSeconds?: number
   /**
-   * Set while a restarted broker would exit with NodeExists: the expected seconds, and at least 1. In KRaft mode it waits
-   * instead of exiting.
+   * Set while a restarted broker would exit with NodeExists: the expected seconds until it can start, at least 1. Never
+   * set in KRaft mode, where a restarted broker waits instead of exiting.
    */
   readonly startBlockedSeconds?: number
   /**
@@ -37,10 +37,13 @@ export interface SessionState {
   readonly sessionAlive?: true
   /**
    * A KRaft broker fetches no metadata, but has not been fenced in time. Either its disk hangs and it still sends
-   * heartbeats, or it is down and the controller does not work. A closed port rules out the first.
+   * heartbeats, or it is down and the controller does not work. A closed port rules out the hung disk.
    */
   readonly isFencingOverdue?: true
-  /** The port, the session or the vote is that of a new process. server-lifecycle/lifecycle.ts decides what to expect of it. */
+  /**
+   * The broker's open port, its session or its vote in the quorum belongs to a restarted process.
+   * server-lifecycle/lifecycle.ts decides what to expect of that process.
+   */
   readonly hasNewProcess?: true
   /**
    * The process is shutting down. With ZooKeeper, the broker has handed over its partitions and closes its logs. With
@@ -51,7 +54,7 @@ export interface SessionState {
   readonly listensSince?: number
 }
 
-/** What shows the state of a session. Times are `mono` ms. */
+/** The evidence for the state of a session. Times are `mono` ms. */
 export interface SessionEvidence {
   readonly at: Instant
   readonly view: View
@@ -85,7 +88,10 @@ const restartMs = 5_000
  */
 const expirySlackMs = 6_000
 
-/** The KRaft controller looks for expired sessions about once a second, and brokers learn of the result soon after. */
+/**
+ * How much later than its session timeout a KRaft broker may be seen as fenced. The controller looks for expired
+ * sessions about once a second, and brokers learn of the result soon after.
+ */
 const fencingSlackMs = 6_000
 
 export function judgeSessionState(evidence: SessionEvidence, id: number): SessionState {
@@ -125,19 +131,21 @@ function kraftSessionState(evidence: SessionEvidence, id: number, unresponsiveMs
   const isElecting = isElectingController(evidence)
   const canSessionExpire = seemsAvailable(quorums.get('kraft')) === true || isElecting
   if (!canSessionExpire) return {}
-  // Kafka lists a broker again only after unfencing it. The list of fenced brokers is polled later, and may lag behind.
+  // A broker that has just registered again has a new process, because Kafka lists a broker again only after unfencing
+  // it. Check this first: the list of fenced brokers is polled later, and may lag behind.
   const relistedAt = deregistrations.relistedAt.get(id)
   if (relistedAt !== undefined && at.mono - relistedAt < certainlyAliveMs) return { hasNewProcess: true }
   if (view.quorum?.value.fenced?.has(id) === true) return {}
   const timeoutMs = kraftTimeoutMs(view.configs?.value)
   // During an election the full timeout is left, because the next quorum leader restarts every broker's timeout.
   const leftMs = isElecting ? timeoutMs : timeoutMs - unresponsiveMs
-  // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
+  // How long fencing was overdue when the last Metadata request was sent. It may never come, because a broker whose
+  // request threads are deadlocked still sends heartbeats.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
   const reason = downReasonOf(evidence, id)
   const hasStopped = hasStoppedFetching(evidence, id)
   if (overdueMs > fencingSlackMs) {
-    // A session that lasts proves heartbeats only if the controller works.
+    // A session that outlasts its timeout proves that the broker sends heartbeats only if the controller works.
     if (reason === 'hung' && evidence.elections.stalled === undefined) return { sessionAlive: true }
     if (hasStopped) return { isFencingOverdue: true }
   }
@@ -146,12 +154,18 @@ function kraftSessionState(evidence: SessionEvidence, id: number, unresponsiveMs
   return isTimeoutStartKnown ? { expiresInSeconds: secondsOf(leftMs) } : {}
 }
 
-/** The quorum has no fetch time for a broker that stopped before the last election, or more than five minutes ago. */
+/**
+ * Whether the broker has stopped fetching the metadata log. The second test covers a broker that stopped before the
+ * last election or more than five minutes ago, for which the quorum has no fetch time.
+ */
 function hasStoppedFetching({ view, elections: { alive, isQuorumOfCluster } }: SessionEvidence, id: number): boolean {
   return metadataFetchOf(view, id) === 'stopped' || (isQuorumOfCluster && alive?.has(id) === false)
 }
 
-/** A broker that was silent when the exporter started may have been so for hours, while it kept its session. */
+/**
+ * Whether the exporter saw the broker stop responding, and so knows when its timeout began. A broker that was already
+ * unresponsive when the exporter started may have been so for hours, while it kept its session.
+ */
 function wasFailureSeen({ at, sessionHistory, watchedSince = at.mono }: SessionEvidence, id: number): boolean {
   const answeredAt = lastResponseAt(sessionHistory.responseTimes, id) ?? -Infinity
   return watchedSince - answeredAt < restartMs
@@ -180,7 +194,10 @@ function isElectingController({ at, quorums, kraft, quorumChangedAt }: SessionEv
   return isUndecided && hadLeader && at.mono - quorumChangedAt < maxElectionMs
 }
 
-/** A broker's start is blocked for as long as its znode exists. An expiry time only gives the countdown. */
+/**
+ * The session state in ZooKeeper mode. A broker's start is blocked for as long as its znode exists, even past the
+ * expected expiry time, which is used only for the countdown.
+ */
 function zookeeperSessionState(evidence: SessionEvidence, id: number, unresponsiveMs: number): SessionState {
   const { at, view, liveSessions } = evidence
   if (hasLeftSince(evidence, id)) return {}
@@ -196,7 +213,8 @@ function zookeeperSessionState(evidence: SessionEvidence, id: number, unresponsi
     const isRenewed = isExtended && unresponsiveMs > (timeoutMs * 2) / 3
     const isTimeoutKnown = expiry !== undefined || configuredSessionTimeoutMs(view.configs?.value, id) !== undefined
     const longestMs = isTimeoutKnown ? timeoutMs : Math.max(timeoutMs, maxDefaultTimeoutMs)
-    // Without an expiry the leader is not known, so an election may have passed unseen.
+    // Without an expiry time, ZooKeeper's leader is unknown, and an unobserved election may have restarted the timeout.
+    // So count only the time for which the exporter's own connection has lasted.
     const connectedMs =
       expiry === undefined ? at.mono - (evidence.sessionHistory.connected?.since ?? at.mono) : Infinity
     if (isRenewed || Math.min(unresponsiveMs, connectedMs) > longestMs + certainlyAliveMs) return { sessionAlive: true }
@@ -204,14 +222,19 @@ function zookeeperSessionState(evidence: SessionEvidence, id: number, unresponsi
   }
   const isRefused = isPortClosed(downReasonOf(evidence, id))
   const blocked = isRefused ? { startBlockedSeconds: Math.max(1, secondsOf(leftMs)) } : {}
-  // The broker will close its session, so there is no expiry to count down to. A start must wait all the same.
+  // A broker that shuts down will close its session, so there is no expiry to count down to. Its next start must still
+  // wait.
   if (!isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, ...blocked }
-  // ZooKeeper also reports an expiry time for a session that is being renewed.
+  // Show a countdown only with evidence that the broker has failed, because ZooKeeper also reports an expiry time for a
+  // session that is being renewed.
   const isExpiring = expiry !== undefined && (isRefused || isRunningOut || wasFailureSeen(evidence, id))
   return isExpiring ? { expiresInSeconds: secondsOf(leftMs), ...blocked } : blocked
 }
 
-/** For a broker whose znode cannot be read, as in the first seconds after ZooKeeper has regained its quorum. */
+/**
+ * Whether a broker may still be registered while its znode cannot be read, as in the first seconds after ZooKeeper has
+ * regained its quorum.
+ */
 function mayBeRegistered({ at, view, sessionHistory }: SessionEvidence, id: number): boolean {
   const isMissing =
     view.znodes?.value.brokers !== undefined || sessionHistory.brokers.get(id)?.missingSince !== undefined

@@ -1,4 +1,7 @@
-/** The session timeout of a broker: how long Kafka waits for a silent broker before it fails over its partitions. */
+/**
+ * The session timeout of a broker: how long Kafka waits for its heartbeats before it fails over the broker's
+ * partitions.
+ */
 import { configuredSessionTimeoutMs, type Configs } from '../../../model/facts/configs.ts'
 
 /** The longest `broker.session.timeout.ms` that any broker reports, or undefined if none does. */
@@ -13,7 +16,7 @@ export function configuredKraftTimeoutMs(configs: Configs | undefined): number |
 /** Kafka's defaults for `zookeeper.session.timeout.ms` and `broker.session.timeout.ms`. */
 export const defaultSessionTimeoutMs = { zookeeper: 18_000, kraft: 9_000 } as const
 
-/** ZooKeeper expires a session up to a few ticks after its timeout. */
+/** How much later than its timeout a session may expire. ZooKeeper can be a few ticks late. */
 export const lateExpiryMs = 7_000
 
 /** The timeout in KRaft mode: as configured, or else Kafka's default. */

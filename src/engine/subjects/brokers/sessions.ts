@@ -23,7 +23,10 @@ export interface SessionHistory {
   /** `mono` ms of the first list of sessions. A session that first appears later is a new one. */
   readonly firstAt: number | undefined
   readonly lastDump: AcceptedDump | undefined
-  /** The exporter's connection for reading znodes, and `mono` ms of its first read. An election closes every connection. */
+  /**
+   * The exporter's connection for reading znodes, and `mono` ms of its first read. An election closes every connection,
+   * so there has been none since that read.
+   */
   readonly connected?: { readonly id: Znodes['connection']; readonly since: number }
   readonly responseTimes: ResponseTimes
   /**
@@ -208,7 +211,8 @@ export function hasNoSession(sessions: SessionHistory, id: number, at: Instant):
   if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
   const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
   const answeredAt = lastResponseAt(sessions.responseTimes, id) ?? -Infinity
-  // The state file has the last response, but not the end of a session. The first list of sessions then shows it.
+  // The first list of sessions also counts, if it is newer than the broker's last response. This is needed after a
+  // restart of the exporter, because the state file has the last response, but not the end of a session.
   const firstListAt = at.mono - (at.wall - sessions.knownFrom)
   return firstListAt > answeredAt || ends.some((end) => end.at.mono > answeredAt)
 }

@@ -5,9 +5,15 @@ import { hasClosedPort, type BrokerVerdicts } from './brokers.ts'
 
 /** A broker that needs longer than this for its offsets is slow. ListOffsets for many partitions may take seconds. */
 const slowOffsetsMs = 10_000
-/** How long a broker must have been slow in total. One long GC pause counts only for the three probes after it. */
+/**
+ * How long a broker must have been slow in total to count as degraded. One long GC pause is not enough, because it
+ * counts only for the three probes after it.
+ */
 const lastingMs = 30_000
-/** A slow period ends once the broker has been prompt for this long, because the length of a queue varies. */
+/**
+ * A slow period ends once the broker has responded promptly for this long. One fast response is not enough, because the
+ * length of a queue varies.
+ */
 const promptMs = 10_000
 /** A slow period also ends once the broker has not responded for this long. The broker is then simply down. */
 const maxUnresponsiveMs = 60_000
@@ -19,7 +25,7 @@ interface SlowPeriod {
   readonly since: number
   /** The latest response times that were over their limit. */
   readonly times: SlowResponses
-  /** The time for which the broker was slow. Time in which it was prompt or silent does not count. */
+  /** The time for which the broker was slow. Time in which it was prompt or unresponsive does not count. */
   readonly slowForMs: number
   readonly state: 'slow' | 'prompt' | 'silent'
   readonly stateSince: number
@@ -35,7 +41,10 @@ interface SlownessInputs {
   readonly liveness: Liveness | undefined
   readonly knownBrokers: KnownBrokers
   readonly brokers: BrokerVerdicts
-  /** A broker that leads nothing is not asked for offsets, so its last time for them says nothing any more. */
+  /**
+   * Whether the broker leads a partition. Otherwise it is not asked for offsets, so its last response time for offsets
+   * is outdated.
+   */
   readonly isLeader: (id: number) => boolean
 }
 
@@ -54,7 +63,10 @@ export function nextSlowPeriods(before: SlowPeriods, inputs: SlownessInputs, now
   return periods
 }
 
-/** Slow probes explain slow offsets, so only one of the two times is reported. */
+/**
+ * The response time that is over its limit, if any. If both are, only the probe's is returned, because slow probes
+ * explain slow offsets.
+ */
 function overLimit({ probeMs, offsetsMs = 0 }: SlowResponses = {}, isLeader: boolean): SlowResponses | undefined {
   if (probeMs !== undefined) return { probeMs }
   return isLeader && offsetsMs > slowOffsetsMs ? { offsetsMs } : undefined
@@ -76,7 +88,7 @@ function nextPeriod(
   return { since: before.since, times: times ?? before.times, slowForMs, state, stateSince, updatedAt: now }
 }
 
-/** The verdict on a broker that is slow right now, or has been so for long. */
+/** The verdict on a broker that is slow right now, or whose current slow period has lasted long enough to count. */
 export interface Slowness {
   /** `mono` ms of the first slow response. */
   readonly since: number

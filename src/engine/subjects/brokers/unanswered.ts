@@ -3,30 +3,51 @@ import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Liveness } from '../../../model/facts/liveness.ts'
 import { offsetsLaneSubjects, type RequestSubject, type UnansweredRequest } from '../../../model/facts/unanswered.ts'
 
-/** By then the probes have noticed a pause or a cut, which delays every request. */
+/**
+ * How long a request must be unanswered before it can count as stuck. A paused broker or a network partition delays
+ * every request, and the probes detect both within this time.
+ */
 const noticeAfterMs = 5_000
-/** After a pause or a cut, a broker works off its queue, and each connection has its own retransmission timer. */
+/**
+ * For this long after a broker responds again, no request counts as stuck. After a pause or a network partition, the
+ * broker must work off its queue, and each connection has its own retransmission timer.
+ */
 const returnGraceMs = 10_000
-/** For this long, a Fetch may still turn out to be blocked: the gate then allows another. */
+/**
+ * How long an unconfirmed Fetch sets `blocksStops`. Within this time it may still turn out to be blocked in the broker.
+ * Afterwards the gate allows another Fetch.
+ */
 const fetchUncertaintyMs = 300_000
 
 const inOffsetsLane: ReadonlySet<RequestSubject> = new Set(offsetsLaneSubjects)
 
-/** A broker's oldest unanswered request. A Fetch comes last, because it may have been lost long ago. */
+/**
+ * A broker's oldest unanswered request. A Fetch is chosen only if there is no other request, because it may have been
+ * lost long ago.
+ */
 export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'> {
-  /** The broker has kept responding to probes, so neither a pause nor a cut explains the wait. */
+  /** The broker has kept responding to probes, so neither a pause nor a network partition explains the wait. */
   readonly isNoticed: boolean
-  /** Nor does a loss in the network explain it. */
+  /** `isNoticed` holds, and it is confirmed that the request was not simply lost in the network. */
   readonly isStuck: boolean
-  /** A Fetch is not repeated, so a lost one can stay for a day. By itself it says nothing about the broker. */
+  /**
+   * The request is an unconfirmed Fetch, which by itself says nothing about the broker. A Fetch is not retried, so a
+   * lost one can stay unanswered for a day.
+   */
   readonly isLoneFetch: boolean
   /** Whether the broker must not be relied on to take over partitions or replicas. */
   readonly blocksStops: boolean
-  /** `mono` ms from which the alert's wait counts, so that the time for the repeat does not delay the alert. */
+  /**
+   * `mono` ms from which the alert's delay counts. It does not wait for `isStuck`, so that the time for the retry does
+   * not delay the alert.
+   */
   readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */
   readonly hidesOffsets: boolean
-  /** The same for the groups that it coordinates. Before Kafka 4.1, `hidesOffsets` hides them too. */
+  /**
+   * An unanswered request keeps the exporter from reading the groups that the broker coordinates. Before Kafka 4.1,
+   * `hidesOffsets` hides those groups too.
+   */
   readonly hidesGroups: boolean
 }
 

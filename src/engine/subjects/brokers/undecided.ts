@@ -1,6 +1,7 @@
 /**
- * Finds the brokers that fail their probes while the metadata gives them partitions, and for which one of the two facts
- * may simply be late. Whether their partitions are served is unknown until the late fact arrives, or its time is up.
+ * Finds the undecided brokers: they fail their probes while the metadata gives them partitions, and either the probe or
+ * the metadata may simply be out of date. Whether their partitions are served is unknown until the newer fact arrives,
+ * or the wait for it times out.
  *
  * - In a controlled shutdown, a broker hands over its partitions and closes its port. The probe notices at once, but the
  *   last metadata is up to 5 s old and still names the broker. After a crash, the next metadata names it too.
@@ -18,17 +19,23 @@ interface Wait {
   readonly since: number
   /** The response time of the fastest broker when the wait began, if every broker was slow. */
   readonly responseMs?: number
-  /** Metadata that is requested from now on decides. */
+  /** `handoverDelayMs` has passed, so the next metadata that is requested decides the broker's state. */
   readonly isDue?: boolean
 }
 
 /** By broker id. */
 export type UndecidedBrokers = ReadonlyMap<number, Wait>
 
-/** A crash must show within a second. A probe is due within 0.5 s, and may take 1.5 s. */
+/**
+ * The longest wait for each kind of fact. The wait for metadata is short because a crash must be reported within a
+ * second. A probe is due within 0.5 s, and may take 1.5 s.
+ */
 const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
 
-/** With ZooKeeper, the port closes before the other brokers have applied the handover. On a busy host, 140 ms were seen. */
+/**
+ * Metadata decides only if it was requested at least this long after the port closed. With ZooKeeper, the port closes
+ * before the other brokers have applied the handover. On a busy host, the gap was 140 ms.
+ */
 export const handoverDelayMs = 250
 
 const isOver = ({ awaits, since, responseMs = 0 }: Wait, now: number): boolean =>
@@ -61,7 +68,7 @@ export function nextUndecidedBrokers(
   now: number,
 ): UndecidedBrokers {
   const next = new Map<number, Wait>()
-  // Only a broker that responds can send newer metadata.
+  // Do not wait if no broker responds, because no newer metadata can arrive.
   const up = [...brokers].filter(([, { state }]) => state === 'up')
   if (partitions === undefined || up.length === 0) return next
   const responseMs = Math.min(...up.map(([id]) => slow?.get(id)?.probeMs ?? 0))
@@ -82,7 +89,11 @@ export function nextUndecidedBrokers(
   return next
 }
 
-/** Kafka also elects a dead broker whose session has not expired, but that one was in the ISR all along. */
+/**
+ * Whether the broker has just become a leader, and has newly joined an ISR or was seen to replicate. An election alone
+ * is no evidence that it runs: Kafka also elects a dead broker whose session has not expired, but such a broker was in
+ * the ISR all along.
+ */
 function hasJoinedAndLeads(id: number, { partitions: before, fetching }: Earlier, partitions: Partitions): boolean {
   if (before === undefined || before === partitions || before.leader.includes(id)) return false
   return partitions.leader.includes(id) && (fetching.includes(id) || !sharingAnIsr(before).has(id))
