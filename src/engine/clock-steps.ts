@@ -14,7 +14,10 @@ interface ExporterDowntime {
 export class ClockSteps {
   #downtime: ExporterDowntime | undefined
 
-  /** A state file from the future shows that the clock was set back while no exporter ran. */
+  /**
+   * The clock step since the state file was written, if one is evident. A file from the future shows that the clock was
+   * set back while no exporter ran.
+   */
   sinceWriting(writtenAt: number, now: Instant): ClockStep | undefined {
     const byMs = Math.min(0, now.wall - writtenAt)
     this.#downtime = { writtenAt, startedAt: now.wall, movedMs: byMs }
@@ -22,8 +25,9 @@ export class ClockSteps {
   }
 
   /**
-   * A step that brings the start of this process closer to the writing of the file corrects a clock that was wrong at
-   * boot. The file's times were right then, so they return to what was written.
+   * The clock step between two instants, if any. A step that brings the start of this process closer to the writing of
+   * the state file is taken to correct a clock that was wrong at boot. The file's times were right in that case, so
+   * they return to their written values.
    */
   between(before: Instant, now: Instant): ClockStep | undefined {
     const byMs = clockStepMs(before, now)

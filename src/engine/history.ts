@@ -123,7 +123,10 @@ export interface History extends Coordination {
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
   readonly logs: Logs | undefined
   readonly serverLogs: readonly ServerLog[]
-  /** The store advances these with each judgement, because their evidence includes verdicts. */
+  /**
+   * The lifecycle of each server. The store advances these with each judgement, because their evidence includes
+   * verdicts.
+   */
   readonly lives: ServerLifecycles
   /**
    * The newest list of consumer groups. It is kept however old it is, because it is the only way to name the stalled
@@ -235,7 +238,7 @@ export function forgetCluster(history: History): History {
   }
 }
 
-/** What the history keeps of a source even while its fact is stale. */
+/** For each source, the change that clears what the history keeps of it even while its fact is stale. */
 const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => Partial<History>>>> = {
   zookeeper: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'zookeeper') }),
   quorum: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'kraft') }),

@@ -228,7 +228,8 @@ function trustedPartitions(
   const areAllTopicsHidden = partitions?.partitions.leader.length === 0 && topology?.deniedTopics.length !== 0
   // Ignore a topology from the state file if brokers respond, because they are about to report a current topology.
   const isOutdated = reachable === true && topologyAt === undefined
-  // Brokers that run and reject the exporter send no metadata that could end an outage which the last metadata shows.
+  // Ignore an outage in the last metadata while the brokers run but reject the exporter's credentials, because no new
+  // metadata could show that the outage has ended.
   const health = partitions?.health.value
   const mayBeOver =
     lacksCredentials(liveness) &&
@@ -238,8 +239,8 @@ function trustedPartitions(
 }
 
 /**
- * A controller that responds, but leaves a silent broker unfenced, may or may not work. If that broker is known to be down,
- * overdue-elections.ts decides.
+ * The controller, with `up` unknown if it responds but has not fenced an unresponsive broker in time. If that broker is
+ * known to be down, overdue-elections.ts decides instead.
  */
 function controllerOf({ controller }: History, brokers: Brokers): Controller | undefined {
   const isUncertain =
@@ -340,7 +341,7 @@ function marginsOf(
   stalled: ReadonlySet<number>,
 ): Margins | undefined {
   const margins = replicas && judgeMargins(replicas, history.failsOver, stalled, health)
-  // Node ids are unique, so a voter and a broker with the same id are one process.
+  // Node ids are unique, so a voter and a broker with the same id are one process (a combined node).
   const hasCombinedNode =
     history.mode === 'kraft' && history.quorums.kraft?.voters?.some((id) => view.knownBrokers.has(id)) === true
   return margins && limitedByVoters(margins, quorums.get('kraft'), hasCombinedNode)

@@ -22,12 +22,13 @@ export function paceMode(history: History, alertedAt: number, now: number): 'cal
 }
 
 /**
- * A bulk source sends several requests to every broker, just when the brokers have a failover to handle. So it leaves
- * the alert pace as soon as the change has settled. The probes and the topology watch for the next change.
+ * The pace of a bulk source. Such a source sends several requests to every broker, just when the brokers have a
+ * failover to handle. So it leaves the alert pace as soon as the change has settled. The probes and the topology watch
+ * for the next change.
  */
 export function bulkPaceMode(name: FactName, history: History, alertedAt: number, now: number): 'calm' | 'alert' {
   const isSettling = now - lastChangeAt(history, alertedAt) < settlesWithinMs
-  // After a start, no poll is timed for the scrapes yet.
+  // Follow the pace of the other sources after a start, because no poll is aligned with the scrapes yet.
   const isStarting = now - history.startedAt < alertPaceDurationMs
   const followsStalls = stallSources.includes(name) && areStallsChanging(history, now)
   return isSettling || isStarting || followsStalls ? paceMode(history, alertedAt, now) : 'calm'
@@ -38,7 +39,10 @@ function lastChangeAt({ changedAt, sessions }: History, alertedAt: number): numb
   return Math.max(liveness, topology, knownBrokers, quorum, sessions.changedAt, alertedAt)
 }
 
-/** No trigger announces that a stall has ended, or that a leader reports its offsets again. */
+/**
+ * Whether the stall sources must keep polling quickly. No trigger announces that a stall has ended, or that a leader
+ * reports its offsets again.
+ */
 function areStallsChanging({ stalls: { stalls, unread, changedAt } }: History, now: number): boolean {
   return (stalls?.rows.length ?? 0) > 0 || unread.length > 0 || now - changedAt < settlesWithinMs
 }
@@ -59,7 +63,8 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
     epoch_queries: due !== undefined && due.queries.length > 0 && due !== before.epochHistory?.queries,
   }
   const byTable = factNames.filter((name) => sources[name].triggeredBy.some((change) => changes[change]))
-  // After a start, scrapes wait for the groups of the brokers that have only just been probed.
+  // Poll the groups when more brokers have been probed, because after a start scrapes wait for the groups of those
+  // brokers.
   const hasProbedMore = (after.liveness?.targets.size ?? 0) > (before.liveness?.targets.size ?? 0)
   if (hasProbedMore && after.topology !== undefined) byTable.push('groups')
   for (const [id, { isDue }] of after.undecidedBrokers)
@@ -71,7 +76,10 @@ function isAnyBrokerBack(before: History, after: History): boolean {
   return [...after.brokers].some(([id, { state }]) => state === 'up' && before.brokers.get(id)?.state === 'down')
 }
 
-/** The replicas of a broker that has left the cluster are offline too, so only brokers that stay listed count. */
+/**
+ * Whether a broker has offline replicas that had none before. Only brokers that stay listed count, because the replicas
+ * of a broker that has left the cluster are offline too.
+ */
 export function hasNewOfflineReplicas(before: Topology | undefined, after: Topology | undefined): boolean {
   if (before === undefined || after === undefined || before.partitions === after.partitions) return false
   const wasOffline = new Set(before.partitions.offline.values)

@@ -9,12 +9,16 @@ import type { Watched } from '../situation.ts'
 /** The first probes, metadata and groups are read within this time, even if each takes until its deadline. */
 const maxStartMs = 20_000
 
-/** Empty as soon as the cluster turns out to be unreadable, so that this is reported at once. */
+/**
+ * The sources whose first poll a scrape still waits for. Empty as soon as the cluster turns out to be unreadable, so
+ * that the scrape reports that at once.
+ */
 export function awaitedPolls({ at, view, history, judgement, sources }: Watched): readonly FactName[] {
   if (at.mono - history.startedAt >= maxStartMs || judgement.reachable === false) return []
   const isUnasked = (name: FactName): boolean => sources.has(name) && sources.get(name)?.hasAsked !== true
   if (!judgement.hasMetadata) return isUnasked('topology') ? ['topology'] : []
-  // A poll asks only the brokers that had responded to a probe when it began.
+  // Also wait if a poll is older than the probes, because a poll asks only the brokers that had responded to a probe
+  // when it began.
   const isProbing = [...view.knownBrokers.values()].some(
     ({ address }) => address !== undefined && history.liveness?.targets.has(addressText(address)) !== true,
   )

@@ -2,15 +2,19 @@
 import type { ApiName } from '../api.ts'
 
 /**
- * How many requests a sender may have under way. A slow link needs many. But another sender's request waits behind all of
- * them, so the window grows only while the broker needs less than `quickMs` for each.
+ * The bounds of the window: how many requests one sender may have in flight. A slow link needs a large window. But
+ * another sender's request waits behind all of them, so the window grows only while the broker needs less than
+ * `quickMs` for each request.
  */
 const windows = { min: 3, max: 16 }
 const quickMs = 50
 
-/** Each refusal costs a new connection. From the second in a row, this pause doubles. */
+/**
+ * How long an API is paused after the second refusal in a row, because each refusal costs a new connection. The pause
+ * doubles with each further refusal.
+ */
 const firstPauseMs = 1_000
-/** The values return this soon after a proxy's fault. */
+/** The longest pause after a refusal, so that the metrics return soon after a proxy's fault has ended. */
 const maxPauseMs = 10_000
 
 export class ApiLimits {
@@ -35,7 +39,7 @@ export class ApiLimits {
     this.#pauses.delete(api)
   }
 
-  /** The broker has closed the connection at once, in place of a response. */
+  /** Records a refusal: the broker has closed the connection at once instead of responding. */
   refused(api: ApiName, now: number): void {
     const pauseMs = this.#pauses.get(api)?.nextMs ?? 0
     this.#pauses.set(api, { until: now + pauseMs, nextMs: Math.min(maxPauseMs, Math.max(firstPauseMs, 2 * pauseMs)) })

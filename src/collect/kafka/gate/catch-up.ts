@@ -1,16 +1,19 @@
 /**
- * Follows which out-of-sync replicas advance. Each replica has to show that itself, because one disk of two may hang.
+ * Tracks which out-of-sync replicas are catching up. Each replica is tracked separately, because only one of a broker's
+ * disks may hang.
  *
- * Only a reading changes the answer, and time alone does not. The readings come through the offsets lane, so a lost
- * request would otherwise cause the symptom that holds back its own repeat.
+ * Only a new reading of the offsets changes whether a replica counts as advancing; the passing of time does not. The
+ * readings come through the offsets lane, so a lost request would otherwise cause a symptom, and that symptom would
+ * hold back the request's repeat.
  */
 import { mapRows, type BrokerEnds, type Partitions } from '../../../model/facts/topology.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import type { View } from '../../../model/view.ts'
 
 /**
- * A throttled replica advances in bursts, and many replicas take turns. So that the symptom does not return after each
- * burst, a replica may pause for twice the longest pause that has ended on its broker, within these limits.
+ * The bounds of how long a replica may pause and still count as advancing. A throttled replica advances in bursts, and
+ * many replicas take turns. So that the symptom does not return after each burst, the allowed pause is twice the
+ * longest pause that has ended on the same broker.
  */
 const minPauseMs = 60_000
 const maxPauseMs = 900_000
@@ -19,7 +22,7 @@ interface Replica {
   readonly logEndOffset: number
   /** When that offset was first read, in `mono` ms. */
   readonly since: number
-  /** The time from then to its last reading. */
+  /** The time from `since` to the latest reading of the same offset. */
   pausedMs: number
   isAdvancing: boolean
 }
@@ -49,7 +52,9 @@ export class CatchUp {
     for (const [id, ends] of replicas.value.byBroker) this.#read(id, ends, partitions, replicas.at.mono)
   }
 
-  /** Also renumbers the rows after topics were created or deleted. */
+  /**
+   * Forgets the replicas that are no longer out of sync, and renumbers the rows after topics were created or deleted.
+   */
   #retainOutOfSync(partitions: Partitions): void {
     const before = this.#partitions ?? partitions
     this.#partitions = partitions
@@ -84,7 +89,7 @@ function follow(follower: Follower, row: number, logEndOffset: number, now: numb
     last.isAdvancing &&= last.pausedMs < follower.allowedPauseMs
     return
   }
-  // A truncation leaves the answer as it was.
+  // A lower log end offset is a truncation, which does not change whether the replica counts as advancing.
   const isAdvancing = last !== undefined && (last.isAdvancing || logEndOffset > last.logEndOffset)
   follower.replicas.set(row, { logEndOffset, since: now, pausedMs: 0, isAdvancing })
   follower.allowedPauseMs = Math.min(maxPauseMs, Math.max(follower.allowedPauseMs, 2 * (last?.pausedMs ?? 0)))

@@ -13,15 +13,17 @@ export interface LaneState {
   /** The request that the broker is handling. `closedAt` is set once its connection has closed. */
   readonly unanswered:
     { readonly api: ApiName; readonly since: number; readonly closedAt?: number | undefined } | undefined
-  /** Whether that request has missed its deadline, so that it may be blocked or lost. */
+  /** Whether the lane is taken: the unanswered request has missed its deadline, so it may be blocked or lost. */
   readonly isTaken: boolean
-  /** Whether a part of its response has arrived. */
+  /** Whether a part of the response to the unanswered request has arrived. */
   readonly isReceiving: boolean
-  /** When each unanswered repeat of that request was sent. */
+  /** When each repeat of the unanswered request was sent. Only repeats without a response are listed. */
   readonly repeatedAt: readonly number[]
   readonly abandonedFetches: number
   readonly answeredAt: number | undefined
-  /** Since when the lane's queue has waited for one of the three handlers. */
+  /**
+   * Since when the lane's queue has waited because the exporter holds its limit of request handlers (`maxUnanswered`).
+   */
   readonly queuedSince: number | undefined
   /** How long a response is expected to take, in ms. */
   readonly responseMs: number
@@ -33,7 +35,7 @@ export interface GateState {
   /** Undefined without fresh metadata. */
   readonly symptoms: Symptoms | undefined
   readonly areProbesFailing: boolean
-  /** `check` repeats nothing, and holds one handler less. */
+  /** True for the `check` command, which repeats no request and may hold one request handler fewer. */
   readonly isOneShot: boolean
   /** Whether the broker writes ISR changes to ZooKeeper itself, as before Kafka 2.7. */
   readonly writesIsrItself: boolean
@@ -43,7 +45,10 @@ export interface GateState {
   readonly symptomAt: number
   /** When a probe last failed together with a request. */
   readonly interruptedAt: number
-  /** The end of an event that loses the requests under way: a pause of the exporter, or what looks like a reboot. */
+  /**
+   * When an event ended that loses the requests in flight: a pause of the exporter, or an apparent reboot of the
+   * broker's host.
+   */
   readonly lossEndedAt: number
   /** When the broker came back from what looks like a restart. */
   readonly restartedAt: number
@@ -76,9 +81,15 @@ type WithholdReason =
   | 'symptom'
   | 'not_due'
 
-/** After a pause or a thaw, the response comes by itself within this time. */
+/**
+ * How long a repeat is held back after an interruption or a symptom has ended. If the request was only delayed, its
+ * response arrives within this time.
+ */
 const graceMs = 2_000
-/** A response this long after the blocked requests were sent shows that their fault has spared the lane. */
+/**
+ * If a lane gets a response at least this long after the blocked requests were sent, the fault that blocks them does
+ * not affect that lane.
+ */
 const sparedAfterMs = 3_000
 /** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
 const maxArrivalMs = 60_000
@@ -86,8 +97,9 @@ const maxArrivalMs = 60_000
 const withhold = (reason: WithholdReason): GateDecision => ({ action: 'withhold', reason })
 
 /**
- * For a taken lane, decides about its unanswered request. For any other lane, decides about a new request.
- * `isFirstRisk`: the process has just started, and the new request would be the lane's first that can wait for a lock.
+ * For a taken lane (one whose request has missed its deadline), decides whether to repeat or abandon that request. For
+ * any other lane, decides whether to send a new request. `isFirstRisk`: the process has just started, and the new
+ * request would be the lane's first that can wait for a lock.
  */
 export function decide(gate: GateState, lane: LaneState, now: number, isFirstRisk = false): GateDecision {
   const request = lane.isTaken ? lane.unanswered : undefined
@@ -123,14 +135,15 @@ function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Gate
 
   // Every verdict needs the topology. So one broker of the cluster at a time is asked for it beyond the limit.
   const isForTopology = lane.name === 'metadata' && (!gate.isMetadataPending || isUnderWay(lane))
-  // Without this exception, one slow disk and its repeats would hide the offsets of a healthy broker for a day.
+  // A lane that has had a response since the other lanes blocked may also exceed the limit. Otherwise one slow disk and
+  // its repeats would hide the offsets of a healthy broker for a day.
   const isSpared = ({ unanswered }: LaneState): boolean =>
     (lane.answeredAt ?? -Infinity) >= (unanswered?.since ?? 0) + sparedAfterMs
   if (!isForTopology && !(looksHealthy(gate) && taken.every(isSpared))) return withhold('limit')
   return held > overdue ? withhold('busy') : { action: 'send', reason: isForTopology ? 'topology' : 'spared' }
 }
 
-/** Follows the table in schedule.ts. */
+/** Decides whether to repeat an unanswered request now. The basic schedule is the table in schedule.ts. */
 function decideRepeat(
   gate: GateState,
   lane: LaneState,
@@ -145,11 +158,13 @@ function decideRepeat(
   // The next three kinds of repeat are sent even while the broker shows a symptom.
   if (repeats.length === 0 && hasRoom) return { action: 'repeat', reason: 'first' }
   if (gate.lossEndedAt > lastAt && mayTakeFourth) return { action: 'repeat', reason: 'loss' }
-  // The replicas of a restarted broker are behind, and only the offsets lane can show that they advance.
+  // A restart must allow a repeat despite the symptom: the replicas of a restarted broker are out of sync, and only the
+  // offsets lane can show that they advance.
   if (gate.restartedAt > Math.max(since, lastAt) && hasRoom) return { action: 'repeat', reason: 'recovered' }
   if (showsSymptom(gate, now)) return withhold('symptom')
 
-  // Many exporters cannot reach ZooKeeper, so only another broker shows them that it is back.
+  // Many exporters cannot reach ZooKeeper, so a response from another broker is taken as evidence that ZooKeeper is
+  // back.
   const isZookeeperBack = lane.name === 'zookeeper' && gate.zookeeperRecoveredAt > Math.max(closedAt, lastAt)
   if ((gate.restartedAt > lastAt || isZookeeperBack) && mayTakeFourth) return { action: 'repeat', reason: 'recovered' }
   if (Math.max(gate.symptomAt, gate.interruptedAt) >= lastAt && repeats.length < 2 && mayTakeFourth)
@@ -160,8 +175,9 @@ function decideRepeat(
 }
 
 /**
- * The canary reads only what it has just written. Another Fetch may read any segment, and a response about one proves
- * nothing about the others, so its pauses are longer.
+ * Decides whether to abandon an unanswered Fetch, which frees its lane. The canary reads only what it has just written.
+ * A Fetch in the `records` lane may read any segment, and a response for one segment proves nothing about the others,
+ * so that lane waits longer.
  */
 function decideFetch(gate: GateState, lane: LaneState, since: number, now: number): GateDecision {
   if (gate.symptoms === undefined || showsSymptom(gate, now)) return withhold('symptom')
@@ -172,8 +188,8 @@ function decideFetch(gate: GateState, lane: LaneState, since: number, now: numbe
 }
 
 /**
- * The handlers that the selected lanes may hold, plus all repeats and abandoned requests. Lanes of one name count once,
- * because they lead to different brokers behind a proxy.
+ * Counts the request handlers that the exporter may be holding: one for each selected lane, plus all repeats and
+ * abandoned requests. Lanes of the same name count once, because they lead to different brokers behind a proxy.
  */
 export function countHeld(
   gate: Pick<GateState, 'lanes'>,
@@ -194,7 +210,10 @@ export function isReportable(sentAt: number, { responseMs }: LaneState, now: num
   return now - sentAt >= responseDeadlineMs(3_000, responseMs)
 }
 
-/** After the offsets lane, the others take turns, so that a blocked request cannot starve a lost one. */
+/**
+ * The lane whose request is repeated next. The offsets lane comes first. The others take turns, so that a blocked
+ * request cannot starve a lost one.
+ */
 function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
   const rankOf = ({ name, repeatedAt }: LaneState): number => (name === 'offsets' ? -1 : repeatedAt.length)
   return gate.lanes
@@ -214,7 +233,7 @@ function looksHealthy({ symptoms }: GateState): boolean {
   return symptoms !== undefined && !hasSymptom(symptoms)
 }
 
-/** Readings that the exporter lacks are no symptom. */
+/** Whether the broker shows a symptom, or did within `graceMs`. Missing metadata does not count as a symptom. */
 function showsSymptom({ symptoms, symptomAt }: GateState, now: number): boolean {
   return (symptoms !== undefined && hasSymptom(symptoms)) || now - symptomAt < graceMs
 }

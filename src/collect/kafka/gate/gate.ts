@@ -1,6 +1,7 @@
 /**
- * The gate of one broker. Every request but the probes and the handshake passes it, in the lane that requests.ts gives it.
- * The gate keeps the lanes and what the probes have shown, and acts on decision.ts. Times are in `mono` ms.
+ * The gate of one broker limits the requests that could block the broker's threads. Every request except the probes and
+ * the handshake passes through the gate, in the lane that requests.ts assigns. The gate keeps the lanes and the probe
+ * results, and carries out the decisions of decision.ts. Times are in `mono` ms.
  */
 import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { UnansweredRequest } from '../../../model/facts/unanswered.ts'
@@ -27,23 +28,40 @@ export interface GateSetup {
   readonly zookeeperRecoveredAt: () => number
   /** See `GateState.isMetadataPending`. */
   readonly isMetadataPending: () => boolean
-  /** Whether the process may be one of many in a row, each of which would leave a blocked thread behind. */
+  /**
+   * Whether the exporter has only just started. It may then be in a crash loop, in which each process would leave
+   * another blocked thread behind.
+   */
   readonly isNewProcess: () => boolean
-  /** The process repeats nothing. It may exit before a request's deadline, so it reports the request sooner. */
+  /**
+   * True for a single run such as `check`, which repeats no request. It may exit before a request's deadline, so it
+   * reports an unanswered request sooner.
+   */
   readonly isOneShot: boolean
 }
 
-/** A broker expires a forwarded request after 60 s. Until then, another would only wait in the same queue. */
+/**
+ * How long a lane waits for a request that the broker forwards. The broker expires such a request after 60 s, and an
+ * earlier retry would only wait in the same queue.
+ */
 export const forwardedRequestMs = 65_000
-/** A broker's start takes longer, so a shorter outage is a proxy's own. */
+/**
+ * The shortest outage that can be a broker's restart. A broker takes longer to start, so a shorter outage is a proxy's.
+ */
 const minRestartMs = 3_000
 /** After a pause of the exporter of this length, a firewall or a NAT may have forgotten its connections. */
 const minOwnPauseMs = 5_000
-/** If the network loses a request together with the probes, they fail within this time. */
+/**
+ * If a network fault loses a request, the probes fail within this time of its sending. A later probe failure does not
+ * explain the missing response.
+ */
 const togetherMs = 5_000
 
 export class Gate {
-  /** From the latest probe. A request's lane depends on them, and must be known before a connection is chosen. */
+  /**
+   * The broker's API versions, from the latest probe. They determine a request's lane, which must be known before a
+   * connection is chosen.
+   */
   versions: ApiVersions | undefined
   /** The broker's response time in ms, from its probes. The deadlines of all lanes stretch with it. */
   probeMs = 0
@@ -52,11 +70,14 @@ export class Gate {
   readonly #lanes = new Map<string, Lane>()
   /** The lanes whose requests hold a request handler, the offsets lane first. */
   readonly #handlerLanes: Lane[] = []
-  /** The last request of each source that was turned away. */
+  /** The route of each source's last request that the gate refused. The source polls again once that route is free. */
   readonly #turnedAway = new Map<Sender, Route>()
-  /** The lanes in which this process has already risked a wait for a lock. */
+  /** The lanes in which this process has already made a request that can wait for a lock. */
   readonly #tried = new Set<LaneName>()
-  /** Repeats connect with its settings, because a reload may have replaced those of the request. */
+  /**
+   * The sender of the latest request. Repeats connect with this sender's settings, because a reload may have replaced
+   * the settings of the original request.
+   */
   #latestSender: Sender | undefined
   #lastProbe: { readonly connection: Pick<Connection, 'peer'>; readonly at: number } | undefined
   /** Set while the probes fail. */
@@ -71,7 +92,7 @@ export class Gate {
     this.#setup = setup
     this.#stalledMs = setup.stalledMs()
     const isOld = (): boolean => this.versions !== undefined && isOlderThan27(this.versions)
-    // The getters spare most decisions the cost of looking at the cluster.
+    // These are getters so that the cluster's state is evaluated only for the few decisions that need it.
     this.#state = {
       lanes: this.#handlerLanes,
       get symptoms() {
@@ -97,7 +118,10 @@ export class Gate {
     this.lane('offsets')
   }
 
-  /** `broker` distinguishes the brokers behind a proxy that routes each request. Only the canary sends to those. */
+  /**
+   * Returns the lane, and creates it on first use. `broker` distinguishes the brokers behind a proxy that routes each
+   * request. Only the canary sends to such brokers.
+   */
   lane(name: LaneName, broker?: number): Lane {
     const key = broker === undefined ? name : `${name} ${broker}`
     const existing = this.#lanes.get(key)
@@ -124,7 +148,9 @@ export class Gate {
     return result
   }
 
-  /** Why such a request would not be sent now. */
+  /**
+   * The failure with which a request on this route would be refused now, or undefined if it would be sent or queued.
+   */
   refusal({ lane: name, broker, takesNoLock }: Route): Result<never> | undefined {
     const lane = this.lane(name, broker)
     const { takenBy } = lane
@@ -140,7 +166,7 @@ export class Gate {
     return !lane.isInUse && this.#decide(lane).reason === 'free'
   }
 
-  /** Oldest first. */
+  /** The unanswered requests that have waited long enough to be reported, oldest first. */
   get unanswered(): readonly UnansweredRequest[] {
     const found: UnansweredRequest[] = []
     for (const lane of this.#handlerLanes) {
@@ -173,13 +199,16 @@ export class Gate {
     return this.#outage === undefined && this.lane('offsets').takenBy !== undefined
   }
 
-  /** Also if the request is still within its deadline. */
+  /** Whether a request in this lane has waited long enough to be reported, even if it is still within its deadline. */
   isWaitingIn(name: LaneName): boolean {
     const lane = this.lane(name)
     return isReportable(lane.unanswered?.since ?? Infinity, lane, this.#now)
   }
 
-  /** A broker whose probes fail does not count, because its silence says nothing about the authorizer. */
+  /**
+   * Whether a Metadata request is unanswered. False while the broker's probes fail, because the missing response then
+   * says nothing about the authorizer.
+   */
   get isMetadataPending(): boolean {
     return this.#outage === undefined && this.lane('metadata').unanswered !== undefined
   }
@@ -204,7 +233,8 @@ export class Gate {
       this.#state.interruptedAt = now
       this.#outage.wasTogether = true
     }
-    // A proxy closes the connection where the broker's host would refuse it.
+    // A closed connection counts as a closed port, because a proxy closes the connection where the broker's host would
+    // refuse it.
     this.#outage.wasPortClosed ||= reason === 'refused' || reason === 'closed'
     this.#outage.wasUnlisted ||= this.#setup.isUnlisted()
   }
@@ -220,15 +250,19 @@ export class Gate {
     // A broker whose pod is replaced gets another IP address.
     const mayBeNewProcess = outage.wasPortClosed || last.connection.peer !== connection.peer
     if (mayBeNewProcess && now - last.at >= minRestartMs) this.#state.restartedAt = now
-    // A host that reboots closes no connection, and its port may be open again at the next probe.
+    // Assume a reboot, which loses the requests in flight, even if the port was never seen closed: a rebooting host
+    // closes no connection, and its port may be open again at the next probe.
     if (outage.wasTogether && outage.wasUnlisted) this.#state.lossEndedAt = now
-    // A proxy's restart does not take the broker out of the cluster.
+    // Count a restart only if the broker also left the metadata, which it does not when only a proxy restarts.
     const hasRestarted = mayBeNewProcess && outage.wasUnlisted
     if (hasRestarted) this.#state.recordsAbandonedAt = -Infinity
     for (const lane of this.#lanes.values()) if (hasRestarted || !lane.traits.holdsHandler) lane.reset()
   }
 
-  /** Acts on the time that has passed. */
+  /**
+   * Does the work that depends on time: releases expired requests, repeats or abandons overdue ones, and lets refused
+   * sources poll again.
+   */
   review(): void {
     this.#noteOwnPause()
     for (const lane of this.#lanes.values()) {
@@ -298,7 +332,8 @@ export class Gate {
   }
 
   #reported(lane: Lane): InFlightRequest | undefined {
-    // A broker that has answered such a request before may only be slow.
+    // A one-shot run reports a request before its deadline, unless the broker has answered this API before and so may
+    // only be slow.
     const isFirstOfItsKind = lane.unanswered !== undefined && !lane.hasAnswered(lane.unanswered.api)
     return this.#setup.isOneShot && isFirstOfItsKind ? lane.unanswered : lane.overdue
   }

@@ -5,10 +5,16 @@ import { systemClock, type Clock } from '../../../model/time/instant.ts'
 import { Gate } from './gate.ts'
 import { noSymptoms, type Symptoms } from './symptoms.ts'
 
-/** For this long, an exporter leaves out the requests that are likely to block. One in a crash loop exits sooner. */
+/**
+ * For this long after its start, the exporter withholds the requests that are likely to block. An exporter in a crash
+ * loop exits sooner, so it does not send them at every start.
+ */
 export const newProcessMs = 30_000
 
-/** Limits the gates of addresses that are no longer probed. A broker that is not registered may come back as it was. */
+/**
+ * How many gates are kept for addresses that are no longer probed. Such a gate is kept while its request may hold a
+ * thread, because an unregistered broker can return without a restart, and that thread is then still blocked.
+ */
 const maxUnprobed = 100
 
 /** A broker that has not been asked for offsets for this long no longer counts as slow for them. */
@@ -20,7 +26,7 @@ export interface GatesSetup {
   readonly stalledMs?: () => number
   readonly symptomsOf?: (address: string) => Symptoms | undefined
   readonly isUnlisted?: (address: string) => boolean
-  /** The process stays new for all of its life, as `check` does. */
+  /** True for a single run such as `check`. The caution of `newProcessMs` then applies for the whole run. */
   readonly isOneShot?: boolean | undefined
 }
 
@@ -32,7 +38,10 @@ export class Gates {
   readonly #isUnlisted: (address: string) => boolean
   readonly #isOneShot: boolean
   readonly #newUntil: number
-  /** Kept in case their address returns. Nothing can show their recovery, so they affect no other broker. */
+  /**
+   * The gates of addresses that are no longer probed, kept in case the address returns. Nothing can show that they have
+   * recovered, so they must not affect decisions about other brokers.
+   */
   readonly #unprobed = new Set<Gate>()
 
   constructor({
@@ -98,7 +107,7 @@ export class Gates {
     return [...this.#gates].flatMap(([text, gate]) => (gate.isThrottled ? text : []))
   }
 
-  /** What is left out as a precaution, on any broker. */
+  /** The subjects of the requests that any broker's gate withholds as a precaution. */
   get withheldSubjects(): ReadonlySet<RequestSubject> {
     return new Set(
       [...this.#gates.values()].flatMap((gate) => gate.withheldRoutes.flatMap(({ subject }) => subject ?? [])),

@@ -1,8 +1,10 @@
 /**
- * The connection of a lane. A request on a connection that the network has silently dropped looks like one that blocks a
- * thread. So a request is sent only if the connection has just had a response, if need be to a ping.
+ * The connection of a lane. A request on a connection that the network has silently dropped looks like a request that
+ * blocks a thread. So a request is sent only on a connection that has just had a response. An idle connection is first
+ * tested with a ping (ApiVersions).
  *
- * The ping is awaited, because a broker still handles the requests behind it after the connection has closed.
+ * The request is not pipelined behind the ping, because a broker still handles pipelined requests after the connection
+ * has closed.
  */
 import { isThrottled } from '../../../model/facts/throttling.ts'
 import type { Address } from '../../../model/helpers/address.ts'
@@ -16,17 +18,26 @@ import { closedByExporter, Connection, type ConnectionOptions } from '../connect
 export interface Sender {
   readonly options: ConnectionOptions
   readonly counters: RequestCounters
-  /** Requests a poll, because a broker that the source has missed can be asked again. */
+  /** Asks the source to poll again. Called when a broker that the source could not read accepts requests again. */
   readonly pollAgain?: (() => void) | undefined
   isClosed: boolean
 }
 
-/** Long enough for the requests of one poll to share a ping. */
+/**
+ * How long after a response a connection is used without a new ping. It is long enough for the requests of one poll to
+ * share a ping.
+ */
 const minConfirmedMs = 500
-/** On a slow link, a poll has no time to ping again before its second look at the offsets, a second later. */
+/**
+ * If a ping takes `pingMs` or more, the connection is used for `confirmedMs` without a new ping. On such a slow link, a
+ * poll has no time to ping again before it rereads the offsets a second later.
+ */
 const slowLink = { pingMs: 150, confirmedMs: 1_500 }
 
-/** To close the connection this soon is how brokers and proxies refuse a request. A proxy's timeout is a second or more. */
+/**
+ * A connection that closes within this time of a request counts as a refusal, because that is how brokers and proxies
+ * refuse a request. A proxy's timeout is a second or more.
+ */
 const refusalMs = 900
 
 /** What has become of the request that the broker was handling when its connection closed. Only `lost` may hold a thread. */
@@ -35,7 +46,8 @@ export function outcomeOfClose(
   connection: Connection,
   waitedMs: number,
 ): 'answered' | 'refused' | 'lost' {
-  // A handler is done before the response begins. But a network thread reads a Fetch's records while it sends them.
+  // A partial response counts as answered, because the request handler has finished before the response begins. A Fetch
+  // is the exception: a network thread reads its records while sending them.
   if (connection.closure?.reason === 'protocol' || (connection.isReceiving && api !== 'Fetch')) return 'answered'
   return waitedMs < refusalMs ? 'refused' : 'lost'
 }
@@ -44,7 +56,7 @@ export function outcomeOfClose(
 const pingCall: Call<undefined> = { ...apiVersionsCall, decode: () => success(undefined) }
 
 export class LaneConnection {
-  /** Those of the latest connection, also after it has closed. */
+  /** The API versions of the latest connection, also after it has closed. */
   versions: Connection['versions'] | undefined
   readonly #address: Address
   #connection: Connection | undefined
@@ -86,11 +98,14 @@ export class LaneConnection {
     if (!opened.ok || opened.value.silentMs < this.#confirmedMs) return opened
     const pinged = await this.ping(sender, deadlineMs)
     if (pinged.ok) return opened
-    // Brokers and load balancers close old connections.
+    // Reconnect if the connection was closed, because brokers and load balancers routinely close old connections.
     return pinged.failure.reason === 'closed' ? this.connect(sender, deadlineMs) : pinged
   }
 
-  /** If the broker's rate limit prevents a new connection, the old one stays in use while it still works. */
+  /**
+   * Returns a usable connection, and opens one if necessary. If the broker's rate limit prevents a new connection, the
+   * old one stays in use while it still works.
+   */
   async connect({ options, counters }: Sender, deadlineMs: number): Promise<Result<Connection>> {
     if (this.#isClosed) return closedByExporter
     const usable = this.#usable

@@ -20,8 +20,9 @@ export class LaneTimes {
   }
 
   /**
-   * The longest of the last three responses. Those from a pause or an overload count only while the probes are slow,
-   * because a rarely used lane would otherwise keep its long deadlines for many minutes.
+   * The longest of the last three response times. Responses from a time when the whole broker was paused or overloaded
+   * count only while the probes are slow, because a rarely used lane would otherwise keep its long deadlines for many
+   * minutes.
    */
   longestMs(probeMs: number): number {
     const counts = ({ wasBrokerSlow }: Response): boolean => !wasBrokerSlow || probeMs > slowResponseMs

@@ -2,8 +2,8 @@
  * One lane of a broker's gate: a queue in front of one connection. A broker handles the requests of a connection one at a
  * time, so a lane holds at most one thread, however many requests are under way.
  *
- * A timeout ends the sender's waiting, and not the request. Nothing more is sent until the request or a repeat of it is
- * answered, or the gate knows that the request has ended.
+ * A timeout ends only the sender's wait: the broker may still be handling the request. So the lane sends nothing more
+ * until the request or a repeat of it is answered, or the gate knows that the request has ended.
  */
 import {
   laneDeadlineMs,
@@ -36,7 +36,10 @@ export interface LaneRequest<T> {
   readonly deadlineMs: number
   /** For a request that must not be sent twice: what its repeat sends instead. */
   readonly repeatCall?: (versions: ApiVersions) => Call<unknown> | undefined
-  /** For a request about the peer of a certain connection. Its lane has no connection of its own. */
+  /**
+   * The connection to use, for a request about the server at the other end of that connection. The lane of such
+   * requests has no connection of its own.
+   */
   readonly connection?: Connection
 }
 
@@ -54,7 +57,7 @@ interface LaneSetup {
 export interface InFlightRequest {
   readonly api: ApiName
   readonly subject: RequestSubject | undefined
-  /** When it was sent, or the request before it was answered. */
+  /** When the broker could begin this request: when it was sent, or when the request before it was answered. */
   readonly since: number
   /** Set once it has missed its deadline. */
   readonly overdueAt: number | undefined
@@ -73,17 +76,26 @@ interface QueuedRequest extends LaneRequest<unknown> {
   isAnswered?: true
 }
 
-/** For each sender, so that one cannot fill the queue for the others. */
+/** How many requests each sender may have queued, so that one sender cannot fill the queue for the others. */
 const maxQueued = 128
-/** A request at the end of a poll can have a very short deadline. To miss that does not show a slow broker. */
+/**
+ * How long an overdue request must have waited before its lane counts as taken. A request at the end of a poll can have
+ * a very short deadline, and missing that deadline does not show a slow broker.
+ */
 const minTakenMs = 1_000
 /** How often a request that has passed its usual deadline checks whether it may still wait. */
 const recheckMs = 250
-/** A response that has begun, and then pauses for this long, will not be completed. */
+/** If a partial response pauses for this long, it is not expected to complete, and the connection is closed. */
 const brokenOffMs = 10_000
-/** Longer than the interval of the frequent polls, so that a lasting quota is seen without a gap. */
+/**
+ * How long a lane counts as throttled after a throttled response. It is longer than the interval of the frequent polls,
+ * so that lasting throttling is reported without gaps.
+ */
 const throttledMs = 20_000
-/** A request may follow a ping, whose response does not announce its throttle time. */
+/**
+ * The extra wait that a throttled lane allows for a response. A request may follow a ping, whose response does not
+ * announce its throttle time.
+ */
 const unannouncedThrottleMs = 2_500
 
 export function unsent({ failure }: { readonly failure: Failure }): { readonly ok: false; readonly failure: Failure } {
@@ -107,12 +119,12 @@ export class Lane implements LaneState {
   /** The senders whose last response was late. */
   readonly #late = new WeakSet<Sender>()
   #queued: QueuedRequest[] = []
-  /** Oldest first. The broker is handling the first one, since `#firstSince`. */
+  /** The requests in flight, oldest first. The broker has been handling the first one since `#firstSince`. */
   #sent: QueuedRequest[] = []
   #firstSince = 0
   /** `#firstSince` on the clock of `unblockedNow`. */
   #firstSinceUnblocked = 0
-  /** Has each API that the broker has answered in this lane. */
+  /** The recent response times of each API that the broker has answered in this lane. */
   readonly #responseTimes = new Map<ApiName, LaneTimes>()
   #queuedSince: number | undefined
   #abandonedAt: number[] = []
@@ -138,12 +150,15 @@ export class Lane implements LaneState {
     return { api, subject, since: this.#firstSince, overdueAt, closedAt }
   }
 
-  /** The request that keeps the lane from sending others. */
+  /** The first request in flight, if it has missed its deadline. It keeps the lane from sending others. */
   get overdue(): InFlightRequest | undefined {
     return this.#sent[0]?.overdueAt === undefined ? undefined : this.unanswered
   }
 
-  /** The overdue request, once it is no use to wait for it. */
+  /**
+   * The overdue request, once it has waited for `minTakenMs`. The lane then counts as taken, and the gate refuses new
+   * requests for it.
+   */
   get takenBy(): InFlightRequest | undefined {
     const { overdue } = this
     return overdue !== undefined && this.#now - overdue.since >= minTakenMs ? overdue : undefined
@@ -165,7 +180,10 @@ export class Lane implements LaneState {
     return this.#queued.length > 0 ? this.#queuedSince : undefined
   }
 
-  /** Each may hold a thread. They count for a day, or until another Fetch is answered. */
+  /**
+   * The number of abandoned Fetch requests, each of which may hold a thread. They count for a day, or until another
+   * Fetch is answered.
+   */
   get abandonedFetches(): number {
     return this.#abandonedAt.length
   }
@@ -221,7 +239,8 @@ export class Lane implements LaneState {
     let inTime = await deadline(response, deadlineMs + 10)
     while (inTime === undefined && (this.#waitsForSlowBroker(entry) || this.#waitsForQuota(entry)))
       inTime = await deadline(response, recheckMs)
-    // The time to decode a response is not the broker's.
+    // A response that has arrived but is still being decoded is no timeout, because the decoding time is not the
+    // broker's.
     if (inTime !== undefined || entry.isAnswered === true) return (await response) as Result<T>
     entry.overdueAt = this.#now
     this.#queued = this.#queued.filter((other) => other !== entry)
@@ -242,14 +261,15 @@ export class Lane implements LaneState {
       this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined
     const outcome = await this.repeats.send({ ...sender, options }, callIfDue, this.#setup.probeMs())
     if (outcome === 'answered') this.recoveredAt = this.answeredAt = this.#now
-    // A service that has always refused this API never handled the request.
+    // If the service has refused this API every time, it never handled the original request either, so the lane can be
+    // freed.
     const isAlwaysRefused = outcome === 'refused' && this.#limits.wasRefused(api) && !this.hasAnswered(api)
     if (this.#sent[0] === first && (outcome === 'answered' || isAlwaysRefused)) this.release()
   }
 
   review(): void {
     this.connection.disconnectIfIdle()
-    // The lane that was ahead in the wait for a handler may have given up.
+    // Try to send again, because the lane that was ahead in the wait for a request handler may have stopped waiting.
     if (this.queuedSince !== undefined) this.advance()
     const { receiving } = this.connection
     if (receiving !== undefined && receiving.silentMs >= brokenOffMs) this.connection.disconnect()
@@ -262,7 +282,10 @@ export class Lane implements LaneState {
     this.release()
   }
 
-  /** Stops waiting for the unanswered request. Call this only if the broker can afford that. */
+  /**
+   * Frees the lane: fails the requests in flight and closes the connection. The broker's thread may stay blocked, so
+   * call this only if the broker can afford another request.
+   */
   release(): void {
     const sender = this.#sent[0]?.sender
     if (sender === undefined) return
@@ -273,14 +296,20 @@ export class Lane implements LaneState {
     if (!sender.isClosed) sender.pollAgain?.()
   }
 
-  /** No earlier request holds a thread. */
+  /**
+   * Forgets the lane's earlier requests and response times. Call this only if none of those requests can still hold a
+   * thread.
+   */
   reset(): void {
     this.#abandonedAt = []
     for (const responseTime of this.#responseTimes.values()) responseTime.forget()
     this.release()
   }
 
-  /** The broker or the way to it has changed. The connection may be dead, and what was refused may be accepted. */
+  /**
+   * Call this when the broker or the network path to it has changed. The old connection may be dead, and a refused API
+   * may now be accepted.
+   */
   reconnect(): void {
     this.connection.retire()
     this.#limits.forgetRefusals()
@@ -296,7 +325,8 @@ export class Lane implements LaneState {
   advance(): void {
     const [next] = this.#queued
     if (next === undefined || this.#isConfirming || this.overdue !== undefined) return
-    // A ping would be outdated by the time that a handler is free.
+    // Do not ping while the lane waits for a request handler, because the result would be outdated by the time that one
+    // is free.
     if (this.#queuedSince !== undefined && !this.#mayBegin()) return
     const connection = next.connection ?? this.connection.confirmed
     if (connection !== undefined) this.#sendQueued(connection)
@@ -361,7 +391,10 @@ export class Lane implements LaneState {
     this.#queued = this.#queued.filter(({ until }) => until > dueBefore)
   }
 
-  /** Each sender's requests keep their order. Those of a sender that has filled its window are passed by the others. */
+  /**
+   * Sends the queued requests, keeping each sender's order. If a sender has filled its window, the other senders'
+   * requests overtake its own.
+   */
   #sendQueued(connection: Connection): void {
     if (this.#sent.length === 0 && !this.#mayBegin()) return
     this.#queuedSince = undefined
@@ -390,7 +423,8 @@ export class Lane implements LaneState {
     if (this.#sent.push(entry) === 1) this.#beginFirst(Math.max(0, this.#firstSince - this.#now))
     connection.limitFrames(Math.max(...this.#sent.map(({ sender }) => sender.options.maxFrameBytes ?? frameLimit)))
     const response = await connection.send(call, Infinity, entry.sender.counters)
-    // It was released, or queued again behind a request that ended the connection.
+    // Ignore the result if the request was released, or was queued again because an earlier request ended the
+    // connection.
     if (this.#sent[0] !== entry && (!response.ok || !this.#sent.includes(entry))) return
     if (!response.ok) {
       this.#onClosed(entry, connection, response.failure)
@@ -420,19 +454,25 @@ export class Lane implements LaneState {
     if (isOverdue) this.recoveredAt = now
     this.answeredAt = now
     this.#beginFirst(throttleMs)
-    // Not twice in a row, or a broker that is always too slow would be asked without a pause.
+    // After a late response, let the source poll again. But not twice in a row, or a broker that is always too slow
+    // would be polled without a pause.
     if (isOverdue && !this.#late.has(sender)) sender.pollAgain?.()
     if (isOverdue) this.#late.add(sender)
     else this.#late.delete(sender)
   }
 
-  /** The broker begins the first sent request after `delayMs`, which is the rest of a quota's delay. */
+  /**
+   * Records when the broker begins to handle the first request in flight: after `delayMs`, the remaining throttle time.
+   */
   #beginFirst(delayMs: number): void {
     this.#firstSince = this.#now + delayMs
     this.#firstSinceUnblocked = unblockedNow() + delayMs
   }
 
-  /** The broker has not begun the requests behind `first`. Those of other senders are queued again. */
+  /**
+   * Handles a connection that closed while the broker was handling `first`. The broker has not begun the requests
+   * behind `first`, so those of other senders are queued again.
+   */
   #onClosed(first: QueuedRequest, connection: Connection, failure: Failure): void {
     const now = this.#now
     for (const entry of this.#sent.splice(0).reverse()) {

@@ -7,7 +7,10 @@ import { Connection } from '../connection.ts'
 import { outcomeOfClose, type Sender } from './lane-connection.ts'
 
 const connectMs = 5_000
-/** Between attempts that have cost no thread, because they got no connection or were refused. */
+/**
+ * The pause between attempts to send a repeat. It can be short, because an attempt that got no connection or was
+ * refused has cost no thread.
+ */
 const attemptPauseMs = 5_000
 
 export class RequestRepeats {
@@ -30,7 +33,10 @@ export class RequestRepeats {
     return [...this.#sentAt.keys()].some(({ isReceiving }) => isReceiving)
   }
 
-  /** `callIfDue` runs once the connection is open, because the broker may have responded or fallen sick meanwhile. */
+  /**
+   * Sends one repeat on a new connection. `callIfDue` runs once the connection is open, because the broker may
+   * meanwhile have responded or shown a symptom.
+   */
   async send(
     { options, counters }: Sender,
     callIfDue: (connection: Connection) => Call<unknown> | undefined,

@@ -1,6 +1,7 @@
 /**
- * What each request can wait for in a broker, and so its lane. None of these waits has a timeout, and closing the
- * connection does not end them. The names are from the sources of Kafka 2.6, 3.9 and 4.1.
+ * Assigns each request to a lane, by what the request can wait for inside a broker. None of these waits has a timeout,
+ * and closing the connection does not end them. The comments name each lock or resource as in the sources of Kafka 2.6,
+ * 3.9 and 4.1.
  */
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api.ts'
@@ -27,11 +28,20 @@ export type LaneName =
 export interface LaneTraits {
   /** False if the broker forwards its requests to other servers and expires them, without holding a request handler. */
   readonly holdsHandler: boolean
-  /** While one of these lanes is taken, its own requests would probably block too, so they are withheld. */
+  /**
+   * While one of the listed lanes is taken by an overdue request, this lane's requests would probably block too, so
+   * they are withheld.
+   */
   readonly blocksWith?: readonly LaneName[]
-  /** Its source turns to another broker if one is silent, so a ping would only delay it. */
+  /**
+   * The lane sends no ping before a request. Its source asks another broker if one does not respond, so a ping would
+   * only add delay.
+   */
   readonly skipsPing?: true
-  /** A timeout is its source's answer, and frees the lane. Only for requests that hold no thread and soon expire. */
+  /**
+   * A timeout frees the lane, and the source treats the timeout as its result. Only for requests that hold no thread
+   * and soon expire.
+   */
   readonly endsAtDeadline?: true
 }
 
@@ -52,7 +62,8 @@ export const lanes: Readonly<Record<LaneName, LaneTraits>> = {
   reassignments: { holdsHandler: false },
   topics: { holdsHandler: false },
   shares: { holdsHandler: false },
-  // The broker's own retries back off, so its late response can come 15 s after the coordinator has loaded.
+  // This lane does not wait for a late response. The broker's own retries back off, so that response can come 15 s
+  // after the coordinator has loaded.
   share_probe: { holdsHandler: false, endsAtDeadline: true },
 }
 
@@ -60,34 +71,50 @@ export interface Route {
   readonly lane: LaneName
   /** See `Gate.lane`. */
   readonly broker?: number
-  /** For the status. Without it, the source's own fact shows a missing response. */
+  /** What the status reports as unanswered. Omitted if the source's own fact shows a missing response. */
   readonly subject?: RequestSubject
   readonly takesNoLock?: boolean
 }
 
-/** `own`: the source's own connection, without a limit. Requests that seemed to come from memory have waited for locks. */
+/**
+ * `own`: the request bypasses the gate, on the source's own connection. Use it sparingly: even requests that seemed to
+ * be served from memory have waited for locks.
+ */
 type Choice = Route | 'own'
 type Chooser = (call: Call<unknown>, versions: ApiVersions) => Choice
 
-/** Partition.leaderIsrUpdateLock. A leader change holds it on a hung disk, and before 2.7 an ISR change without ZooKeeper. */
+/**
+ * For requests that wait for Partition.leaderIsrUpdateLock. A leader change holds that lock while a disk hangs. Before
+ * Kafka 2.7, so does an ISR change while ZooKeeper is unavailable.
+ */
 const partitionLock: Route = { lane: 'offsets', subject: 'offsets' }
 
-/** Apart from the offsets lane, so that a blocked partition does not hide which groups exist. */
+/**
+ * For requests to the group coordinator. They are separate from the offsets lane, so that a blocked partition does not
+ * hide which groups exist.
+ */
 const coordinator: Route = { lane: 'groups', subject: 'coordinator' }
 
-/** DynamicBrokerConfig.lock, which a change of num.replica.fetchers holds while a fetcher waits for a hung disk. */
+/**
+ * For requests that wait for DynamicBrokerConfig.lock. A change of num.replica.fetchers holds that lock while a fetcher
+ * waits for a hung disk.
+ */
 const configLock: Route = { lane: 'configs', subject: 'configs' }
 
 /**
- * The old coordinator holds a group's lock while it appends a commit. The new one (KIP-848) queues the request. Only a
- * broker that has share groups (4.1) is known to have the new one.
+ * For requests about one group. The old coordinator holds the group's lock while it appends a commit, so these requests
+ * use the offsets lane. The new coordinator (KIP-848) queues the request instead. Only a broker that has share groups
+ * (4.1) is known to have the new one.
  */
 const groupLock: Chooser = (_, versions) =>
   commonVersion(versions, 'ShareGroupDescribe', 1, Infinity) === undefined
     ? { lane: 'offsets', subject: 'groups' }
     : coordinator
 
-/** AdminZkClient waits for a quorum. A KRaft broker forwards the request. */
+/**
+ * For requests that create topics or partitions. In ZooKeeper mode, AdminZkClient waits for ZooKeeper's quorum. A KRaft
+ * broker forwards the request.
+ */
 const creation: Chooser = (_, versions) => ({ lane: isKraftBroker(versions) ? 'topics' : 'zookeeper' })
 
 const table: Readonly<Record<ApiName, Choice | Chooser>> = {
@@ -96,16 +123,18 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   OffsetForLeaderEpoch: partitionLock,
   OffsetFetch: groupLock,
   DescribeGroups: groupLock,
-  // TransactionStateManager.stateLock, when a coordinator moves during a hung append.
+  // Waits for TransactionStateManager.stateLock if a coordinator moves during a hung append.
   ListTransactions: { lane: 'offsets', subject: 'transactions' },
 
-  // The file system's statistics, and for the sizes in Kafka 4 UnifiedLog.lock, which every append holds.
+  // Waits for the file system's statistics. In Kafka 4, the partition sizes also need UnifiedLog.lock, which every
+  // append holds.
   DescribeLogDirs: ({ variant }) => ({ lane: 'disk', subject: 'log_dirs', takesNoLock: variant === 'no_sizes' }),
-  // UnifiedLog.lock.
+  // Waits for UnifiedLog.lock.
   DescribeProducers: { lane: 'disk', subject: 'producers' },
-  // The partition's lock and the disk. Then a network thread waits in FileRecords.writeTo for an append to that segment.
+  // Waits for the partition's lock and the disk. Then a network thread waits in FileRecords.writeTo for any append to
+  // the same segment.
   Fetch: { lane: 'records', subject: 'records' },
-  // Both locks and the disk. The canary reads its record back in this lane, too.
+  // Waits for the partition's lock, UnifiedLog.lock and the disk. The canary reads its record back in this lane, too.
   Produce: { lane: 'canary' },
 
   DescribeConfigs: ({ variant }, versions) =>
@@ -124,9 +153,9 @@ const table: Readonly<Record<ApiName, Choice | Chooser>> = {
   ShareGroupDescribe: coordinator,
   StreamsGroupDescribe: coordinator,
 
-  // The authorizer, for each topic. A remote one may cache its results for each connection.
+  // Waits for the authorizer, once for each topic. A remote authorizer may cache its results for each connection.
   Metadata: { lane: 'metadata', subject: 'topics' },
-  // Apart from the metadata lane, so that its pages do not delay the topology.
+  // Separate from the metadata lane, so that the pages of this response do not delay the topology.
   DescribeTopicPartitions: { lane: 'elr', subject: 'topics' },
   DescribeCluster: { lane: 'cluster' },
 
@@ -141,7 +170,10 @@ export function routeOf(call: Call<unknown>, versions: ApiVersions): Choice {
   return typeof row === 'function' ? row(call, versions) : row
 }
 
-/** For the lag, the broker sends ListOffsets to other brokers, and repeats those that time out. */
+/**
+ * Whether the broker asks the partition leaders to answer this request. To compute a share group's lag, it sends
+ * ListOffsets to other brokers, and repeats those that time out.
+ */
 export function asksLeaders({ api, version }: Call<unknown>): boolean {
   return api === 'DescribeShareGroupOffsets' && version >= 1
 }

@@ -10,11 +10,14 @@
  */
 import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 
-/** Of a broker's eight request handlers, so that two exporters leave two. */
+/**
+ * How many unanswered requests a broker may normally have from the exporter. Each may hold one of the broker's eight
+ * request handlers, so two exporters still leave two free.
+ */
 export const maxUnanswered = 3
 export const dayMs = 24 * 60 * 60_000
 
-/** `responseMs` is how long a response is expected to take. */
+/** The pause before the next repeat, from the table above. `responseMs` is how long a response is expected to take. */
 export function repeatPauseMs(unansweredRepeats: number, responseMs = 0): number {
   return [stretchedWaitMs(10_000, responseMs), 5 * 60_000][unansweredRepeats] ?? dayMs
 }

@@ -1,4 +1,7 @@
-/** What the harmless requests show about a broker. These are reasons for caution, and no verdicts. */
+/**
+ * Finds a broker's symptoms: evidence, from requests that cannot block, that other requests might block. A symptom
+ * makes the gate cautious, and is not a verdict.
+ */
 import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
 import { findRow, topicsByName, type Partitions, type Reassignments } from '../../../model/facts/topology.ts'
 import { leadingServer } from '../../../model/facts/zookeeper.ts'
@@ -9,11 +12,11 @@ import { addressText } from '../../../model/helpers/address.ts'
 import type { CatchUp } from './catch-up.ts'
 
 export interface Symptoms {
-  /** One of its replicas is out of sync and is not seen to advance, as on a hung disk. */
+  /** One of the broker's replicas is out of sync and is not seen to advance, as on a hung disk. */
   readonly isOutOfSync: boolean
-  /** It needs ZooKeeper, whose quorum is lost. */
+  /** The broker needs ZooKeeper, whose quorum is lost. */
   readonly lacksQuorum: boolean
-  /** It has to take a silent follower out of an ISR, and ZooKeeper is not seen to work. */
+  /** The broker has to remove an unresponsive follower from an ISR, and ZooKeeper is not seen to work. */
   readonly mayWaitToShrinkIsr: boolean
 }
 

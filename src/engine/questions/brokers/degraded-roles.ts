@@ -9,7 +9,10 @@ import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import { canaryRows } from '../canary/results.ts'
 
-/** A failing disk can reach a broker's replicas this long before it reaches the canary. */
+/**
+ * A replica that got stuck up to this long before the canary failed is attributed to the same fault, because a failing
+ * disk can affect the replicas first.
+ */
 const sameFaultMs = 300_000
 
 export interface DegradedRoles {
@@ -33,8 +36,8 @@ export function rolesOf(situation: Situation, id: number, degraded: DegradedBrok
 }
 
 /**
- * Whether only the canary's unanswered writes point to this broker. The network may have lost them all, so other
- * unanswered requests are no second sign. Nor is a replica that was stuck long before.
+ * Whether only the canary's unanswered writes point to this broker. Other unanswered requests are not independent
+ * evidence, because the network may have lost them all. Nor is a replica that was stuck long before.
  */
 export function isOnlySeenByCanary(situation: Situation, id: number, roles: DegradedRoles): boolean {
   const { judgement, history } = situation
@@ -51,7 +54,7 @@ export function isOnlySeenByCanary(situation: Situation, id: number, roles: Degr
   return !isSeenByOthers && !reportsDiskError && downReasonOf(judgement, id) !== 'hung'
 }
 
-/** `since` is in Unix ms. */
+/** Whether the broker has dropped out of an ISR, unless it was already stuck long before `since` (Unix ms). */
 function hasFallenBehindSince({ judgement, conditions, at }: Situation, id: number, since: number): boolean {
   const stuck = conditions.find(({ condition, broker }) => condition === 'under_replicated' && broker === String(id))
   const wasStuckBefore = stuck?.holds === true && wallOf(stuck.heldSince ?? at.mono, at) < since - sameFaultMs
@@ -90,8 +93,9 @@ function partitionRoles(situation: Situation, id: number): Omit<DegradedRoles, '
 }
 
 /**
- * A broker that fetches from no leader has lost either its outgoing network or its disk. In the second case its log end
- * offsets do not move, so the partitions that it leads look idle although every write fails.
+ * Whether writes succeed on a degraded leader that shows no failure. Success needs evidence: a broker that fetches from
+ * no leader has lost either its outgoing network or its disk. In the second case its log end offsets do not move, so
+ * the partitions that it leads look idle although every write fails.
  */
 function leaderWritesOf(
   { judgement: { canary } }: Situation,

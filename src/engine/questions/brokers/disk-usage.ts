@@ -31,13 +31,25 @@ export interface DiskUsage {
   readonly otherBytes: number | undefined
 }
 
-/** Metadata does not flag all of them. __remote_log_metadata and _confluent-tier-state index the remote segments. */
+/**
+ * Matches internal topics by name, because Metadata does not flag all of them. __remote_log_metadata and
+ * _confluent-tier-state index the remote segments.
+ */
 const internalName = /^(?:__|_confluent|_schemas$)/
-/** A leader tries to upload every 30 s by default, so three attempts have failed by now. */
+/**
+ * How long a segment must wait before its upload counts as stuck. A leader tries every 30 s by default, so three
+ * attempts have failed by this time.
+ */
 const stuckMs = 110_000
-/** A healthy leader has the active segment and, briefly, a closed one or two. */
+/**
+ * Uploads count as behind above this many segments of backlog. A healthy leader has the active segment and, briefly, a
+ * closed one or two.
+ */
 const maxWaitingSegments = 3
-/** Deleting records is not worth it for less than this share of what the largest topic, or other files, take. */
+/**
+ * Topics are listed only if they take at least this share of what the largest topic, or other files, take. Deleting
+ * records is not worthwhile below that.
+ */
 const minShare = 0.1
 
 /** Undefined if the directory or its broker is offline: no change to a topic frees space then. */

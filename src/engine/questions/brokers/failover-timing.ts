@@ -1,14 +1,18 @@
 /** Decides whether Kafka is still reacting to a faulty broker by itself: expiring its session, or shrinking ISRs. */
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 
-/** Kafka reacts to no fault without a quorum, so only the time since the last loss can make a reaction overdue. */
+/**
+ * How long Kafka has been able to react to faults: the time since the quorum was last lost. Without a quorum Kafka
+ * reacts to nothing, so only this time can make a reaction overdue.
+ */
 export function timeToReactMs({ at, history: { quorumLostAt = -Infinity } }: Situation): number {
   return at.mono - quorumLostAt
 }
 
 /**
- * Whether Kafka has had a minute to replace a silent leader or to drop a silent follower, and has not done so. A condition
- * from the state file is older than this process, which cannot know whether there was a quorum then.
+ * Whether Kafka has had a minute to replace an unresponsive leader or to drop an unresponsive follower, and has not
+ * done so. Only the time that this process has watched counts, because it cannot know whether there was a quorum during
+ * a condition from the state file.
  */
 export function isFailoverOverdue(situation: Situation, name: 'unreachable_leader' | 'unreachable_isr'): boolean {
   const { at, history } = situation
@@ -31,8 +35,9 @@ export const defaultReplicaLagMs = 30_000
 const isrPropagationMs = 15_000
 
 /**
- * A leader removes followers that do not fetch within 1.5 times replica.lag.time.max.ms. A leader that has not done so
- * by this time cannot: its disk hangs, or it cannot reach the controller. Its writes then stall indefinitely.
+ * How long a leader may take to shrink its ISR. It removes followers that do not fetch within 1.5 times
+ * replica.lag.time.max.ms. A leader that has not done so by this time cannot: its disk hangs, or it cannot reach the
+ * controller. Its writes then stall indefinitely.
  */
 export function maxIsrShrinkMs({ view }: Situation, leader: number): number {
   const configured = Number(view.configs?.value.brokers.get(leader)?.values.get('replica.lag.time.max.ms'))
@@ -50,7 +55,10 @@ export function configuredIsrShrinkMs({ view, judgement }: Situation): number | 
 /** After a failover, followers need time to find the new leaders, and the canary to complete a write through them. */
 const afterFailoverMs = 4_000
 
-/** Until then a canary failure is the effect of the broker that is down, and proves nothing about the others. */
+/**
+ * Whether a broker is down and the topology changed within `afterFailoverMs`. A canary failure in that time is an
+ * effect of the failover, and proves nothing about the other brokers.
+ */
 export function hasJustFailedOver({ at, history, judgement }: Situation): boolean {
   const isAnyDown = [...judgement.brokers.values()].some(({ state }) => state === 'down')
   return isAnyDown && at.mono - history.changedAt.topology < afterFailoverMs

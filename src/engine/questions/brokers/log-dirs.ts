@@ -2,7 +2,10 @@
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
 
-/** Long enough for a new controller to load a large cluster. */
+/**
+ * How long the controller may take to react to a change. It is long enough for a new controller to load a large
+ * cluster.
+ */
 export const maxControllerDelayMs = 60_000
 
 /** Whether the controller has had time to bring a broker's replicas online, since the broker or the quorum returned. */

@@ -7,7 +7,10 @@ import type { Judgement } from '../../judgement.ts'
 /** A canary's last result can be this much older than the metadata. */
 const canaryRetryMs = 4_000
 
-/** A leader that rejects writes for lack of followers works, and the metadata can show their return before the canary does. */
+/**
+ * Whether an under-min-ISR failure of the canary may be outdated. The leader itself works, and the metadata can show
+ * the followers' return before the canary does.
+ */
 export function mayPredateIsrChange({ at, history }: Situation, { cause }: CanaryFailure): boolean {
   return cause === 'under_min_isr' && at.mono - history.changedAt.topology < canaryRetryMs
 }
@@ -33,7 +36,7 @@ export function canaryOutcomes({ view, history, at }: Situation): ReadonlyMap<nu
   return lastOutcomes(history.canary, view, history, at)
 }
 
-/** undefined: unknown. */
+/** The brokers that the canary does not cover, or undefined if that is unknown. */
 export function brokersWithoutCanary({ view, history }: Situation): readonly number[] | undefined {
   return uncoveredBrokers(view, history.brokers)
 }

@@ -19,7 +19,7 @@ export interface Stall {
 
 interface PartitionWrites {
   acknowledgedAt: number | undefined
-  /** When the newest write was sent after which no lost record can have gone unnoticed. */
+  /** The send time of the newest write that included a check for lost records. */
   checkedAt: number
   readonly isTimed: boolean
 }

@@ -24,7 +24,8 @@ export function topicsWithLostCopies({ history, at }: Situation, broker: number)
   if (partitions === undefined) return []
   const { truncations, uncleanElections } = history.dataLoss
   const { unlistedAt } = history.deregistrations
-  // Without a quorum, Kafka goes on listing a broker that has died.
+  // When the broker left the cluster. Its last response is the fallback, because without a quorum Kafka goes on listing
+  // a broker that has died.
   const leftAt = unlistedAt.has(broker)
     ? (unlistedAt.get(broker) ?? lastResponseAt(history.sessions.responseTimes, broker))
     : undefined

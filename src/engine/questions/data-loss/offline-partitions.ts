@@ -30,7 +30,7 @@ export interface ForcedElection {
 export interface OfflinePartitions {
   /** The running brokers that Kafka should elect. */
   readonly electable: ReadonlySet<number>
-  /** Those of them that Kafka could have elected a minute ago. */
+  /** The electable brokers that Kafka has had a minute to elect, and has not. */
   readonly notElected: ReadonlySet<number>
   /** Awaited brokers that respond, but that Kafka does not list. */
   readonly unlisted: ReadonlySet<number>
@@ -42,7 +42,7 @@ export interface OfflinePartitions {
   readonly withoutCandidate: number
   /** The brokers that are down, and may have more records of such a partition than the running ones. */
   readonly neededFirst: ReadonlySet<number>
-  /** The elections of those that wait for no broker. */
+  /** The unclean elections for the partitions without a candidate that need not wait for any broker. */
   readonly forced: readonly ForcedElection[]
 }
 
@@ -106,7 +106,10 @@ const survey = memoize((table: PartitionTable, returning: Elr | undefined, respo
   return { rows, hasEmptyIsr }
 })
 
-/** No ISR, no ELR and no last known leader. An election also empties those lists, so another epoch's say nothing. */
+/**
+ * Whether the partition has no ISR, no ELR and no last known leader. An election also empties the last two lists, so
+ * they count only if they are from the current leader epoch.
+ */
 function lacksCandidate({ layout, elr, isr, leaderEpoch }: PartitionTable, row: number): boolean {
   if (listLength(isr, row) > 0) return false
   const topic = layout.topics[layout.topicOf[row] ?? -1]?.name ?? ''

@@ -20,7 +20,10 @@ export type Blockage = { readonly limit: GroupLimit; readonly durationMs: number
   | { readonly kind: 'offline'; readonly topic: string; readonly partitions: readonly number[] }
 )
 
-/** The groups with a limit that the cluster's outage has outlasted. It spares judging all groups at each failover. */
+/**
+ * The groups whose limit is shorter than the cluster's current outage. This pre-selection avoids judging all groups at
+ * each failover.
+ */
 export function mayBeBlockedTooLong({ at, view, history, judgement }: Situation): readonly string[] {
   const { health, stalledGroups = [] } = judgement
   if (health === undefined) return []
@@ -39,7 +42,10 @@ const offlineSince = memoize(({ leaderless, unreachableLeader, state, unusableSi
   )
 })
 
-/** Longest first. Empty if no broker answers, because the fault may then be in the exporter's network. */
+/**
+ * The group's blockages, longest first. Empty if no broker responds, because the fault may then be in the exporter's
+ * network.
+ */
 export function blockagesOf({ at, view, judgement }: Situation, verdict: GroupVerdict): readonly Blockage[] {
   const { health, reachable } = judgement
   if (health === undefined || reachable !== true || verdict.isRetired) return []
@@ -74,7 +80,10 @@ function healthRowsOf({ topic, pasts, firstRow, endRow }: TopicUsage, { layout }
   return Array.from({ length: endRow - firstRow }, (_, i) => findRow(layout, current, partitionAt(pasts, firstRow + i)))
 }
 
-/** A blockage ends commits and can evict members, so a group is idle only if it was so before. */
+/**
+ * Whether the group was running when the blockage began. A blockage stops commits and can evict members, so a group
+ * counts as idle only if it was idle before.
+ */
 function wasRunning({ usage, expectedBy }: GroupVerdict, blockedAt: number): boolean {
   const { usedAt, isIdle, hadMembers, intervalMs = 0 } = usage
   if (usedAt === undefined) return !isIdle && expectedBy !== undefined

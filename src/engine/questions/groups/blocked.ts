@@ -17,7 +17,7 @@ export interface BlockedGroup {
   readonly since?: number
 }
 
-/** undefined instead of an empty list if such a group could go unnoticed. */
+/** The blocked groups. Returns undefined instead of an empty list if a blocked group could go unnoticed. */
 export function blockedGroups({
   history,
   judgement,

@@ -1,4 +1,7 @@
-/** Decides what the alerts on consumer groups rest on: who is over a limit or has lost records, and when that is over. */
+/**
+ * Decides what the alerts on consumer groups rest on: which groups are over a limit or have lost records, and when they
+ * have recovered.
+ */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -30,14 +33,14 @@ export interface Breach {
   readonly blockage?: Blockage
 }
 
-/** One for each group and entry. */
+/** The breaches of lag limits: one for each group and entry of `group.limits`. */
 export const lagBreaches = memoize((situation: Situation): readonly Breach[] => {
   const { lag } = breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0)
   const blocked = mayBeBlockedTooLong(situation).flatMap((id) => blockageBreaches(situation, id))
   return blocked.length === 0 ? lag : [...lag, ...blocked]
 })
 
-/** Only for the entries whose limit the lag itself does not exceed. */
+/** The breaches by the duration of a blockage, for those limits that the lag itself does not exceed. */
 function blockageBreaches(situation: Situation, id: string): readonly Breach[] {
   const verdict = verdictOnGroup(situation, id)
   if (verdict === undefined) return []

@@ -30,7 +30,7 @@ export function currentCommits({ view, judgement }: Situation): ValidCommits | u
   return view.groups && validCommits(view.groups.value, downBrokers(judgement.brokers))
 }
 
-/** What a coordinator has reported is outdated once that coordinator is down. */
+/** Whether the group's coordinator is not down. A coordinator's report is outdated once it is down. */
 function hasLiveCoordinator({ judgement }: Situation, { coordinator }: Group): boolean {
   return judgement.brokers.get(coordinator)?.state !== 'down'
 }

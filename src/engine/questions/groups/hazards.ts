@@ -18,7 +18,9 @@ export type HazardKind = 'near_retention' | 'beyond_end' | 'never_committed'
 interface HazardEvidence {
   /** In ascending order. */
   readonly partitions: readonly number[]
-  /** False if a healthy application can look the same. That starts no alert, but is no recovery either. */
+  /**
+   * False if a healthy application can look the same. An unconfirmed hazard neither starts an alert nor resolves one.
+   */
   readonly isConfirmed: boolean
   /** For `near_retention`: the used share of the retention in the worst partition. */
   readonly usedRatio?: number
@@ -35,17 +37,25 @@ type Outcome = HazardEvidence | 'ruled_out' | 'unknown'
 type Check = (topic: TopicVerdict, verdict: GroupVerdict, poll: PollFacts, situation: Situation) => Outcome
 
 const maxRetentionUsed = 0.8
-/** In a smaller log, one batch can be most of the records. */
+/**
+ * The smallest log for which a loss to retention is predicted. In a smaller log, one batch can be most of the records.
+ */
 const minRetainedRecords = 1_000
-/** Kafka deletes whole segments, so a record outlives its retention by a time that no request shows. */
+/**
+ * The share of the retention time that is always assumed to be left. Kafka deletes whole segments, so a record outlives
+ * its retention by a time that no request shows.
+ */
 const minRetentionLeft = 0.02
-/** The default limit allows for two commits of an hourly consumer. */
+/**
+ * How long a group may take for its first commit in a partition. It is half the default limit, which allows for two
+ * commits of an hourly consumer.
+ */
 const firstCommitWithinMs = defaultMaxLagMs / 2
 
 const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { usage }, poll, situation) => {
   const isKnown = totals.unknown + totals.undated === 0 && diagnosis?.kind !== 'offsets_expired'
   let otherwise: Outcome = isKnown ? 'ruled_out' : 'unknown'
-  // A younger lag is normal for an hourly consumer.
+  // Ignore a lag below the default limit, which is normal for an hourly consumer.
   if (ageMs < defaultMaxLagMs) return otherwise
   const { commits, isValid, nowMs } = poll
   const retentionMs = situation.view.configs?.value.topics.get(topic)?.retentionMs
@@ -88,7 +98,8 @@ const beyondEnd: Check = ({ totals }, _, poll) => {
 const neverCommitted: Check = ({ topic, totals, usage, limit }, verdict, { nowMs }, { history }) => {
   // Some applications never commit, and the members of a share group acknowledge records instead.
   if (totals.known + totals.unknown === 0 || verdict.group?.type === 'share') return 'ruled_out'
-  // Records that were there at first sight may predate the group. But an earlier exporter process may have seen them arrive.
+  // Records that were there at first sight may predate the group, so they are no hazard. But a new exporter process
+  // cannot rule the hazard out, because an earlier process may have seen them arrive.
   const isNewProcess = nowMs - history.startedAt < firstCommitWithinMs
   if (usage.uncommitted.length === 0) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
   const numbers = verdict.group?.assignment?.get(topic)
@@ -99,7 +110,7 @@ const neverCommitted: Check = ({ topic, totals, usage, limit }, verdict, { nowMs
   if (waiting.length === 0) return 'ruled_out'
   if (assigned === undefined) return 'unknown'
   const { advancedAt = -Infinity, resumedAt = -Infinity } = verdict.usage
-  // A longer limit says that the group commits more rarely.
+  // Allow more time under a longer limit, which implies that the group commits more rarely.
   const allowedMs = Math.max(firstCommitWithinMs, limit.maxLagMs / 2)
   const overdue = waiting.filter(
     ({ since = Infinity }) => nowMs - Math.max(since, resumedAt) >= allowedMs && advancedAt - since >= maxBatchMs,

@@ -65,7 +65,7 @@ export function unusableTopics({ view, judgement }: Situation): readonly Unusabl
     const existing = topicsByName(topology.partitions.layout).get(topic)
     const found = { use, topic, brokers, exists: existing !== undefined, properties: [] }
     if (existing !== undefined) {
-      // A min ISR that was raised is an outage with its own steps.
+      // Skip a topic whose min ISR was raised, because that is reported as an outage with its own steps.
       if (!isStrict || judgement.minIsrRaised.has(topic)) return []
       const replicas = minReplicationFactor(topology.partitions, existing)
       return (highestMinIsr(configs, topic, listed) ?? 0) > replicas ? [{ ...found, cause: 'min_isr', replicas }] : []
@@ -89,7 +89,10 @@ export function unusableTopics({ view, judgement }: Situation): readonly Unusabl
   })
 }
 
-/** The broker that a client happens to ask applies its own value, so one broker with a value that works is enough. */
+/**
+ * The lowest value of a config among the brokers. The broker that a client happens to ask applies its own value, so one
+ * broker with a value that works is enough.
+ */
 function lowest(brokers: readonly BrokerConfig[], key: string): number | undefined {
   const value = Math.min(...brokers.map(({ values }) => Number(values.get(key))))
   return Number.isSafeInteger(value) && value > 0 ? value : undefined

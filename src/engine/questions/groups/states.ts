@@ -71,7 +71,10 @@ export function verdictOnGroup(situation: Situation, id: string): GroupVerdict |
   return verdictsOf(situation)?.on(id)
 }
 
-/** A scrape keeps its state's verdicts. A newer state would otherwise displace them between any two of its families. */
+/**
+ * Memoized by situation, so that a scrape keeps its verdicts. A newer situation would otherwise displace them from the
+ * cache between two metric families.
+ */
 const verdictsOf = memoize((situation: Situation): GroupVerdicts | undefined => {
   const { view, history, judgement } = situation
   const poll = pollFactsOf(situation)
@@ -85,7 +88,10 @@ const verdictsFor = memoize(
     new GroupVerdicts(usages, poll, limits, stalled),
 )
 
-/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+/**
+ * Group id -> its index in the poll. Memoizing works because the list of ids keeps its identity from poll to poll while
+ * the groups stay the same.
+ */
 const indexesOf = memoize((ids: readonly string[]) => new Map(ids.map((id, index) => [id, index])))
 
 /** The verdicts of one poll. A group is judged when an output first asks for it. */
@@ -131,7 +137,7 @@ class GroupVerdicts {
     return this.#indexes.has(id) || this.#idLists().some((ids) => ids.has(id)) ? this.#verdictAt(id) : undefined
   }
 
-  /** These can name groups that the poll lacks. */
+  /** The other collections of group ids, which can name groups that the poll lacks. */
   #idLists(): readonly Pick<ReadonlySet<string>, 'has' | 'keys'>[] {
     if (this.#poll === undefined) return [this.#stalls]
     const { knownIds, commits } = this.#poll.groups
@@ -161,7 +167,8 @@ class GroupVerdicts {
   /** `index` is the group's place in the poll, or -1. */
   #judge(id: string, index: number): GroupVerdict {
     const poll = this.#poll
-    // The memory lacks the poll if a state file was loaded or discarded since.
+    // Use the poll only if the group usages were built from it. That is not so if a state file was loaded or discarded
+    // after the poll.
     const current = poll !== undefined && poll.commits === this.#usages.commits ? poll : undefined
     const group = current?.groups.groups[index]
     const facts = {

@@ -11,7 +11,7 @@ export interface UnmatchedLimit {
   readonly names: readonly string[]
 }
 
-/** A reload replaces the object. */
+/** The configured group limits. A reload replaces the object, so its identity shows a change. */
 export const configuredLimits = ({ view }: Situation): GroupLimits | undefined => view.groupLimits
 
 /** undefined until every coordinator has reported its groups. */
@@ -27,7 +27,10 @@ export function unmatchedLimits(situation: Situation): readonly UnmatchedLimit[]
   return entries.flatMap((limit) => unmatchedIn(limit, existing, gaps.omittedOffsets === 0))
 }
 
-/** If ACLs hide `__consumer_offsets`, any broker may be a coordinator. */
+/**
+ * Whether a broker that is not up may coordinate groups unnoticed. If ACLs hide `__consumer_offsets`, any broker may be
+ * a coordinator.
+ */
 function mayLackCoordinator({ view, judgement }: Situation): boolean {
   if ([...judgement.brokers.values()].every(({ state }) => state === 'up')) return false
   return view.topology?.value.partitions.layout.topics.some(({ name }) => name === offsetsTopic) !== true
@@ -50,7 +53,7 @@ function unmatchedIn(
   if (groups.length === 0 || !hasAllOffsets || groups.some(({ isReported }) => !isReported)) return found
   const topics = groups.flatMap((group) => group.topics.filter(({ topic }) => matchesTopic(topic)))
   found.push(...unmatched('no_topic', limit.topics, [...new Set(topics.map(({ topic }) => topic))]))
-  // A default for all other groups is meant for those that come later.
+  // An entry with only wildcards is never reported as shadowed, because it is a default for groups that come later.
   const names = [...limit.groups, ...limit.topics].filter((name) => name !== '*')
   if (names.length > 0 && topics.length > 0 && topics.every((topic) => topic.limit.entry !== entry))
     found.push({ entry, cause: 'shadowed', names })

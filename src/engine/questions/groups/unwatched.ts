@@ -20,7 +20,8 @@ export function unwatchedGroups({ view, history, judgement }: Situation, brokers
 
   const { layout, leader } = topology.partitions
   const coordinatorOf = coordinatorsIn(topology.partitions)
-  // Whether groups share the lane of the offsets depends on Kafka's version, so the last poll decides.
+  // Take from the last poll which groups were reported, because it depends on Kafka's version whether requests for
+  // groups share the offsets lane.
   const polled = view.groups?.value.groups ?? []
   const reported = new Set(polled.filter(({ areOffsetsUnknown }) => areOffsetsUnknown !== true).map(({ id }) => id))
   const isUnread = (row: number): boolean => leaders.includes(leader[row] ?? -1)
