@@ -2,8 +2,9 @@
  * Keeps each topic's availability for writes over 30 days. The ledger measures the time without writes and the time
  * observed. This file spreads both over days, and carries them across restarts. A calm judgement visits no topic.
  *
- * Days are those of a calendar of its own. It begins at the system time, then follows the monotonic clock, and takes
- * from the system clock only the length of a restart.
+ * Days are counted on a private calendar, so that setting the system clock does not move them. The calendar begins at
+ * the system time and then follows the monotonic clock. The system clock only supplies the length of an exporter
+ * restart.
  */
 import type { Availability, TopicAvailability } from '../../model/records/availability.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
@@ -19,9 +20,12 @@ import { hasLostWrites, shared, withDay, withoutUnconfirmed, type TopicDay, type
 
 export const windowDays = 30
 const dayMs = 86_400_000
-/** Any other topic can be asked for by name. */
+/** The most topics that a report lists. Any other topic can be requested by name. */
 const maxListedTopics = 1_000
-/** Deleted topics are kept only up to this total, which bounds memory if topics come and go without end. */
+/**
+ * Deleted topics are kept only while the number of all topics stays within this limit. The limit bounds memory if
+ * topics are created and deleted without end.
+ */
 export const maxTopics = 100_000
 
 const hasSameNames = (a: AffectedByName, b: AffectedByName): boolean =>
@@ -50,8 +54,8 @@ const dayOf = (time: number): number => Math.floor(time / dayMs)
 /**
  * For how long the exporter was not running. Example: at its stop the calendar says 12:00, but the system clock has
  * been set back and says 11:00. If the system clock at the next start says:
- * - 11:05, it is still behind the calendar, and the absence counts from 11:00: 5 min.
- * - 12:05, it was probably corrected, and the absence counts from 12:00: also 5 min.
+ * - 11:05, it is still behind the calendar, and the downtime counts from 11:00: 5 min.
+ * - 12:05, it was probably corrected, and the downtime counts from 12:00: also 5 min.
  */
 function exporterDowntimeMs(before: Calendar, wall: number): number {
   return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
@@ -63,10 +67,10 @@ export class AvailabilityRecorder {
   /** `mono` ms of this process's last judgement. */
   #judgedAt: number | undefined
   #ledger = emptyLedger
-  /** The ledger as far as `#topics` includes it. */
+  /** The ledger as it was when its totals were last added to `#topics`. */
   #posted = emptyLedger
   #unproven = noUnprovenTopics
-  /** The topics whose time counts however the current doubt ends. */
+  /** The topics whose downtime counts whether or not the current unconfirmed failure proves real. */
   #confirmed = nothingAffected
   #deleted: ReadonlySet<string> = new Set()
 
@@ -79,7 +83,9 @@ export class AvailabilityRecorder {
     if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
     const unconfirmed = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
     const unconfirmedBefore = this.#calendar?.doubt
-    // Book the time so far when a doubt begins or its topics change, so that earlier time keeps its certainty.
+    // Downtime is counted as unconfirmed while a broker's failure is unconfirmed. When such a failure begins, or the
+    // confirmed topics change, first add the elapsed time to the daily totals, so that it keeps the certainty that it
+    // had.
     if (unconfirmed !== undefined && (unconfirmedBefore === undefined || !hasSameNames(confirmed, this.#confirmed)))
       this.#post()
     if (unconfirmed !== undefined) this.#confirmed = confirmed
@@ -104,13 +110,16 @@ export class AvailabilityRecorder {
     for (const { name, internal } of health.layout.topics) {
       if (!this.#topics.has(name)) this.#topics.set(name, appeared(internal))
     }
-    // The ledger exempts the canary's partitions from most faults, so their figure would flatter.
+    // Leave out the canary's topic. The ledger exempts its partitions from most faults, so its availability would look
+    // too good.
     this.#topics.delete(canaryTopicOf(judgement) ?? '')
     const listed = topicsByName(health.layout)
     this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
   }
 
-  /** `only`: the name of a topic. undefined before the first judgement. */
+  /**
+   * Reports the availability of the topics, or only of the topic named `only`. undefined before the first judgement.
+   */
   report(only?: string): Availability | undefined {
     this.#post()
     if (this.#calendar === undefined) return undefined
@@ -127,12 +136,13 @@ export class AvailabilityRecorder {
         unwritableMs += day[1]
         missedMs += day[2]
       }
-      // A period can be backdated into a time in which the topic's state was not known.
+      // The observed time is at least the downtime, because downtime can be backdated into a time in which the topic's
+      // state was not known.
       const observedMs = Math.max(unwritableMs, total - Math.max(atStart, appearedAt) - missedMs)
       const ratio = observedMs === 0 ? undefined : 1 - unwritableMs / observedMs
       return { isInternal, ratio, unwritableMs, observedMs, unobservedMs: Math.max(0, windowMs - observedMs) }
     }
-    // A deleted topic is of interest only for what it suffered.
+    // A deleted topic is listed only if it had time without writes.
     const isShown = (name: string, topic: TopicDays): boolean =>
       only === undefined ? !this.#deleted.has(name) || hasLostWrites(topic) : name === only
     const groups = this.#groups()
@@ -198,9 +208,9 @@ export class AvailabilityRecorder {
   }
 
   /**
-   * Undoes an absence that was only a wrong clock. The exporter restarts on day 100 with a clock that says day 110, so
-   * days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and day 110 becomes day 101.
-   * It does not become day 100, which has figures of its own.
+   * Undoes an exporter downtime that was only a wrong clock. The exporter restarts on day 100 with a clock that says
+   * day 110, so days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and day 110
+   * becomes day 101. It does not become day 100, which has figures of its own.
    */
   #withoutFalseDowntime(calendar: Calendar): Calendar {
     const { now, wall, days } = calendar

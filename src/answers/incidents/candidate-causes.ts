@@ -1,4 +1,4 @@
-/** Puts all that may have caused an incident into one form: lost servers, degraded brokers and the other faults. */
+/** Puts all candidate causes of an incident into one form: failed servers, degraded brokers and the other faults. */
 import { isSameServer } from '../../model/records/turns.ts'
 import { sources } from '../../model/sources.ts'
 import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
@@ -31,15 +31,18 @@ import { simultaneousWithinMs } from './story.ts'
 export interface CandidateCause {
   readonly kind: CauseKind
   readonly servers: readonly ServerIdentity[]
-  /** When it was first seen. */
+  /** When the fault was first seen. */
   readonly from: number
-  /** It may have begun as early as this. */
+  /** The earliest time at which the fault may have begun. */
   readonly earliest: number
   /** When the server answered again or the fault was gone. Infinity while it lasts. */
   readonly until: number
   /** Like `until`, but no later than the last observation. */
   readonly seenUntil: number
-  /** The clause for these servers, if they all had this fault. A loss also says how many times it happened. */
+  /**
+   * Words this fault as a clause about the given servers. The clause of a server failure also says how many times it
+   * happened.
+   */
   readonly textFor: (servers: readonly ServerIdentity[], times?: number) => string
   /** Exactly one of these three is set. */
   readonly serverFailure?: ServerFailure
@@ -49,7 +52,7 @@ export interface CandidateCause {
 
 type Seen = Omit<CandidateCause, 'earliest' | 'seenUntil'>
 
-/** The earliest first. */
+/** Returns the candidate causes, the earliest first. */
 export function candidateCausesOf(record: RecordFacts): readonly CandidateCause[] {
   const lastSeenAt = record.until ?? record.seenUntil ?? Infinity
   return [
@@ -62,11 +65,15 @@ export function candidateCausesOf(record: RecordFacts): readonly CandidateCause[
 }
 
 /**
- * A broker hands over its partitions for up to this long before its port closes. The value is a choice: less would list
- * the symptoms of a slow shutdown as causes, and more would hide faults that preceded the stop.
+ * The longest assumed controlled shutdown: a broker hands over its partitions for up to this long before its port
+ * closes. The value is a choice: less would list the symptoms of a slow shutdown as causes, and more would hide faults
+ * that preceded the stop.
  */
 const shutdownMs = 30_000
-/** The first sign of any fault sets the fast pace, so a disk or a config is read within this time of it (25 s). */
+/**
+ * How long after its first symptom a failed disk or a changed config is seen at the latest (25 s). The first symptom of
+ * any fault switches the polls to the fast pace.
+ */
 const pollMs = sources.disks.pace.alertMs + sources.disks.pace.deadlineMs
 
 /**
@@ -85,7 +92,10 @@ function earliestOf(seen: Seen, { demotions = [] }: RecordFacts): number {
   return traitsOf(seen).about === 'setting' ? from - pollMs : from
 }
 
-/** A combined node is one server, whose broker and controller have the same id. */
+/**
+ * Whether two candidates have a server in common. The broker and the controller of a combined node have the same id,
+ * and count as one server.
+ */
 export function shareServer(a: CandidateCause, b: CandidateCause): boolean {
   const nodeOf = ({ kind, id, nodeId = id }: ServerIdentity) =>
     ({ kind: kind === 'controller' ? 'broker' : kind, id: nodeId }) as const
@@ -93,13 +103,16 @@ export function shareServer(a: CandidateCause, b: CandidateCause): boolean {
 }
 
 /**
- * The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. The value
- * is a choice that covers a calm poll of the quorum (due within 5 s, and up to 1.5 s long). With less, a fault in the
- * exporter's network would be reported as failed quorum servers.
+ * How far apart a quorum server and the brokers may become unreachable and still belong to one unconfirmed failure.
+ * Their probes time out at different times. The value is a choice that covers a calm poll of the quorum (due within 5
+ * s, and up to 1.5 s long). With less, a fault in the exporter's network would be reported as failed quorum servers.
  */
 const probeTimeoutMs = 10_000
 
-/** The losses of earlier releases have no verdict, so the incident's periods of doubt decide for them. */
+/**
+ * Whether only the exporter saw this failure. A failure that an earlier release recorded has no `confirmation`, so the
+ * incident's unconfirmed periods decide for it.
+ */
 export function isUnconfirmed(failure: ServerFailure, { unconfirmed, losses }: RecordFacts): boolean {
   if (failure.confirmation !== undefined) return isOnlySeenByExporter(failure) || failure.confirmation === 'unwitnessed'
   if (failure.givenUpAt !== undefined) return false
@@ -111,7 +124,10 @@ export function isUnconfirmed(failure: ServerFailure, { unconfirmed, losses }: R
   return !failure.hasEnded && unconfirmed.some(({ from }) => Math.abs(failure.lostAt - from) <= probeTimeoutMs)
 }
 
-/** A process cannot exit while its disk hangs, so a kill looks like a hang. */
+/**
+ * Whether a broker that seems hung may have been killed, because it was degraded when it failed. A process cannot exit
+ * while its disk hangs, so a kill looks like a hang.
+ */
 export function mayHaveBeenKilled({ kind, id, cause, lostAt }: ServerFailure, { degraded }: RecordFacts): boolean {
   const wasDegraded = degraded.some(
     ({ from, until = Infinity, ...period }) => period.id === id && from <= lostAt && until >= lostAt,
@@ -120,14 +136,15 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: ServerFailure, { 
 }
 
 /**
- * For a loss that an earlier release has recorded: whether a seeming crash was only a proxy or a firewall that refused the probes. Example: a broker's port refuses
- * connections for 40 s, yet its session does not end and no leader moves. Kafka would have dropped a dead broker. This
- * proves nothing if the loss lasted under 10 s, or overlaps a gap or a time without a controller.
+ * For a failure that an earlier release has recorded: whether a seeming crash was only a proxy or a firewall that
+ * refused the probes. Example: a broker's port refuses connections for 40 s, yet its session does not end and no leader
+ * moves. Kafka would have dropped a dead broker. A kept session proves nothing if the failure lasted under 10 s, or
+ * overlaps a gap in observation or a time without a controller.
  */
 function hasKeptSession(failure: ServerFailure, { faults, gaps, demotions = [] }: RecordFacts): boolean {
   const { cause, lostAt, givenUpAt, backAt = lostAt, overAt = Infinity } = failure
   if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt < briefMs || faults === undefined) return false
-  // Even a restart within the session timeout costs a broker its leaderships.
+  // A demotion suggests a real crash: even a restart within the session timeout costs a broker its leaderships.
   if (demotions.some((at) => at >= lostAt && at <= overAt)) return false
   const blind = [...gaps, ...faults.filter(({ kind }) => kind === 'quorum_lost' || kind === 'controller_down')]
   return !blind.some(({ from, until = Infinity }) => from < backAt && until > lostAt)

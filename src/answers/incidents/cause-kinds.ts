@@ -1,4 +1,4 @@
-/** All kinds of causes: lost servers, degraded brokers, and the faults in origins.ts. Their names are in the JSON. */
+/** All kinds of causes: failed servers, degraded brokers, and the faults in origins.ts. Their names are in the JSON. */
 import type { Cause as AnyCause } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { ServerFailureCause } from '../../engine/records/failovers.ts'
@@ -10,9 +10,9 @@ export type CauseKind = ServerFailureCause | 'down' | 'unconfirmed' | DegradedRe
 export interface IncidentCause extends AnyCause<CauseKind> {
   /** The same server failed more than once. */
   readonly isRepeated?: true
-  /** Set if each of the servers was lost with its whole host. */
+  /** The servers' hosts. Set only if each of the servers failed together with its whole host. */
   readonly hosts?: readonly string[]
-  /** For a fault that is polled rarely: it may have begun as early as this. */
+  /** The earliest time at which the fault may have begun. A fault that is polled rarely can be older than `at`. */
   readonly earliest?: number
 }
 
@@ -28,9 +28,9 @@ export const causeKinds: Readonly<Record<CauseKind, CauseTraits>> = {
     isSilent: true,
     typicalOf: 'a failed host or network, or a paused process',
   },
-  /** It is not known how the server was lost. */
+  /** It is not known how the server failed. */
   down: serverFailure,
-  /** Only the exporter missed the server. */
+  /** The exporter could not reach the server, and nothing else confirmed a failure. */
   unconfirmed: { evidence: 'observed', ended: workedAgain },
 
   not_replicating: { ...degraded, about: 'replication' },

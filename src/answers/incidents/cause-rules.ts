@@ -1,6 +1,6 @@
 /**
- * The rules that keep a suspect out of an incident's causes. Whatever no rule matches is listed. A new rule needs a real
- * cluster that shows its case.
+ * The rules that keep a candidate out of an incident's causes. A candidate that no rule matches is listed. Add a rule
+ * only if a real cluster has shown its case.
  */
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { isOfCertificate } from './cause-kinds.ts'
@@ -17,9 +17,14 @@ const resumeMs = 20_000
 
 const isBrief = ({ from, seenUntil }: CandidateCause): boolean => seenUntil - from < briefMs
 
-/** Why a symptom, which the exporter infers from the cluster's behaviour, is to be expected during a fault. */
+/**
+ * Each rule says whether a fault explains a symptom. A symptom is a candidate that the exporter infers from the
+ * cluster's behaviour.
+ */
 const symptomRules = {
-  /** Leaders and ISRs change in any fault, and brokers look degraded for a moment while they do. */
+  /**
+   * Any fault explains a brief symptom: leaders and ISRs change, and brokers look degraded for a moment while they do.
+   */
   brief: isBrief,
 
   /**
@@ -31,8 +36,9 @@ const symptomRules = {
     symptom.seenUntil <= (serverFailure === undefined ? until : (serverFailure.overAt ?? Infinity)) + resumeMs,
 
   /**
-   * A server with a fault replicates nothing and misses its heartbeats. What lasts well beyond that is a new fault. If
-   * broker 2 hangs until 60 s, the hang explains "broker 2 was not replicating" if that is over by 80 s.
+   * A fault explains the symptoms of its own server, which replicates nothing and misses its heartbeats. A symptom that
+   * lasts well beyond the fault is a new fault. If broker 2 hangs until 60 s, the hang explains "broker 2 was not
+   * replicating" if that symptom is over by 80 s.
    */
   sameServer: (symptom, fault) =>
     shareServer(symptom, fault) &&
@@ -40,13 +46,16 @@ const symptomRules = {
     rankOf(fault) > rankOf(symptom) &&
     symptom.seenUntil <= expectedUntil(symptom, fault) + resumeMs,
 
-  /** A broker that has started is not listed until it has caught up with the metadata. */
+  /**
+   * A broker's failure explains its missing session: a restarted broker is not listed until it has caught up with the
+   * metadata.
+   */
   stillStarting: (symptom, fault) =>
     symptom.kind === 'session_expired' && fault.serverFailure !== undefined && shareServer(symptom, fault),
 
   /**
-   * Writes wait for a lost follower until Kafka drops it, but not for one that only the exporter misses. If the
-   * follower's session expires at 18 s, its loss explains a stall that is over by 23 s.
+   * Writes wait for a failed follower until Kafka drops it, but not for one that only the exporter cannot reach. If the
+   * follower's session expires at 18 s, its failure explains a stall that is over by 23 s.
    */
   waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
     serverFailure?.kind === 'broker' &&
@@ -63,18 +72,24 @@ const symptomRules = {
     kind === 'quorum_lost' &&
     servers.some((server) => server.kind !== 'broker' || fault?.brokers.includes(Number(server.id)) === true),
 
-  /** The exporter learns of the quorum through the servers, so it cannot judge it while it reaches none. */
+  /**
+   * An unconfirmed failure explains a quorum that seems lost. The exporter learns of the quorum through the servers, so
+   * it cannot judge the quorum while it reaches none of them.
+   */
   outOfSight: (symptom, fault) =>
     symptom.kind === 'quorum_lost' && fault.kind === 'unconfirmed' && symptom.seenUntil <= fault.until + briefMs,
 
-  /** The servers also connect to each other, and reject the same certificate. */
+  /**
+   * A rejected certificate explains symptoms inside the cluster, because the servers also reject it when they connect
+   * to each other.
+   */
   rejectedCertificate: (symptom, fault) =>
     traitsOf(fault).blocks === 'new TLS connections' && symptom.seenUntil <= fault.until + resumeMs,
 } satisfies Record<string, (symptom: CandidateCause, fault: CandidateCause) => boolean>
 
 export type SymptomRule = keyof typeof symptomRules | 'failsProbes'
 
-/** The rule by which `candidate` is only a sign of `fault`. */
+/** The rule by which `candidate` is only a symptom of `fault`. */
 export function symptomRuleOf(candidate: CandidateCause, fault: CandidateCause): SymptomRule | undefined {
   if (candidate === fault || !beganDuring(candidate, fault)) return undefined
   if (traitsOf(candidate).evidence === 'observed') return failsProbes(candidate, fault) ? 'failsProbes' : undefined
@@ -82,21 +97,25 @@ export function symptomRuleOf(candidate: CandidateCause, fault: CandidateCause):
   return firstRule(symptomRules, (rule) => rule(candidate, fault))
 }
 
-/** A server that runs without a session, or with a rejected certificate, also counts as lost. That is one fault. */
+/**
+ * Whether `fault` explains why a running server counts as failed: the server has no session, or its certificate is
+ * rejected. The two candidates are then one fault.
+ */
 function failsProbes(candidate: CandidateCause, fault: CandidateCause): boolean {
   const isAlive = candidate.serverFailure?.hasEnded === false && !isPlanned(candidate.serverFailure)
   return isAlive && shareServer(candidate, fault) && (isOfCertificate(fault) || isSessionOf(candidate, fault))
 }
 
 /**
- * Whether an expired session explains the loss. For a broker that is lost at 100 s, the session must be missing from
- * 100 s or earlier until after 102 s. A shorter time proves nothing: any start or stop unlists a broker for a moment.
+ * Whether an expired session explains the server failure. For a broker that fails at 100 s, the session must be missing
+ * from 100 s or earlier until after 102 s. A shorter time proves nothing: any start or stop deregisters a broker for a
+ * moment.
  */
 const isSessionOf = (failure: CandidateCause, { kind, from, until }: CandidateCause): boolean =>
   kind === 'session_expired' && from <= failure.from && until > failure.from + simultaneousWithinMs
 
 /**
- * Whether the suspect began at a time at which the fault can explain it. Example: a broker crashes at 100 s and
+ * Whether the candidate began at a time at which the fault can explain it. Example: a broker crashes at 100 s and
  * responds again at 160 s.
  * - The window opens at 95 s, because a symptom can be dated one poll too early.
  * - It closes when the broker is in sync, and at 180 s at the latest (`resumeMs` after its return).
@@ -119,8 +138,8 @@ const isStall = ({ degraded, kind }: CandidateCause): boolean => degraded !== un
 const rankOf = (candidate: CandidateCause): number => evidenceRanks.indexOf(traitsOf(candidate).evidence)
 
 /**
- * Keeps two suspects from hiding each other. Of two symptoms the earlier one stays or, within 5 s, the one of higher
- * rank. A broken link at 0 s comes after a degraded broker at 3 s, but before one at 8 s.
+ * Orders two candidates, so that they cannot explain each other away. Of two symptoms the earlier one stays or, within
+ * 5 s, the one of higher rank. A broken link at 0 s comes after a degraded broker at 3 s, but before one at 8 s.
  */
 function comesBefore(fault: CandidateCause, symptom: CandidateCause): boolean {
   if (traitsOf(fault).evidence === 'observed') return !failsProbes(fault, symptom)
@@ -130,9 +149,9 @@ function comesBefore(fault: CandidateCause, symptom: CandidateCause): boolean {
 
 const isStop = ({ serverFailure }: CandidateCause): boolean => serverFailure !== undefined && isPlanned(serverFailure)
 
-/** Why a fault has no part in the incident in which it was seen. */
+/** Each rule says whether a fault was seen during the incident without having a part in it. */
 const bystanderRules = {
-  /** Nothing but the exporter's own connections showed it. */
+  /** Only the exporter's own connections showed the fault. */
   onlyOurs: ({ kind, serverFailure, from, until }) =>
     kind === 'unconfirmed' ||
     (serverFailure !== undefined && !isConfirmed(serverFailure) && until - from < minOutageMs),
@@ -144,8 +163,8 @@ const bystanderRules = {
       (serverFailure.isRemoved === true && isPlanned(serverFailure) && (serverFailure.leaderless ?? 0) === 0)),
 
   /**
-   * The fault predates the incident and did no harm. An empty log directory of broker 1 has been offline for a day, and
-   * the incident begins with a crash of broker 2: only the crash is a cause.
+   * The fault predates the incident and had no impact. An empty log directory of broker 1 has been offline for a day,
+   * and the incident begins with a crash of broker 2: only the crash is a cause.
    */
   older: (candidate, all, { from, isStartSeen }) =>
     isStartSeen &&
@@ -159,7 +178,7 @@ const bystanderRules = {
    * 1 is in sync again at 30 s, and a crash of broker 2 at 40 s reopens the incident: only the crash is a cause.
    */
   finishedRestart: (candidate, all, { impact: { periods = [] } }) => {
-    // The exit of a quorum server may be the next step of the work.
+    // The rule does not apply if a quorum server fails next, because its exit may be the next step of the planned work.
     const failure = all.find((other) => !isStop(other))
     if (!isStop(candidate) || failure === undefined || (failure.serverFailure?.kind ?? 'broker') !== 'broker')
       return false

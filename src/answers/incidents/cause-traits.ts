@@ -1,7 +1,8 @@
 /** What the search for an incident's causes, and its story, need to know about a kind of cause. */
 
 /**
- * How much a suspect says, the least first. Of two that begin together, the one that says more is the cause.
+ * The strength of the evidence for a candidate cause, the weakest first. Of two candidates that begin together, the one
+ * with the stronger evidence is the cause.
  * - `unspecific`: almost any fault brings it about.
  * - `link`: one server does not fetch from another, and either may be at fault.
  * - `symptom`, `degraded`, `diagnosis`: the exporter infers it from how the cluster behaves.
@@ -21,9 +22,9 @@ export interface CauseTraits {
   readonly isSilent?: true
   /** What fails although partitions stay available over open connections. */
   readonly blocks?: 'new connections' | 'new TLS connections'
-  /** Where to look, if the cause names only what was seen from outside. */
+  /** The faults that typically look like this. Set if the cause names only what was seen from outside. */
   readonly typicalOf?: string
-  /** The clause of the cause already says this. */
+  /** A consequence that the cause's own clause already states, so that the story does not repeat it. */
   readonly implies?: ConsequenceKind
 }
 

@@ -1,9 +1,9 @@
 /**
  * Lists the faults of an incident in the order in which they were seen. The first one is its cause. No fault is said to
- * have led to another: the rules in cause-rules.ts only leave out what is no fault of its own.
+ * have led to another: the rules in cause-rules.ts only leave out candidates that are not independent faults.
  *
  * Example: broker 2 crashes at 0 s, broker 1 looks degraded from 3 s to 9 s, and a disk of broker 3 fails at 40 s. All
- * three are suspects. The second is only a sign of the crash, so the roots are the crash and the disk.
+ * three are candidates. The second is only a symptom of the crash, so the roots are the crash and the disk.
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { sources } from '../../model/sources.ts'
@@ -16,7 +16,7 @@ import { candidateCausesOf, type CandidateCause } from './candidate-causes.ts'
 
 export interface CauseAnalysis {
   readonly candidates: readonly CandidateCause[]
-  /** The suspects that are faults of their own, the earliest first. */
+  /** The candidates that are independent faults, the earliest first. */
   readonly roots: readonly CandidateCause[]
   /** When clients began to suffer, if that was well before all of `roots`. */
   readonly unexplainedFrom: number | undefined
@@ -34,7 +34,10 @@ export const diagnose = memoize((record: RecordFacts): CauseAnalysis => {
   return { candidates, roots, unexplainedFrom: unexplainedFrom(roots[0], record) }
 })
 
-/** If the rules would leave nothing, what was seen is better than no cause. */
+/**
+ * Filters the candidates, but keeps all of them if none would remain: naming what was seen is better than naming no
+ * cause.
+ */
 function unlessAll(
   candidates: readonly CandidateCause[],
   isLeftOut: (candidate: CandidateCause) => boolean,
@@ -44,12 +47,13 @@ function unlessAll(
 }
 
 /**
- * Writes stop at 0 s, and the first root is a crash at 40 s. At least 10 s of impact precede the crash, so the first
- * cause is unknown. A failed disk that is found at 40 s does explain the impact, because its poll can be 70 s late.
+ * The start of an impact that no root explains. Example: writes stop at 0 s, and the first root is a crash at 40 s. At
+ * least 10 s of impact precede the crash, so the first cause is unknown. A failed disk that is found at 40 s does
+ * explain the impact, because its poll can be 70 s late.
  */
 function unexplainedFrom(first: CandidateCause | undefined, { from, impact }: RecordFacts): number | undefined {
   const seenAt = first?.from ?? Infinity
-  // Only the time of a loss is exact. Any other fault may be older than its first sign.
+  // Only the time of a server failure is exact. Any other fault may be older than its first symptom.
   if (first?.serverFailure === undefined && seenAt - from <= slowPollMs) return undefined
   return impact.periods?.find((period) => Math.min(period.until, seenAt) - period.from >= briefMs)?.from
 }
@@ -63,7 +67,10 @@ export function causesOf(record: RecordFacts): readonly IncidentCause[] {
   return [{ kind: 'unknown', at, servers: [], text: 'writes stopped (cause not known)' }, ...causes]
 }
 
-/** Of faults that begin together, the loss of a broker comes first: clients notice it, and it was seen directly. */
+/**
+ * The sort key of a cause. Of faults that begin together, a broker's failure comes first: clients notice it, and it was
+ * seen directly.
+ */
 function orderOf({ kind, at, servers }: IncidentCause): number {
   const isPlain = causeKinds[kind].evidence === 'observed' && servers.every((server) => server.kind === 'broker')
   return isPlain ? at : at + simultaneousWithinMs
@@ -81,7 +88,8 @@ function grouped(roots: readonly CandidateCause[]): readonly CandidateGroup[] {
   for (const root of roots) {
     const isRepeat = (group: CandidateGroup): boolean =>
       group.every(({ servers }) => serversByKindText(servers) === serversByKindText(root.servers)) &&
-      // A count of losses must not hide what happened between them.
+      // Repeated failures are merged only if they are consecutive, or their count would hide what happened between
+      // them.
       (root.serverFailure === undefined || group === groups.at(-1))
     const group = groups.find(
       (each) =>
@@ -93,7 +101,10 @@ function grouped(roots: readonly CandidateCause[]): readonly CandidateGroup[] {
   return groups
 }
 
-/** The host must not hide more that is known of a loss, such as a failed start, or that only the exporter saw it. */
+/**
+ * The failed host to report in place of this server. undefined if that would hide more specific knowledge, such as a
+ * failed start, or that only the exporter saw the failure.
+ */
 function failedHostOf({ kind, serverFailure }: CandidateCause): string | undefined {
   return (kind === 'unreachable' || kind === 'down') && serverFailure?.reason === undefined
     ? serverFailure?.lostHost

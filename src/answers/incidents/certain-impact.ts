@@ -1,9 +1,9 @@
 /**
  * Finds the partitions that take no writes even if the brokers that the exporter cannot reach are working.
  *
- * Example: broker 1 is in doubt from 0 s on, and broker 2 crashes at 10 s. A partition with the ISR [1, 2] counts from
- * 10 s, because the crash alone stops its writes. One with the ISR [1, 3] and leader 1 does not count. With leader 3 it
- * counts only if its writes are seen to stall, or fail for another reason than the wait for broker 1.
+ * Example: broker 1 has an unconfirmed failure from 0 s on, and broker 2 crashes at 10 s. A partition with the ISR [1,
+ * 2] counts from 10 s, because the crash alone stops its writes. One with the ISR [1, 3] and leader 1 does not count.
+ * With leader 3 it counts only if its writes are seen to stall, or fail for another reason than the wait for broker 1.
  */
 import { listOf } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -66,7 +66,10 @@ const sharesOf = memoize(
     from: number,
   ): CertainImpact => {
     const stalledSince = new Map(Array.from(stalls?.rows ?? [], (row, i) => [row, stalls?.since[i]]))
-    /** Infinity: from now on. undefined: only the doubted brokers make this partition look unwritable. */
+    /**
+     * Since when the partition certainly takes no writes. Infinity: from now on. undefined: only the unconfirmed
+     * failures make it look unwritable.
+     */
     const failingSince = (row: number): number | undefined => {
       const since = health.unwritableSince[row] ?? Infinity
       const members = listOf(isr, row)

@@ -1,7 +1,7 @@
 /**
  * Adds up the impact of one incident: for how long each topic took no writes and no reads, for how long each group was
- * blocked, and the longest period in each state. The ledger dates the periods. This file cuts them to the incident, and
- * bridges the exporter's short absences. Topics and groups are visited only when the affected set changes.
+ * blocked, and the longest period in each state. The ledger timestamps the periods. This file clips them to the
+ * incident, and bridges short gaps in observation. Topics and groups are visited only when the affected set changes.
  */
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import type { Event, TopicImpact } from '../../model/records/incident.ts'
@@ -36,7 +36,10 @@ export const maxBridgedGapMs = 60_000
  * below Kafka's default session timeouts (9 s with KRaft, 18 s with ZooKeeper).
  */
 const maxEventfulGapMs = 5_000
-/** After a gap, a stall that still lasts is dated to the first poll of the offsets. This is their calm interval. */
+/**
+ * The calm poll interval of the offsets. A stall that outlasts a gap is timestamped with the first poll after the gap,
+ * so it can seem to begin this much later.
+ */
 const firstPollMs = 5_000
 /** Bounds memory if topics or groups are created without end during an incident. */
 const maxNames = 200_000
@@ -67,7 +70,7 @@ export interface SavedImpact extends ImpactPeriods {
   readonly unreadable: SavedDurations
   readonly groups: SavedDurations
   readonly areGroupsKnown: boolean
-  /** The groups were unknown while `__consumer_offsets` took no writes. */
+  /** Blocked groups may be missing, because the groups were unknown while `__consumer_offsets` took no writes. */
   readonly mayHaveMissedGroups?: boolean | undefined
   readonly lackedOffsetsReplica?: true | undefined
   readonly latestRuns: readonly ImpactRun[]
@@ -82,7 +85,7 @@ export interface ImpactTiming {
   /** The start of the incident, or the end of the last period whose impact was taken back. */
   readonly from: number
   readonly lastGap: Period | undefined
-  /** A server, a leader or an ISR changed after `lastGap` began. The fault after it may be another one. */
+  /** A server, a leader or an ISR changed after `lastGap` began, so the fault after the gap may be a different one. */
   readonly hasClusterChanged: boolean
   /** When a broker stopped responding, if this sample is the first to show it as down. */
   readonly lostAt?: number | undefined
@@ -190,7 +193,7 @@ class Durations {
     return { totals: this.longest(maxSavedNames), count: this.count }
   }
 
-  /** Cuts the periods that are over to their ends. Returns the latest of these. */
+  /** Removes the time that was counted beyond the end of each finished period. Returns the latest of these ends. */
   #close(stillAffected: AffectedByName, closed: Periods['closed'] | undefined): number {
     let latest: number | undefined
     for (const name of this.#current.keys()) {
@@ -226,7 +229,7 @@ export class ClientImpact {
   #mayHaveMissedGroups: boolean
   #lackedOffsetsReplica: true | undefined
   #span: Period | undefined
-  /** Its `periods` lack the latest runs, whose ends may still be corrected. */
+  /** The periods and intervals so far. `periods` lacks the latest runs, whose ends may still be corrected. */
   #earlier: ImpactPeriods
   #latestRuns: readonly ImpactRun[]
   #longestRuns: readonly ImpactRun[]
@@ -269,7 +272,7 @@ export class ClientImpact {
     return this.#latestRuns.find((run) => run.severity === severity)
   }
 
-  /** Assumes that the previous sample held until this one. */
+  /** Adds a sample, assuming that the previous sample held until this one. */
   observe(sample: ImpactSample, timing: ImpactTiming): void {
     const { at } = sample
     const changes = {
@@ -356,15 +359,15 @@ export class ClientImpact {
   }
 
   /**
-   * Cuts the time without writes wherever the number of partitions doubles or halves. The counts 40, 30 and 2 give one
-   * stretch of 30 to 40 partitions and one of 2. The factor is a choice: a smaller one fills the list with small
+   * Splits the time without writes wherever the number of partitions doubles or halves. The counts 40, 30 and 2 give
+   * one interval of 30 to 40 partitions and one of 2. The factor is a choice: a smaller one fills the list with small
    * changes, and a larger one blurs how long the peak lasted.
    */
   #followIntervals({ at, counts: { unwritable: count } }: ImpactSample): void {
     const run = this.latestRun('unwritable')
     const wasRunning = (this.#last?.counts.unwritable ?? 0) > 0
     if (run === undefined || (count === 0 && !wasRunning)) return
-    // The end of a run can be dated back, to before its last stretches.
+    // The end of a run can be backdated, so drop the intervals that now begin after it.
     const stretches = (this.#earlier.stretches ?? []).filter(({ from }) => from <= run.until)
     const last = (stretches.at(-1)?.from ?? -Infinity) >= run.from ? stretches.pop() : undefined
     if (last === undefined) stretches.push(run)
@@ -383,7 +386,10 @@ export class ClientImpact {
     this.#earlier = bounded({ ...this.#earlier, stretches })
   }
 
-  /** `changes`: the dates of the states that the ledger keeps. The other states are those of servers. */
+  /**
+   * Starts, extends or ends the run of each severity. `changes` has the start and end times for the severities that the
+   * ledger tracks. The other severities are states of servers.
+   */
   #followRuns(
     { at, counts }: ImpactSample,
     changes: Partial<Record<ImpactRun['severity'], Period>>,

@@ -18,7 +18,10 @@ export function consequencesOf(record: RecordFacts): readonly Consequence[] {
   ]
 }
 
-/** The longest one. The failure of a cluster's only broker needs no second name. */
+/**
+ * The longest period in which all brokers were down. A cluster of one broker has none, because the broker's failure
+ * already says it.
+ */
 export function totalOutageOf({ impact }: RecordFacts): ImpactRun | undefined {
   return impact.runs.find((run) => run.severity === 'all_brokers_down' && run.max > 1 && lengthOf(run) >= minImpactMs)
 }
@@ -34,7 +37,7 @@ function lostQuorumOf(record: RecordFacts): readonly Consequence[] {
   return [consequenceAt('quorum_lost', (first ?? longest).from, isVoter, record)]
 }
 
-/** A server that had recovered by then has no part in the consequence. */
+/** Builds a consequence that began at `at`. A server that had recovered by that time has no part in it. */
 function consequenceAt(
   kind: Consequence['kind'],
   at: number | undefined,

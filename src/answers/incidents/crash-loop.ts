@@ -9,7 +9,10 @@ import type { FailedServer } from '../../engine/records/failovers.ts'
 import type { IncidentRecord, RecordFacts } from './record.ts'
 import type { ObservedSituation } from './sample.ts'
 
-/** The first failure of a crash loop whose broker is lost now. Its failures share one failover record. */
+/**
+ * The time of the first failure of a crash loop whose broker has not recovered. The loop's failures share one failover
+ * record.
+ */
 export function crashLoopStart({ failovers }: ObservedSituation): number | undefined {
   const isLooping = (member: FailedServer): boolean =>
     isFailedBroker(member) && member.losses >= minLoopFailures && member.overAt === undefined

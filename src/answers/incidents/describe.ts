@@ -62,8 +62,8 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  // A time with unreachable brokers and no confirmed failure, say 20 s to 60 s, is shown as a gap in observation. It is
-  // not if clients were already affected before 20 s, and stayed so beyond its middle, 40 s.
+  // A time with unreachable brokers and no confirmed failure, say 20 s to 60 s, is shown as a gap in observation. The
+  // exception is when clients were already affected before 20 s, and stayed affected beyond its middle, 40 s.
   const isCounted = (unconfirmed: Period): boolean =>
     periods.some(
       (period) => period.from < unconfirmed.from && period.until > unconfirmed.from + lengthOf(unconfirmed) / 2,
@@ -130,7 +130,7 @@ export function describeIncident(
 
 export function incidentKindOf(record: IncidentRecord, now: number): Incident['kind'] {
   const { impact, dataLoss, unconfirmed, losses, degraded } = record
-  // Kafka's clients connect only to brokers.
+  // Only a broker's certificate makes an outage, because clients connect only to brokers.
   if (record.faults?.some((fault) => isOfCertificate(fault) && fault.subject.startsWith('broker '))) return 'outage'
   const blocksClients = ({ kind, fault }: CandidateCause): boolean =>
     causeKinds[kind].blocks !== undefined && (fault?.brokers.length ?? 0) > 0
@@ -143,7 +143,7 @@ export function incidentKindOf(record: IncidentRecord, now: number): Incident['k
   return unconfirmed.length + losses.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
 }
 
-/** The loss of a quorum is among the recorded events. */
+/** One event for each root fault. A lost quorum is left out, because it is already among the recorded events. */
 function faultEvents(record: IncidentRecord): readonly Event[] {
   return diagnose(record).roots.flatMap((root) =>
     root.fault === undefined || root.kind === 'quorum_lost'
@@ -161,11 +161,14 @@ function testEvents({ notes, test, from }: IncidentRecord): readonly Event[] {
   return notes.filter((note) => testNote.test(note)).map((text) => ({ at: Math.max(from, test?.from ?? from), text }))
 }
 
-/** No leader was elected for a broker that only the exporter missed. */
+/** Whether leaders were elected in place of this broker. That is never so if only the exporter could not reach it. */
 const hasElection = (failure: ServerFailure, record: IncidentRecord): boolean =>
   failure.electedAt !== undefined && howItFailed(failure, record).cause !== 'unconfirmed'
 
-/** The brokers must stay away for a while after their election, or a topic may have recovered through their return. */
+/**
+ * When the last election for the failed brokers took place. undefined if a broker returned soon after it, because a
+ * topic may then have recovered through that return.
+ */
 function failedOverAt(record: IncidentRecord, now: number): number | undefined {
   const failedBrokers = record.losses.filter(({ kind }) => kind === 'broker')
   if (failedBrokers.length === 0 || !failedBrokers.every((failure) => hasElection(failure, record))) return undefined
@@ -173,7 +176,10 @@ function failedOverAt(record: IncidentRecord, now: number): number | undefined {
   return failedBrokers.every(({ backAt = now }) => backAt > at + 2 * failoverSlackMs) ? at : undefined
 }
 
-/** A loss counts the partitions of the whole cluster, so an election that ends several losses is told once. */
+/**
+ * One event for each election that several failures share. Each failure counts the partitions of the whole cluster, so
+ * separate events would repeat them.
+ */
 function sharedElections(record: IncidentRecord): readonly Event[] {
   const byTime = groupBy(
     record.losses.filter((failure) => hasElection(failure, record)),
@@ -267,7 +273,10 @@ function degradedEpisode(period: DegradedPeriod, record: IncidentRecord): Server
 
 // Title
 
-/** Planned work is one cause, however many servers it stops. */
+/**
+ * The causes, and the title if the incident is planned work. A restart or a removal is one cause, however many servers
+ * it stops.
+ */
 function causesAndTitle(
   record: IncidentRecord,
   kind: Incident['kind'],
@@ -355,7 +364,9 @@ function dataLossOf({ check, records: failedBrokers, topics, canaryRecords }: Da
 
 // What is not known
 
-/** What clients suffer beyond the figures. If the figures show no impact, the summary says this. */
+/**
+ * Notes on the impact that the figures do not count. If the figures show no impact, the summary mentions it instead.
+ */
 function uncountedImpactOf(record: IncidentRecord): readonly string[] {
   const notes = causesOf(record).flatMap(({ kind, servers }) => {
     const { blocks, isSilent } = causeKinds[kind]

@@ -41,17 +41,25 @@ export interface DraftFacts extends Omit<
   IncidentRecord,
   'aliases' | 'impact' | 'lanes' | 'isDisruptive' | 'seenUntil'
 > {
-  /** The state of the check for lost records now. `dataLoss.check` holds the obstacles that are final. */
+  /**
+   * The current state of the check for lost records. `dataLoss.check` holds only the obstacles that can no longer go
+   * away.
+   */
   readonly lossCheck: DataLossCheck
-  /** A condition outlasted its waiting time, and maintenance did not excuse it. */
+  /** A condition outlasted its waiting time, and was not exempt because of maintenance. */
   readonly wasOverdue: boolean
-  /** When a server was last lost, or the impact on clients last began or ended. */
+  /** When a server last failed, or the impact on clients last began or ended. */
   readonly changedAt: number
-  /** The first failure of a lost broker's crash loop. The incidents since then are one. */
+  /**
+   * The time of the first failure in a failed broker's crash loop. All incidents since that time are joined into one.
+   */
   readonly crashLoopFrom?: number | undefined
   /** The hash of leaders, ISRs and exits (fingerprint.ts) in the last sample that knew the partitions. */
   readonly fingerprint?: number | undefined
-  /** The draft is more than a blip. Once listed it stays, because a link to its report may have been shared. */
+  /**
+   * Whether the draft appears in the list of incidents, which a blip does not. Once listed it stays, because a link to
+   * its report may have been shared.
+   */
   readonly isListed: boolean
 }
 
@@ -69,8 +77,8 @@ interface Refuted {
 }
 
 /**
- * Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. The
- * value is a choice: less would list those, and more would hide real under-replication.
+ * Any symptom that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster.
+ * The value is a choice: less would list those drops, and more would hide real under-replication.
  */
 const minSymptomMs = 30_000
 
@@ -134,13 +142,13 @@ export class IncidentDraft {
     return this.#unconfirmed?.isProbable === false ? this.#unconfirmed.from : undefined
   }
 
-  /** Whether the newest loss of brokers is real. undefined if there was none. */
+  /** Whether the newest failure of brokers is real. undefined if there was none. */
   get confirmation(): ImpactConfirmation | undefined {
     if (this.#unconfirmed === undefined) return this.#confirmation
     return this.#unconfirmed.isProbable ? 'probable' : 'improbable'
   }
 
-  /** The topics that take no writes however the current doubt ends. */
+  /** The topics that take no writes whether or not the current unconfirmed failure proves real. */
   get confirmedTopics(): ImpactSample['unwritable'] | undefined {
     return this.#overlap?.certainTopics
   }
@@ -178,7 +186,7 @@ export class IncidentDraft {
     this.addNote(`A failover test of ${serverListText(servers)} was running.`)
   }
 
-  /** An empty text means that there is nothing to do any more. */
+  /** Records new advice. An empty text ends the current advice, because there is nothing to do any more. */
   addAdvice({ at, text }: Event): void {
     const { advice } = this.#facts
     const current = advice.at(-1)?.until === undefined ? advice.at(-1) : undefined
@@ -188,7 +196,7 @@ export class IncidentDraft {
     this.change({ advice: keepEnds(next, maxItems.advice) })
   }
 
-  /** Whether this state shows a server's loss, or an impact on clients, that the previous one did not. */
+  /** Whether this state shows a server failure, or an impact on clients, that the previous one did not. */
   hasNewFault(sample: ImpactSample, state: ObservedSituation): boolean {
     const isNewImpact = affectsClients(sample) && this.#last !== undefined && !affectsClients(this.#last)
     const down = new Set(this.#facts.losses.filter(isStillDown).map(serverKey))
@@ -216,7 +224,8 @@ export class IncidentDraft {
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
       crashLoopFrom: this.#facts.crashLoopFrom ?? crashLoopStart(state),
-      // An urgent part makes its general condition overdue, and only that one is judged against maintenance.
+      // Skip the urgent parts of a condition. Each makes its general condition overdue, and only the general condition
+      // is judged against maintenance.
       wasOverdue:
         this.#facts.wasOverdue ||
         state.conditions.some(({ condition, isOverdue }) => isOverdue === true && !urgentParts.has(condition)),
@@ -265,7 +274,7 @@ export class IncidentDraft {
     if (isDataAtRisk(found)) this.change({ isListed: true })
   }
 
-  /** The record as of `now`, without lanes. */
+  /** The record as of `now`, without timeline rows. */
   record(now: number): Omit<IncidentRecord, 'lanes'> {
     const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
     const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt, wasUnderMinIsr } =
@@ -330,7 +339,10 @@ export class IncidentDraft {
     if (isDemoted) this.change({ demotions: keepEnds([...(this.#facts.demotions ?? []), at.wall], maxItems.events) })
   }
 
-  /** Saves the impact so far, to return to it if the lost brokers prove to have been working: see confirmation.ts. */
+  /**
+   * Saves the impact so far, to return to it if the unreachable brokers prove to have been working: see
+   * confirmation.ts.
+   */
   #beginUnconfirmed(from: number, before: ObservedSituation): void {
     if (this.#unconfirmed !== undefined || this.#overlap !== undefined) return
     const unconfirmed = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
@@ -340,7 +352,10 @@ export class IncidentDraft {
     else this.#unconfirmed = { ...unconfirmed, isProbable: true, impactBefore }
   }
 
-  /** Another fault can also begin during a doubt. Its impact neither confirms the doubt, nor is taken back with it. */
+  /**
+   * Tracks the impact of other faults during an unconfirmed failure. That impact does not confirm the failure, and
+   * still counts if the failure is refuted.
+   */
   #followCertainImpact(sample: ImpactSample, state: ObservedSituation, timing: ImpactTiming): void {
     const unconfirmed = this.#overlap?.doubt ?? this.#unconfirmed
     if (unconfirmed === undefined) return
@@ -388,9 +403,10 @@ export class IncidentDraft {
   }
 
   /**
-   * Leaves out what a healthy cluster does, such as electing the leaders of a new topic. Partitions that are leaderless
-   * for 3 s are not listed, because an impact must last 5 s. With a confirmed broker failure, or a leader that stalls
-   * or rejects writes, 1 s is enough. Under-replication alone must last 30 s.
+   * Whether the draft is listed as an incident. What a healthy cluster does, such as electing the leaders of a new
+   * topic, is not. Partitions that are leaderless for 3 s are not listed, because an impact must last 5 s. With a
+   * confirmed broker failure, or a leader that stalls or rejects writes, 1 s is enough. Under-replication alone must
+   * last 30 s.
    */
   #isWorthListing(state: ObservedSituation, before: ObservedSituation): boolean {
     const now = state.at.wall

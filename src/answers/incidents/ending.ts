@@ -42,7 +42,10 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
   return { kind: change?.kind ?? 'unknown', at, text: change?.text ?? '' }
 }
 
-/** If the impact stops where the exporter lost sight of the cluster, it may have gone on, so no change is named. */
+/**
+ * The ending of an impact that stops where the exporter lost sight of the cluster. The impact may have gone on, so no
+ * change is named.
+ */
 function unobservedEnding(
   record: RecordFacts,
   period: Period | undefined,
@@ -59,7 +62,8 @@ function unobservedEnding(
     (each) => each.from <= at && each.until >= at && (lengthOf(each) > simultaneousWithinMs || each.until >= now),
   )
   if (gap !== undefined) return ending(isOpen && gap.until >= now, 'the exporter could not observe the cluster')
-  // The partitions of a broker that turns out to run are unknown from then on.
+  // The impact can also stop with an unconfirmed period. Once an unreachable broker proves to be running, the state of
+  // its partitions is unknown.
   const endsUnconfirmed = record.unconfirmed.some(
     ({ from, until }) => from > (period?.from ?? Infinity) && Math.abs(until - at) < simultaneousWithinMs,
   )
@@ -72,7 +76,8 @@ function recoveryOf(record: RecordFacts): EndingChange | undefined {
   const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
   if (last === undefined || losses.every(({ overAt = Infinity }) => overAt < last.until))
     return last?.until === Infinity ? undefined : last && clearingOf(last, record)
-  // An unconfirmed loss is also over once the server proves to run, although it may still be out of reach.
+  // An unconfirmed failure is also over once the server proves to be running, although it may still be unreachable. So
+  // such a server is not reported as back.
   const real = losses.filter(
     (failure) => failure.isRemoved === true || howItFailed(failure, record).cause !== 'unconfirmed',
   )
@@ -84,7 +89,10 @@ function recoveryOf(record: RecordFacts): EndingChange | undefined {
   return { kind: 'server_back', text: `${serversWere(back)} back${hadToCatchUp ? ' and in sync' : ''}` }
 }
 
-/** Brokers that were degraded alike and at the same time recover in any order, so the last one is not singled out. */
+/**
+ * Words the end of a fault. Brokers that were degraded alike and at the same time are named together, because they
+ * recover in any order.
+ */
 function clearingOf(candidate: CandidateCause, record: RecordFacts): EndingChange {
   const isAlike = ({ kind, from, until }: CandidateCause): boolean =>
     candidate.degraded !== undefined &&
@@ -112,7 +120,10 @@ function isAtEnd({ from, until }: Period, at: number | undefined, beforeMs: numb
 
 type Rule = (record: RecordFacts, period: Period) => EndingChange | undefined
 
-/** Several changes often coincide. The first in this order is named, because it brings the later ones about. */
+/**
+ * The rules that find the change that ended an impact. Several changes often coincide. The first in this order is
+ * named, because it brings the later ones about.
+ */
 const rules: readonly Rule[] = [
   uncleanElection,
   settingRestored,
@@ -120,7 +131,8 @@ const rules: readonly Rule[] = [
   (record, period) => serverChange(record, period, minOutageMs),
   replicasDemoted,
   faultGone,
-  // A broker that is back may have to catch up first, and a new coordinator has to load.
+  // Last, accept a server change at any time in the impact: a broker that is back may have to catch up first, and a new
+  // coordinator has to load.
   (record, period) => serverChange(record, period, Infinity),
 ]
 
@@ -140,7 +152,10 @@ function settingRestored(record: RecordFacts, period: Period): EndingChange | un
   return setting && clearingOf(setting, record)
 }
 
-/** The failover that had to wait for the quorum takes its usual time afterwards. */
+/**
+ * The quorum's return counts up to `maxFailoverMs` before the impact's end, because a failover that had to wait for the
+ * quorum still takes its usual time.
+ */
 function quorumRestored(record: RecordFacts, period: Period): EndingChange | undefined {
   const quorum = diagnose(record).candidates.findLast(
     (each) =>
@@ -163,7 +178,10 @@ function serverChange(record: RecordFacts, period: Period, beforeMs: number): En
     .sort((a, b) => distanceOf(a) - distanceOf(b))[0]
 }
 
-/** A server that only the exporter missed has neither failed over nor returned. */
+/**
+ * The confirmed failures up to the end of the period. A server that only the exporter could not reach has neither
+ * failed over nor returned.
+ */
 function realFailures(record: RecordFacts, { until }: Period): readonly ServerFailure[] {
   return diagnose(record)
     .candidates.flatMap(({ kind, serverFailure }) => (kind === 'unconfirmed' ? [] : (serverFailure ?? [])))
@@ -196,8 +214,8 @@ function failoverOf(record: RecordFacts, period: Period): TimedChange | undefine
   )
   if (dropped.length === 0) return undefined
   const at = Math.max(...dropped.map(({ givenUpAt = 0 }) => givenUpAt))
-  // A disk hangs at 0 s, and its broker is killed at 90 s. No server was lost in the first 10 s of the impact, so the
-  // ending is the exit: Kafka did not fail over by itself.
+  // Example: a disk hangs at 0 s, and its broker is killed at 90 s. No server failed in the first 10 s of the impact,
+  // so the ending is the exit: Kafka did not fail over by itself.
   const beganWithFailure = failures.some(({ lostAt }) => lostAt - period.from < briefMs)
   if (beganWithFailure || !dropped.every(({ hasEnded }) => hasEnded))
     return {
@@ -209,15 +227,18 @@ function failoverOf(record: RecordFacts, period: Period): TimedChange | undefine
   return { kind: 'server_stopped', at, text: `${exit} and other brokers took over` }
 }
 
-/** A record has only the times of demotions, so this names no broker. */
+/**
+ * The ending if leaders moved or ISRs shrank at the end of the impact. It names no broker, because a record has only
+ * the times of demotions.
+ */
 function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): EndingChange | undefined {
   const isDemoted = demotions.some((at) => at > period.from + simultaneousWithinMs && isAtEnd(period, at, minOutageMs))
   return isDemoted ? { kind: 'failover', text: 'Kafka moved leaders or removed replicas from the ISR' } : undefined
 }
 
 /**
- * A fault other than a loss that cleared within 10 s of the impact's end, since a symptom takes a few polls to clear. A
- * symptom that disappeared because its broker went down is no recovery.
+ * A fault other than a server failure that cleared within 10 s of the impact's end, since a symptom takes a few polls
+ * to clear. A symptom that disappeared because its broker went down is no recovery.
  */
 function faultGone(record: RecordFacts, period: Period): EndingChange | undefined {
   const gone = diagnose(record).roots.findLast(

@@ -1,6 +1,6 @@
 /**
- * Keeps an incident's own list of lost servers and other faults. Failover records will not do: they keep only the
- * last loss of a server, and only the newest fifty records.
+ * Keeps an incident's own list of server failures and other faults. The failover records are not enough: they keep only
+ * the last failure of a server, and only the newest fifty records.
  */
 import { truncate } from '../../model/text/text.ts'
 import type { Stop } from '../../model/records/turns.ts'
@@ -26,10 +26,13 @@ import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { isStillDown, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 
-/** Two times of the same loss can differ by rounding after the system clock was set back. */
+/**
+ * The tolerance for comparing two times of one failure. They can differ by rounding after the system clock was set
+ * back.
+ */
 const sameFailureMs = 1
 
-/** Updates the losses from the failover records, and appends the servers that have gone down since. */
+/** Updates the failures from the failover records, and appends the servers that have gone down since. */
 export function nextServerFailures(
   before: readonly ServerFailure[],
   state: ObservedSituation,
@@ -47,7 +50,7 @@ export function nextServerFailures(
     if (failure.overAt !== undefined) return withLateVerdict(failure, member)
     if (member !== undefined && isSameFailure(failure, member)) {
       const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostFailedWith(failure, state) } = failure
-      // The stop may only have been presumed clean.
+      // A crash is no part of a turn. The stop may only have been presumed clean when `isInTurn` was set.
       const isInTurn = member.cause === 'crash' ? undefined : failure.isInTurn
       return withTurn({ ...member, lostAt, isInTurn, turnUntil, isSpare, nodeId, lostHost })
     }
@@ -65,7 +68,10 @@ export function nextServerFailures(
   return withoutExcess([...updated, ...added.map((member) => withTurn(newFailure(member, state)))])
 }
 
-/** The verdict on a server that is back can still change, with that on the brokers or with the quorum's response. */
+/**
+ * Updates the confirmation of a failure that is over. It can still change, when the brokers' confirmation changes or
+ * the quorum responds.
+ */
 function withLateVerdict(failure: ServerFailure, member: FailedServer | undefined): ServerFailure {
   const isFollowed = member !== undefined && member.overAt === failure.overAt
   if (!isFollowed) return failure.confirmation === 'improbable' ? { ...failure, confirmation: 'refuted' } : failure
@@ -73,7 +79,10 @@ function withLateVerdict(failure: ServerFailure, member: FailedServer | undefine
   return confirmation === failure.confirmation ? failure : { ...failure, confirmation, cause }
 }
 
-/** A host that fails after its server has exited, or long after it went silent, did not cause that loss. */
+/**
+ * The server's host, if the host is unreachable and can have caused the failure. It cannot have if the server had
+ * already exited, or became unresponsive long before.
+ */
 function hostFailedWith(failure: ServerFailure, state: ObservedSituation): string | undefined {
   const isRecent = !failure.isFoundLost && state.at.wall - failure.lostAt < hostFailedWithinMs
   return isRecent && !failure.hasEnded ? unreachableHostOf(state, failure) : undefined
@@ -105,7 +114,10 @@ function isSameFailure(failure: ServerFailure, member: FailedServer): boolean {
   )
 }
 
-/** Never drops a server that is still followed, because it would be added again as a new loss. */
+/**
+ * Shortens the list to its limit. A failure that is not over always stays, because it would be added again as a new
+ * one.
+ */
 function withoutExcess(failures: readonly ServerFailure[]): readonly ServerFailure[] {
   if (failures.length <= maxItems.servers) return failures
   const kept = new Set(keepEnds(failures, maxItems.servers))
@@ -119,9 +131,9 @@ function isInMaintenance({ kind, id }: FailedServer, maintenance: Stop, state: O
 }
 
 /**
- * A new reason usually refines the diagnosis of the same fault. But the canary shows a hung disk within seconds, so
- * replication that failed long before had another cause. A broker is `not_replicating` from 0 s on. `not_writing` at
- * 4 s renames that period. From 10 s on, it begins a second one.
+ * Whether a broker's new reason is a second fault. A new reason usually only refines the diagnosis. But the canary
+ * shows a hung disk within seconds, so replication that failed long before had another cause. Example: a broker is
+ * `not_replicating` from 0 s on. `not_writing` at 4 s renames that period. From 10 s on, it begins a second one.
  */
 function isFurtherFault({ reason, from }: DegradedPeriod, next: DegradedReason, now: number): boolean {
   return next === 'not_writing' && causeKinds[reason].about === 'replication' && now - from >= briefMs
@@ -145,7 +157,7 @@ export function nextDegraded(
     const reason = current.get(Number(period.id))?.reason
     if (reason !== undefined)
       return isFurtherFault(period, reason, at.wall) ? { ...period, until: at.wall } : { ...period, reason }
-    // Once the broker is down, the record of that loss takes over.
+    // The period ends when the broker goes down, because the record of that failure takes over.
     const isDown = judgement.degradation !== undefined && judgement.brokers.get(Number(period.id))?.state === 'down'
     return isDown || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period
   })

@@ -8,7 +8,7 @@ const withDetail =
   (detail?: string): string =>
     detail === undefined ? text : `${text} (${detail})`
 
-/** The sentence that takes the phrase adds its own period. */
+/** Removes a message's final period, because the surrounding sentence adds its own. */
 const withoutPeriod = (message?: string): string | undefined => message?.replace(/(?<!\.)\.$/, '')
 
 /**

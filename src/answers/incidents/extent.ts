@@ -17,8 +17,9 @@ const rangeOf = (runs: readonly ImpactRun[]): Extent => ({
 })
 
 /**
- * The partitions of one failure recover a poll apart, so a stretch of under 1 s does not lower the minimum. 8
- * partitions for 19 s and then 2 for 0.5 s are "8 partitions", not "2 to 8 partitions".
+ * The range of affected partitions over the intervals. The partitions of one failure recover a poll apart, so an
+ * interval of under 1 s does not lower the minimum. 8 partitions for 19 s and then 2 for 0.5 s are "8 partitions", not
+ * "2 to 8 partitions".
  */
 export function extentOf(stretches: readonly ImpactRun[]): Extent | undefined {
   if (stretches.length === 0) return undefined
@@ -32,7 +33,7 @@ export function within(stretches: readonly ImpactRun[], { from, until }: Period)
     .filter((run) => lengthOf(run) > 0)
 }
 
-/** ` (8 of them for 16 s)`. Empty if the stretches say no more than the extent. */
+/** How long the peak lasted, such as ` (8 of them for 16 s)`. Empty if the intervals say no more than the extent. */
 export function peakText({ min, max }: Extent, stretches: readonly ImpactRun[]): string {
   const peaks = stretches.filter((run) => run.max === max && run.min > min)
   const isWhole = peaks.length > 0 && peaks.length === stretches.filter((run) => run.max >= max).length

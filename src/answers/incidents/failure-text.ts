@@ -1,4 +1,4 @@
-/** The wording of a server's loss and of its phases, shared by failover records, incidents and lanes. */
+/** The wording of a server failure and of its phases, shared by failover records, incidents and timeline rows. */
 import { brokers, count, list } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
@@ -17,16 +17,19 @@ export const failureVerbs: Readonly<Record<ServerFailureCause, string>> = {
   unknown: 'went down',
 }
 
-/** For a server that may still run. */
+/** The verb for a server that may still be running. */
 export const unresponsiveVerb = 'stopped responding'
 
 export const unconfirmedVerb = 'did not respond to the exporter'
 
-/** A broker that Kafka still treats as alive, and whose port is not closed, may only be out of reach. */
+/**
+ * Whether the server can be said to have been found down. A broker that Kafka still treats as alive, and whose port is
+ * not closed, may only be unreachable.
+ */
 const isFoundDown = (failure: ServerFailure): boolean =>
   failure.isFoundLost && (isConfirmed(failure) || failure.neededAt === undefined)
 
-/** The broker was out of reach while it still served, so its loss is older than its shutdown. */
+/** Whether the broker was unreachable while it still served, so that its failure is older than its shutdown. */
 const wasUnresponsiveBeforeStop = (failure: ServerFailure): boolean =>
   failure.cause === 'clean_stop' && !failure.hasEnded && failure.isInTurn !== true && wasStillNeeded(failure)
 
@@ -36,15 +39,15 @@ export function failureVerbOf(failure: ServerFailure): string {
   if (isPlanned(failure)) return failureVerbs.clean_stop
   if (isOnlySeenByExporter(failure)) return unconfirmedVerb
   if (!isConfirmed(failure) && !isFoundDown(failure)) return unresponsiveVerb
-  // A server at its connection limit closes connections too.
+  // A closed connection does not prove an exit: a server at its connection limit closes connections too.
   if (cause === 'unknown' && lastReason === 'closed') return unresponsiveVerb
-  // Kafka cannot reach an unregistered broker, but the exporter and clients still can.
+  // Do not call an unregistered broker unreachable: Kafka cannot reach it, but the exporter and clients still can.
   return cause === 'unreachable' && isUnregistered === true ? 'dropped out of the cluster' : failureVerbs[cause]
 }
 
 /**
- * What failovers and incidents call a loss, such as `brokers 1 and 2 crashed 3 times`. Servers may share a title only
- * if it is the same for each of them. An incident passes `verb`, because it knows what else happened.
+ * The title of a failure in failovers and incidents, such as `brokers 1 and 2 crashed 3 times`. Servers may share a
+ * title only if it is the same for each of them. An incident passes `verb`, because it knows what else happened.
  */
 export function failureTitle(
   failure: ServerFailure,
@@ -63,7 +66,7 @@ export function failureTitle(
   return `${how} and${isFound || hasNeverServed === true ? '' : ' later'} could not start (${why})`
 }
 
-/** Follows the verb of a loss. Empty if no exit cause is known. */
+/** The exit cause, as a clause that follows the verb of a failure. Empty if no exit cause is known. */
 export function exitClauseOf(member: FailedServer): string {
   const { reason, startError } = member
   if (reason === undefined) return ''
@@ -140,7 +143,7 @@ export function memberEvents(member: FailedServer): readonly TimelineEvent[] {
       member.failedStartSeenAt,
       `${name} failed to start: ${exitCauseText[member.reason ?? 'start_failed'](member.startError)}`,
     ],
-    // The loss also ends when the other servers contradict it, although the exporter may still not reach the broker.
+    // The failure also ends when the other servers contradict it, although the exporter may still not reach the broker.
     [
       member.backAt,
       `${name} ${isOnlySeenByExporter(member) && member.wasAlive === true ? 'is known to run' : 'is back'}`,

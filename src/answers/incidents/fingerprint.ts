@@ -11,7 +11,10 @@ function mix(hash: number, value = 0): number {
   return product ^ (product >>> 15)
 }
 
-/** A sum, because the order of the topics and of an ISR means nothing. */
+/**
+ * Hashes the leaders, leader epochs and ISRs. The hash is a sum, so that the order of the topics and of an ISR does not
+ * change it.
+ */
 const hashOf = memoize(
   (leaders: Partitions['leader'], epochs: Partitions['leaderEpoch'], { starts, values }: Partitions['isr']) => {
     let sum = 0

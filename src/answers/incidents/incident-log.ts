@@ -9,12 +9,12 @@ import { ClockFollower } from '../../model/time/time-shift.ts'
 import type { State, Store } from '../../engine/store.ts'
 
 /**
- * Working out the advice visits every partition. Advice that holds for a shorter time is not followed anyway. The value
- * is a choice: less costs CPU during an outage, and more dates the advice too late.
+ * How often the advice is recomputed, which visits every partition. No operator follows advice that holds for a shorter
+ * time. The value is a choice: less costs CPU during an outage, and more timestamps the advice too late.
  */
 const adviceIntervalMs = 2_000
 const maxAdviceLength = 1_000
-/** The same interval as for the alerts that are sent. */
+/** How often the due alerts are evaluated: as often as the alerts that are sent. */
 const alertIntervalMs = 5_000
 
 export class IncidentLog {
@@ -52,7 +52,10 @@ export class IncidentLog {
     return startsAt === undefined ? undefined : this.recorder.idOfAlert(name, startsAt)
   }
 
-  /** Compares the steps and not their sentences, because a sentence may count down the seconds. */
+  /**
+   * Records the advice if it has changed. It compares the steps and not their sentences, because a sentence may count
+   * down the seconds.
+   */
   #noteAdvice(state: State): void {
     if (!this.recorder.isOpen) this.#steps = ''
     if (!this.recorder.isOpen || state.at.mono - this.#advisedAt < adviceIntervalMs) return
@@ -73,7 +76,10 @@ export class IncidentLog {
     return this.recorder.current !== undefined || this.#dueAlerts.length > 0
   }
 
-  /** Without direct alerts, records when the shipped rules were due to fire. They have the same limits. */
+  /**
+   * If the exporter sends no alerts itself, records when the shipped Prometheus rules were due to fire. The rules have
+   * the same limits as the exporter's own alerts.
+   */
   #noteDueAlerts(state: State): void {
     if (!this.#isWatchingAlerts || state.at.mono - this.#alertsJudgedAt < alertIntervalMs) return
     this.#alertsJudgedAt = state.at.mono

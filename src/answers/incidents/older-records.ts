@@ -9,7 +9,10 @@ export function completed(record: IncidentRecord): IncidentRecord {
   return { ...record, impact: { ...record.impact, periods: periodsOf(record) }, test: testOf(record) }
 }
 
-/** The runs are exact, but only the longest were kept. The lanes have the others. */
+/**
+ * Rebuilds the periods of the impact. The runs are exact, but only the longest were kept, so the others come from the
+ * timeline rows.
+ */
 function periodsOf({ impact: { span, runs }, lanes }: IncidentRecord): readonly Period[] {
   if (span === undefined) return []
   const exact = runs.filter(({ severity }) => ofClients.has(severity))
@@ -23,7 +26,10 @@ function periodsOf({ impact: { span, runs }, lanes }: IncidentRecord): readonly 
   return unionOf([...exact, ...drawn].filter((period) => lengthOf(period) > 0))
 }
 
-/** Such a release kept a test only as a note, whose wording can no longer change. */
+/**
+ * Reads the failover test from the note in which earlier releases kept it. The note's wording must therefore not
+ * change.
+ */
 function testOf({ notes, from, until = from }: IncidentRecord): TestPeriod | undefined {
   const names = notes.map((note) => testNote.exec(note)?.[1]).find(Boolean)
   const servers = names?.split(/, | and /).map((name) => name.replace('ZooKeeper server', 'zookeeper'))

@@ -30,7 +30,9 @@ interface FaultOccurrence {
 interface OriginRow extends CauseTraits {
   readonly kind: string
   readonly find: (situation: Situation) => readonly Partial<FaultOccurrence>[]
-  /** Whether `find` would see the fault now. Only then does its absence end it. */
+  /**
+   * Whether `find` could see the fault now. A fault that `find` no longer returns counts as over only if this is true.
+   */
   readonly isChecked: (situation: Situation, fault: FaultOccurrence) => boolean
   /** A clause that can follow "It began when". */
   readonly began: (servers: string, fault: FaultOccurrence, were: 'was' | 'were') => string
@@ -38,16 +40,18 @@ interface OriginRow extends CauseTraits {
   readonly opensIncident?: true
 }
 
-/** The fault follows from another one. */
+/** Marks a fault that is no origin because it follows from another one. */
 const effect = [] as const
-/** An incident keeps its own records of lost servers and degraded brokers. */
+/**
+ * Marks a fault that needs no row, because an incident keeps its own records of failed servers and degraded brokers.
+ */
 const ofServer = [] as const
-/** The origins in another row include this fault. */
+/** Marks a fault that the origins in another row already cover. */
 const included = [] as const
-/** The fault interrupts no partition, or it is only about what the exporter sees. */
+/** Marks a fault that interrupts no partition, or is only about what the exporter sees. */
 const noCause = [] as const
 
-/** One change of a broker default raises the min ISR of every topic. */
+/** The most topics that a raised min ISR names. One change of a broker default raises the min ISR of every topic. */
 const maxNamedTopics = 3
 
 export const inBrackets = (text: string): string => (text === '' ? '' : ` (${text})`)
@@ -70,7 +74,10 @@ function rejected(test: (verdict: CertificateVerdict) => boolean): OriginRow['fi
       }))
 }
 
-/** Fresh metadata, which every end needs, is enough. */
+/**
+ * The `isChecked` of a fault that shows in the metadata. No fault ends without fresh metadata, so nothing more is
+ * needed.
+ */
 const byMetadata = (): boolean => true
 
 const isKnownFalse =
@@ -78,7 +85,10 @@ const isKnownFalse =
   (situation: Situation): boolean =>
     faultsOf(situation, [kind]).every(({ since }) => since === undefined)
 
-/** A directory without a path was found in the metadata. Once its broker is down, the record of that loss takes over. */
+/**
+ * Whether an offline log directory would be seen now. One without a path was found in the metadata, so it needs no disk
+ * poll. Once its broker is down, the record of that failure takes over.
+ */
 function isDirChecked(situation: Situation, { brokers: [id = -1], subject }: FaultOccurrence): boolean {
   const isDown = situation.judgement.brokers.get(id)?.state === 'down'
   return subject === '' || isDown || areDisksKnown(situation, { broker: String(id) })
@@ -113,7 +123,8 @@ const asCause = {
     {
       kind: 'session_expired',
       evidence: 'symptom',
-      // The fault waits for a minute, and most brokers have a new session before that.
+      // Read the brokers' states directly: the fault `broker_unregistered` waits for a minute, and most brokers have a
+      // new session sooner.
       find: ({ judgement }) =>
         [...judgement.brokers]
           .filter(([, { state, isListed, isHidden }]) => state === 'up' && isListed === false && !isHidden)
@@ -211,7 +222,8 @@ const asCause = {
       evidence: 'unspecific',
       find: (situation) => faultsOf(situation, ['throttled']).map(() => ({})),
       isChecked: wouldShowStuckReplicas,
-      // A throttled replica that copies nothing looks like one with a broken link or disk.
+      // The text does not blame the throttle, because a throttled replica that copies nothing looks like one with a
+      // broken link or disk.
       began: () => 'replicas were out of sync under a replication throttle (cause not known)',
       ended: () => 'no throttled replica was out of sync any more',
     },
@@ -242,7 +254,7 @@ const asCause = {
       began: (servers) => `${servers} rejected the exporter's client certificate, which was expired or not yet valid`,
     },
   ],
-  // The last origin, because there can be more links than a record has room for.
+  // Keep this origin last. There can be more links than a record has room for, and the list is cut at its end.
   link_broken: [
     {
       kind: 'link_broken',

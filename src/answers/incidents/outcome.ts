@@ -8,7 +8,10 @@ import { elapsedText } from '../../model/text/elapsed.ts'
 import { count, fullList, truncate } from '../../model/text/text.ts'
 import { lengthOf, type Period } from './record.ts'
 
-/** Different polls show an election and the first write after it. */
+/**
+ * How much longer than the failover a topic's outage may seem, because different polls show the election and the first
+ * write after it.
+ */
 export const failoverSlackMs = 3_000
 /** The effects of one failure end a few polls apart, so this share of a duration counts as all of it. */
 export const wholeShare = 0.9
@@ -50,8 +53,9 @@ export function outcomeOf(facts: Facts): string | undefined {
 }
 
 /**
- * The topics whose outage began before the election, and lasted no longer than the failover. A topic that the list
- * leaves out had a shorter outage. It shares their verdict only if the whole impact began before the election.
+ * The topics that failed over: their outage began before the election, and lasted no longer than the failover. The
+ * unlisted topics (`moreTopics`) had shorter outages, but their starts are not known. So with unlisted topics, none
+ * counts unless the whole impact began before the election.
  */
 function failedOverOf(topics: readonly TopicImpact[], facts: Facts): readonly TopicImpact[] {
   const { failover, impactPeriods, moreTopics } = facts
@@ -63,7 +67,10 @@ function failedOverOf(topics: readonly TopicImpact[], facts: Facts): readonly To
   )
 }
 
-/** While the impact lasts, it is not known here which of the durations have stopped growing. */
+/**
+ * Words a duration. While the impact lasts, each gets "so far", because it is not known here which ones have stopped
+ * growing.
+ */
 function durationOf(ms: number, isLongest: boolean, { isLowerBound, isOngoing }: Facts): string {
   const bound = isLowerBound ? 'at least ' : isLongest ? 'up to ' : ''
   return `${bound}${elapsedText(ms)}${isOngoing ? ' so far' : ''}`
@@ -83,7 +90,7 @@ function namesOf(topics: readonly TopicImpact[], more: number): string {
   return fullList(topics.map(({ topic }) => truncate(topic, maxNameLength)))
 }
 
-/** Only for the groups that were blocked for longer than any user topic explains. */
+/** The sentence about the groups that were blocked for longer than any user topic explains. */
 function blockedSentence(facts: Facts, outlasts: (ms: number) => boolean): string | undefined {
   const { groups = [], moreGroups, topics, lackedOffsetsReplica, isOngoing } = facts
   const blocked = groups.filter(({ stalledMs }) => outlasts(stalledMs))

@@ -1,7 +1,7 @@
 /**
- * A doubt about unreachable brokers while another fault affects clients. Not all of the impact can be taken back then,
- * so this keeps a second account, of what does not depend on these brokers. It is not saved: after a restart of the
- * exporter, all of the impact stays counted.
+ * An unconfirmed failure of brokers while another fault affects clients. If the failure is refuted, only part of the
+ * impact can be taken back. So this class keeps a second account, of the impact that does not depend on these brokers.
+ * It is not saved: after a restart of the exporter, all of the impact stays counted.
  *
  * Example: topic A is offline from 0 s to 100 s. From 20 s to 60 s the exporter cannot reach the leader of topic B. If
  * that broker proves to have worked, the second account replaces the first: A keeps its 100 s, and B's 40 s are
@@ -23,7 +23,7 @@ const limitedTo = memoize(
 
 export class OverlappingUnconfirmedFailure {
   readonly impactIfRefuted: ClientImpact
-  /** The topics that take no writes however the doubt ends. */
+  /** The topics that take no writes whether or not the failure proves real. */
   certainTopics = nothingAffected
   readonly #unconfirmed: UnconfirmedFailure
   readonly #groupsBefore: AffectedByName
@@ -39,7 +39,7 @@ export class OverlappingUnconfirmedFailure {
     return this.#unconfirmed
   }
 
-  /** The runs of `impactIfRefuted` during the doubt, the oldest first. */
+  /** The runs of `impactIfRefuted` during the unconfirmed failure, the oldest first. */
   get runs(): readonly ImpactRun[] {
     return [...this.#runs.values()]
   }
@@ -63,7 +63,10 @@ export class OverlappingUnconfirmedFailure {
     for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)
   }
 
-  /** A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. */
+  /**
+   * Whether the failure is real. It is never called improbable, because a second failure is likely in a failing
+   * cluster. So its impact stays shown until it is refuted.
+   */
   judge(failures: readonly ServerFailure[]): Exclude<ImpactConfirmation, 'improbable'> {
     const confirmation = confirmationOf(this.#unconfirmed, failures)
     return confirmation === 'improbable' ? 'probable' : confirmation

@@ -18,7 +18,7 @@ export interface ServerFailure extends FailedServer {
   readonly isInTurn?: boolean | undefined
   /** When that turn expires, or would have expired. */
   readonly turnUntil?: number | undefined
-  /** The server went down again before it was in sync. `overAt` is the time of that next loss. */
+  /** The server went down again before it was in sync. `overAt` is the time of that next failure. */
   readonly isLostAgain?: boolean | undefined
   /** The broker had no replicas that clients use when it went down, and was no voter. */
   readonly isSpare?: boolean | undefined
@@ -33,7 +33,7 @@ export function isPlanned({ isInTurn, cause, reason }: ServerFailure): boolean {
   return reason === undefined && (isInTurn === true || cause === 'clean_stop')
 }
 
-/** Whether anything but the exporter's failed connections shows that the server was lost. */
+/** Whether anything but the exporter's failed connections shows that the server failed. */
 export function isConfirmed(failure: ServerFailure): boolean {
   return failure.hasEnded || failure.givenUpAt !== undefined || failure.cause !== 'unknown' || failure.isInTurn === true
 }
@@ -60,7 +60,7 @@ export interface TestPeriod extends Period {
 }
 
 export interface Advice extends Event {
-  /** Set if no other advice followed directly. */
+  /** When the advice ended. Set only if no other advice followed directly. */
   readonly until?: number | undefined
 }
 
@@ -98,7 +98,7 @@ export interface ImpactPeriods {
   readonly periods?: readonly Period[] | undefined
   /** The sum of the periods that the list has no room for. */
   readonly unlistedMs?: number | undefined
-  /** The runs without writes, cut wherever the number of partitions doubled or halved. */
+  /** The runs without writes, split into intervals wherever the number of partitions doubled or halved. */
   readonly stretches?: readonly ImpactRun[] | undefined
 }
 
@@ -145,7 +145,7 @@ export interface IncidentRecord {
   readonly uncleanAt?: number | undefined
   /** Partitions rejected writes for lack of in-sync replicas. */
   readonly wasUnderMinIsr?: boolean | undefined
-  /** When they first did. It is absent in the files of earlier releases. */
+  /** When partitions first rejected writes under min ISR. It is absent in the files of earlier releases. */
   readonly underMinIsrAt?: number | undefined
   /** For an open record: the time of the last observation. */
   readonly seenUntil?: number | undefined
@@ -153,9 +153,9 @@ export interface IncidentRecord {
   readonly dataLoss: DataLossRecord
   readonly advice: readonly Advice[]
   readonly alerts: readonly AlertEvent[]
-  /** The exporter was not running, was paused, or got no current metadata. */
+  /** The gaps in observation: the exporter was not running, was paused, or got no current metadata. */
   readonly gaps: readonly Period[]
-  /** The exporter could not reach brokers, and nothing confirmed that they had failed. */
+  /** The periods in which the exporter could not reach brokers, and nothing confirmed that they had failed. */
   readonly unconfirmed: readonly Period[]
   readonly isStartSeen: boolean
   /** Clients were affected for longer than a leader change takes, and no turn had accepted that. */
@@ -166,19 +166,25 @@ export interface IncidentRecord {
 
 export type RecordFacts = Omit<IncidentRecord, 'lanes'>
 
-/** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
+/**
+ * The shortest impact that counts. The exporter's metadata is up to a second old, so a shorter one may be an orderly
+ * leader change.
+ */
 export const minImpactMs = 1_000
 /**
- * A broker that waits for another can look degraded for this long. An operator cannot act on advice this brief.
- * The value is also the limit for "brief" and "at about that time". It is a choice: less would list the side effects
- * of a failover as causes, and more would hide short faults.
+ * The limit for "brief" and for "at about that time". A broker that waits for another can look degraded for this long,
+ * and an operator cannot act on advice this brief. The value is a choice: less would list the side effects of a
+ * failover as causes, and more would hide short faults.
  */
 export const briefMs = 10_000
 
 /** The probes of a failed host's servers time out one after another, within this time. It is a generous choice. */
 export const hostFailedWithinMs = 20_000
 
-/** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */
+/**
+ * The maximum length of each list in a record. These limits keep the record of the largest incident at a few hundred
+ * kilobytes.
+ */
 export const maxItems = {
   topics: 100,
   groups: 50,
@@ -196,10 +202,16 @@ export const noDataLossRecord: DataLossRecord = { check: 'pending', records: 0, 
 
 export const lengthOf = ({ from, until }: Period): number => until - from
 
-/** Proportional to the total wait of all records: a pause twice as long holds up twice as many, for twice as long. */
+/**
+ * The cost of a pause in writes, proportional to the total wait of all records: a pause twice as long holds up twice as
+ * many records, for twice as long.
+ */
 export const costOf = (period: Period, partitions: number): number => partitions * lengthOf(period) ** 2
 
-/** Keeps the newest period and stretch, which may still grow, and of the others those that cost most. */
+/**
+ * Shortens both lists to their limit. Each keeps its newest entry, which may still grow, and otherwise the longest
+ * periods and the costliest intervals.
+ */
 export function bounded({ periods = [], unlistedMs = 0, stretches = [] }: ImpactPeriods): ImpactPeriods {
   const excessOf = <T>(items: readonly T[], weigh: (item: T) => number): readonly T[] =>
     items.length <= maxItems.periods

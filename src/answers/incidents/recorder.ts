@@ -34,7 +34,7 @@ export const maxIncidentRecords = 300
 const maxRecordBytes = 4 * 1024 * 1024
 
 /**
- * A new sign within this time after the recovery continues the incident, so that a flapping fault is one entry. A
+ * A new symptom within this time after the recovery continues the incident, so that a flapping fault is one entry. A
  * longer time would merge unrelated failures.
  */
 const relapseMs = 15_000
@@ -56,10 +56,10 @@ const maxUnrecordedMs = 86_400_000
  * less, an incident that ended in the gap would include all of it. With more, later recoveries would be backdated.
  */
 const firstProofMs = 15_000
-/** While the cluster is calm and nothing changes, the lanes are extended this often. */
+/** While the cluster is calm and nothing changes, the timeline rows are extended this often. */
 const calmIntervalMs = 900
 const pruneIntervalMs = 60_000
-/** An incident's lanes reach this share of its length beyond each end, to show the healthy state around it. */
+/** An incident's timeline rows reach this share of its length beyond each end, to show the healthy state around it. */
 const timelineMargin = 0.05
 
 const clockNote =
@@ -103,7 +103,10 @@ export class IncidentRecorder {
   #steadySince: number | undefined
   #test: { readonly servers: readonly ServerName[]; readonly startedAt: number } | undefined
   #recordedSince: number | undefined
-  /** The last long gap, and the start of the list before it. A wrong clock at boot looks like such a gap. */
+  /**
+   * The last gap of over `maxUnrecordedMs`, with the `recordedSince` from before it. A wrong clock at boot looks like
+   * such a gap, so the old value is kept in case the clock is corrected.
+   */
   #unrecorded: (Period & { readonly recordedSince: number | undefined }) | undefined
 
   get finished(): readonly IncidentRecord[] {
@@ -115,7 +118,7 @@ export class IncidentRecorder {
     return this.#draft?.facts
   }
 
-  /** Since when the incidents of the last 30 days are all that there were. undefined before the first sample. */
+  /** Since when the list of incidents is complete, within the last 30 days. undefined before the first sample. */
   get recordedSince(): number | undefined {
     const expired = this.#finished.findLast((record) => isExpired(record, this.#sampledAt ?? 0))
     return expired?.until === undefined ? this.#recordedSince : Math.max(this.#recordedSince ?? 0, expired.until)
@@ -131,7 +134,7 @@ export class IncidentRecorder {
     this.#followClock(state)
     if (this.#isCalm(state, before)) return
     this.#unstableSince = unstableSince(state)
-    // The state before was observed too, even if it was too calm to be sampled.
+    // The previous state counts as observed, even if `#isCalm` skipped its sample.
     const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
     const previousAt = this.#isRunning && now - observedAt <= maxJudgementGapMs ? this.#sampledAt : undefined
     const sample = sampleOf(state, this.#draft?.facts.losses ?? [])
@@ -150,7 +153,7 @@ export class IncidentRecorder {
     if (Math.abs(now - this.#prunedAt) >= pruneIntervalMs) this.#prune(state.at)
   }
 
-  /** The fault of a failover test begins an incident of its own, which says that it was a test. */
+  /** Announces a failover test. Its fault begins a separate incident, which is marked as a test. */
   beginTest(servers: readonly ServerName[], startedAt: number): void {
     this.#test = { servers, startedAt }
   }
@@ -327,7 +330,7 @@ export class IncidentRecorder {
   }
 
   /**
-   * The first sign of the faults that this sample shows, and the start that it gives an incident. A sample at 100 s
+   * The first symptom of the faults that this sample shows, and the start that it gives an incident. A sample at 100 s
    * shows a broker that has been degraded since 60 s. The incident starts at 70 s, because `maxBackdatingMs` is 30 s.
    * It never starts before the end of the last gap or of the previous incident.
    */
@@ -349,15 +352,16 @@ export class IncidentRecorder {
     const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillDown))
     const { firstSymptom, from } = this.#startOf(sample, state)
     const observedSince = this.#observedSince ?? sample.at
-    // A fault that is dated to the first 5 s of observation may be older, because the first polls take time. So its
-    // start counts as unseen, unless the cluster was proven healthy (say at 1 s) before a server went down (at 3 s).
+    // A fault that seems to begin in the first 5 s of observation may be older, because the first polls take time. So
+    // its start counts as unobserved, unless the cluster was proven healthy (say at 1 s) before a server went down (at
+    // 3 s).
     const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSymptom >= this.#provenAt
     const isStartSeen =
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
     return IncidentDraft.open({ id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes })
   }
 
-  /** A gap between the recovery and the relapse is now part of the incident. */
+  /** Reopens the incident after a relapse. A gap between the recovery and the relapse becomes part of the incident. */
   #reopen(endedAt: number): void {
     this.#draft?.change({ until: undefined })
     const gap = this.#lastGap
@@ -366,9 +370,10 @@ export class IncidentRecorder {
   }
 
   /**
-   * The exporter is away from 100 s to 700 s, and finds the cluster healthy at 705 s. The incident ends at 100 s, when
-   * it was last seen. After a gap of up to 60 s, or with a recovery after 715 s, it ends at `now`. It also ends
-   * at `now` if a fault lasted beyond 702 s. Until then, a server may count as down only for lack of a first probe.
+   * Ends the incident at `now`, unless it ended during a long gap. Example: the exporter is away from 100 s to 700 s,
+   * and finds the cluster healthy at 705 s. The incident ends at 100 s, when it was last seen. After a gap of up to 60
+   * s, or with a recovery after 715 s, it ends at `now`. It also ends at `now` if a fault lasted beyond 702 s. Before
+   * 702 s, a server may count as down only for lack of a first probe.
    */
   #close(draft: IncidentDraft, now: number): void {
     const gap = this.#lastGap
@@ -438,8 +443,9 @@ export class IncidentRecorder {
   }
 
   /**
-   * A system clock that is wrongly a year ahead would make every record look expired. So records are deleted for their
-   * age only after this process has seen 30 days without a clock step, and lanes after 1 day. Size limits always apply.
+   * Deletes old records and timeline segments. A system clock that is wrongly a year ahead would make every record look
+   * expired. So records are deleted for their age only after this process has seen 30 days without a clock step, and
+   * segments after 1 day. Size limits always apply.
    */
   #prune({ wall: now, mono }: Instant): void {
     this.#prunedAt = now
@@ -480,7 +486,8 @@ function withAlert(
     event.state === 'firing'
       ? until === undefined || startsAt <= until + relapseMs
       : find('firing', startsAt) !== undefined
-  // An outage can put hundreds of groups over their limits. They must leave room for Kafka's alerts, and for resolutions.
+  // Group alerts are added only while the list is under a quarter full. An outage can put hundreds of groups over their
+  // limits, and Kafka's alerts and the resolutions need room too.
   const room = event.state === 'firing' && groupAlerts.has(event.name) ? maxItems.alerts / 4 : maxItems.alerts
   return belongs && alerts.length < room ? [...alerts, event] : alerts
 }

@@ -34,8 +34,8 @@ import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 type Record = Omit<IncidentRecord, 'lanes'>
 
 /**
- * Tools pause between two servers, often until the preferred leaders are back. This is twice the interval at which
- * Kafka moves them back (leader.imbalance.check.interval.seconds, 300 by default).
+ * The longest pause between two steps of one rolling restart. Tools often pause until the preferred leaders are back.
+ * This is twice the interval at which Kafka moves them back (leader.imbalance.check.interval.seconds, 300 by default).
  */
 const maxPauseMs = 600_000
 /** A server that was stopped without a turn, and stays down for longer than this, is not being restarted. */
@@ -46,8 +46,8 @@ const maxQuorumRestartMs = 120_000
 const minQuorumServers = 3
 
 /**
- * Whether a loss can be a step of planned work. For a quorum server that exits, only the circumstances show that.
- * Example: ZooKeeper on host A is down from 100 s to 130 s. That is a restart, unless one of these holds:
+ * Whether a server failure can be a step of planned work. For a quorum server that exits, only the circumstances show
+ * that. Example: ZooKeeper on host A is down from 100 s to 130 s. That is a restart, unless one of these holds:
  * - Another server goes down between 105 s and 130 s (`isLeftDown`).
  * - A server on host B went down before 95 s, and is still down at 100 s (`isOtherNodeDown`).
  * - A broker on host B is stopped between 95 s and 105 s, and none on host A is (`stops`).
@@ -111,7 +111,7 @@ export function isCausedByTest(record: Record): boolean {
   const { roots, unexplainedFrom } = diagnose(record)
   const isTested = ({ kind, id, nodeId = id }: ServerIdentity): boolean =>
     [id, nodeId].some((name) => test.servers.includes(serverKey({ kind, id: name })))
-  // A loss is dated to the start of the probe that failed, which can precede the test.
+  // A failure is timestamped with the start of the probe that failed, which can precede the test.
   const isInTime = (at: number): boolean => at >= test.from - simultaneousWithinMs && at <= test.until
   return (
     unexplainedFrom === undefined &&
@@ -120,7 +120,10 @@ export function isCausedByTest(record: Record): boolean {
   )
 }
 
-/** A test that costs more than a failover has found an outage, and a server that stays down has failed. */
+/**
+ * Whether the record is a failover test that went as planned. A test that costs more than a failover has found an
+ * outage, and a server that stays down has failed.
+ */
 function isHarmlessTest(record: Record, now: number): boolean {
   const { test, impact, dataLoss, until = now } = record
   const hasFailedOver = (impact.periods ?? []).every((period) => lengthOf(period) <= maxFailoverMs)
@@ -130,7 +133,7 @@ function isHarmlessTest(record: Record, now: number): boolean {
 }
 
 /**
- * Whether the losses look deliberate. A quorum server that exits may have crashed, so it needs a planned stop on the
+ * Whether the failures look deliberate. A quorum server that exits may have crashed, so it needs a planned stop on the
  * same host. The exits of three different servers are enough too, as in a rolling restart of a ZooKeeper ensemble.
  */
 export function showsIntent(failures: readonly ServerFailure[]): boolean {
@@ -149,8 +152,9 @@ const stopAlerts: readonly AlertName[] = [
 ]
 
 /**
- * A stop that raised an alert is no maintenance, nor is one that left replicas out of sync. In an open incident, a stop without a turn counts as alerting once it
- * has lasted the 40 s of `broker_down`, because the alert may not be recorded yet.
+ * Whether a stop raised an alert, also one for replicas that it left out of sync. Such a stop is no maintenance. In an
+ * open incident, a stop without a turn counts as alerting once it has lasted the 40 s of `broker_down`, because the
+ * alert may not be recorded yet.
  */
 function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolean {
   if (alerts.some(({ name, state }) => state === 'firing' && stopAlerts.some((each) => each === name))) return true
@@ -196,7 +200,10 @@ export function awaitsNextRestart(record: Record, at: number): boolean {
   return until !== undefined && at - until <= maxPauseMs && test === undefined && hasOnlyRestarts(record, until)
 }
 
-/** A server that restarts for the second time begins another rolling restart. */
+/**
+ * Whether `later` is the next step of the rolling restart in `earlier`. A server that restarts for the second time
+ * begins another rolling restart.
+ */
 export function continuesRollingRestart(earlier: Record, later: Record, now: number): boolean {
   if (!awaitsNextRestart(earlier, later.from) || later.test !== undefined) return false
   const restarted = new Set(earlier.losses.map(serverKey))
@@ -252,7 +259,7 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
   return {
     span: a.span && b.span ? { from: a.span.from, until: b.span.until } : (a.span ?? b.span),
     topics: topics.sort(byImpact).slice(0, maxItems.topics),
-    // The unlisted names of both records may be the same ones.
+    // Take the maximum and not the sum, because the unlisted names of both records may be the same ones.
     moreTopics: Math.max(a.moreTopics, b.moreTopics, topics.length - maxItems.topics),
     groups:
       groups.length > 0

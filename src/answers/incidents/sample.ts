@@ -41,7 +41,7 @@ export interface ImpactSample {
   readonly groups: AffectedByName | undefined
   /** `__consumer_offsets` takes no writes, and has only one replica. */
   readonly lacksOffsetsReplica?: boolean
-  /** One for each process. */
+  /** The servers, one for each process: a combined node appears only as a broker. */
   readonly servers: readonly Server[]
   /** The quorums that Kafka needs. */
   readonly quorums: readonly (readonly [QuorumKind, QuorumVerdict])[]
@@ -59,9 +59,9 @@ const withoutTopic = memoize((account: Account, topic: string): Pick<Account, 'o
 })
 
 /**
- * Leaves out the canary's topic once the incident has a lost broker. The canary is needed for faults that only a write
- * shows, such as a hung disk in an idle cluster. After a crash it would distort the figures: if user topics recover
- * after 19 s and the canary's after 22 s, clients were affected for 19 s.
+ * The topics that take no writes, without the canary's topic once the incident has a failed broker. The canary is
+ * needed for faults that only a write shows, such as a hung disk in an idle cluster. After a crash it would distort the
+ * figures: if user topics recover after 19 s and the canary's after 22 s, clients were affected for 19 s.
  */
 function unwritableOf(
   { ledger: { unwritable }, judgement }: ObservedSituation,

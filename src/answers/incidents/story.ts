@@ -61,7 +61,7 @@ export interface StoryFacts extends Pick<
   readonly consequences?: readonly Consequence[] | undefined
   /** How many partitions took no writes at each time. The topics have only their peaks. */
   readonly stretches?: readonly ImpactRun[] | undefined
-  /** When Kafka had elected new leaders in place of the lost brokers, if the impact went on after that. */
+  /** When Kafka had elected new leaders in place of the failed brokers, if the impact went on after that. */
   readonly failedOverAt?: number | undefined
   readonly lackedOffsetsReplica?: boolean | undefined
   /** Why an interruption may have been missed, as a clause. */
@@ -95,7 +95,10 @@ export function tellStory(facts: StoryFacts): Story {
   }
 }
 
-/** Only one observed failure has a time of failover. An unclean election is none. */
+/**
+ * The period from the failure to the failover. It exists only if the incident had a single failure, and all of it was
+ * observed. An unclean election does not count as a failover.
+ */
 function failoverOf({
   kind,
   isTest,
@@ -124,7 +127,7 @@ function isOneFailure(causes: readonly IncidentCause[]): boolean {
   )
 }
 
-/** Servers that were lost with their host are reported as that host, at the time of the first of them. */
+/** Servers that failed with their host are reported as that host, at the time of the first of them. */
 function withEachHostOnce(causes: readonly IncidentCause[]): readonly IncidentCause[] {
   const reported: IncidentCause[] = []
   for (const cause of causes) {
@@ -141,7 +144,7 @@ function withEachHostOnce(causes: readonly IncidentCause[]): readonly IncidentCa
   return reported
 }
 
-/** Ascending, and without overlap. */
+/** Merges the spans into an ascending list without overlap. */
 export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, 'from' | 'until'>[] {
   const result: Pick<T, 'from' | 'until'>[] = []
   for (const { from, until } of spans.toSorted((a, b) => a.from - b.from)) {
@@ -154,8 +157,8 @@ export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, '
 }
 
 /**
- * Kafka's slowest ordinary failover, 45 s: a silent follower leaves the ISR after replica.lag.time.max.ms (30 s by
- * default), which the leader checks every 15 s.
+ * Kafka's slowest ordinary failover, 45 s: an unresponsive follower leaves the ISR after replica.lag.time.max.ms (30 s
+ * by default), which the leader checks every 15 s.
  */
 export const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
 
@@ -185,8 +188,9 @@ function categoryOf({
 const maxCausesInTitle = 3
 
 /**
- * The first causes. The last place goes to the fault that began the costliest impact, if that came later. With faults
- * at 0, 10, 20 and 300 s, a limit of 3 and the main outage from 300 s, those at 0, 10 and 300 s are named.
+ * The causes to name: the first `limit`. The last place goes to the fault that began the costliest impact, if that came
+ * later. With faults at 0, 10, 20 and 300 s, a limit of 3 and the main outage from 300 s, those at 0, 10 and 300 s are
+ * named.
  */
 function mainCauses(
   { causes, stretches = [], impactPeriods, now }: FactsWithImpact,
@@ -210,7 +214,7 @@ function titleOf(facts: FactsWithImpact): string {
     return mayPrecede(cause, previous) ? `${cause.text} (order not known)` : `then ${cause.text}`
   })
   const more = causes.length > clauses.length ? [`and ${count(causes.length - clauses.length, 'other fault')}`] : []
-  // A reader cannot see that separate failures overlapped and left no broker.
+  // Say that all brokers were down, because a list of separate failures does not show that they overlapped.
   const isTotal = causes.length > 1 && consequences.some(({ kind }) => kind === 'all_brokers_down')
   return capitalize([...clauses, ...more, ...(isTotal ? [consequenceTexts.all_brokers_down] : [])].join('; '))
 }
@@ -249,7 +253,10 @@ function impactSentence(facts: FactsWithImpact): string {
 
 const asSentences = (clauses: readonly string[]): string => clauses.map((clause) => `${capitalize(clause)}.`).join(' ')
 
-/** Partitions stay available over open connections, so their periods do not show that new ones fail. */
+/**
+ * Adds a clause if a cause blocked new connections. Partitions stay available over open connections, so their periods
+ * do not show such a fault.
+ */
 function withConnectionClause({ causes, impactMs, until }: FactsWithImpact, availability: string): readonly string[] {
   const [blocked] = causes.flatMap(({ kind }) => causeKinds[kind].blocks ?? [])
   if (blocked === undefined) return [availability]
@@ -307,7 +314,8 @@ function topicsWithDurations(topics: readonly TopicImpact[], { moreTopics, isLow
     .slice(0, total > maxTopicClauses ? maxTopicClauses - 1 : total)
     .sort((a, b) => Number(a.isInternal) - Number(b.isInternal))
     .map(({ topic, partitions, unwritableMs }, index) => {
-      // A greater number is a peak, which may not have lasted that long.
+      // Give the number of partitions only if it is 1. A greater number is a peak, which may not have lasted for the
+      // whole duration.
       const name = truncate(topic, maxNameLength)
       const subject = partitions === 1 ? `${name} (1 partition)` : `partitions of ${name}`
       const verb = index === 0 ? ' took no writes with acks=all' : ''
@@ -331,7 +339,7 @@ function topicEffects(facts: FactsWithImpact): readonly string[] {
   if (topics.length === 0) return []
   const longest = (key: keyof TopicImpact & `${string}Ms`): number => Math.max(...topics.map((topic) => topic[key]))
   const [writes, reads] = [longest('unwritableMs'), longest('unreadableMs')]
-  // The stretches count the partitions of all topics.
+  // The intervals count the partitions of all topics, so use them only if the sentence covers every topic.
   const extent = moreTopics === 0 && topics.length === facts.topics.length ? extentOf(stretches) : undefined
   const partitions = extent === undefined ? 'partitions' : extentText(extent, (number) => count(number, 'partition'))
   const peak = extent === undefined ? '' : peakText(extent, stretches)
@@ -381,7 +389,10 @@ function hintText({ kind, hosts }: IncidentCause): string {
   return typicalOf === undefined || hosts !== undefined ? '' : ` (typical of ${typicalOf})`
 }
 
-/** The time of a cause whose start was not seen is only when it was found. */
+/**
+ * Words when a cause began, relative to the previous one. If its start was not observed, its time is only when it was
+ * found.
+ */
 function whenText(cause: IncidentCause, previous: IncidentCause, absences: readonly Period[] = []): string {
   const gap =
     cause.isStartUnseen === true ? absences.findLast(({ from }) => from >= previous.at && from < cause.at) : undefined

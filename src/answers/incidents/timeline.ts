@@ -1,4 +1,6 @@
-/** Keeps the lanes of the last day: the state of each server, of the quorum, of writes and of groups over time. */
+/**
+ * Keeps the timeline rows of the last day: the state of each server, of the quorum, of writes and of groups over time.
+ */
 import { naturalOrder } from '../../model/text/natural-order.ts'
 import type { TimelineRow, Segment } from '../../model/records/incident.ts'
 import { count } from '../../model/text/text.ts'
@@ -13,7 +15,9 @@ import type { ObservedSituation, ImpactSample } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
 
-/** The state of a lane now. While `phase` stays the same, the segment continues and takes the newest state and label. */
+/**
+ * The current state of a row. While `phase` stays the same, the segment continues and takes the newest state and label.
+ */
 interface RowState extends Pick<Segment, 'state' | 'label'> {
   readonly phase: string
   /** When the phase began, if that was before it was detected. */
@@ -34,7 +38,7 @@ export const maxSegments = 200
 /** Bounds memory if servers come and go with ever new ids. */
 const maxTimelineRows = 1_000
 
-/** The lanes whose faults take their times and labels from the runs of the impact. */
+/** The rows whose faults take their times and labels from the runs of the impact. */
 const clientRows: Partial<Record<ImpactSeverity, { name: string; phase: string; labelOf: (size: number) => string }>> =
   {
     unwritable: { name: 'writes', phase: 'unwritable', labelOf: (size) => count(size, 'partition') },
@@ -64,7 +68,7 @@ export class TimelineRecorder {
     }
   }
 
-  /** Shows each run as the newest fault of its lane, so that the lanes and the totals have the same periods. */
+  /** Shows each run as the newest fault of its row, so that the rows and the totals have the same periods. */
   show(runs: readonly ImpactRun[]): void {
     for (const { severity, from, until, min, max } of runs) {
       const look = clientRows[severity]
@@ -82,7 +86,7 @@ export class TimelineRecorder {
     }
   }
 
-  /** Takes back the outage that the lanes of the whole cluster show in this period. */
+  /** Relabels the outage in this period as "not confirmed", in all rows but those of servers. */
   retract(period: Period): void {
     for (const row of this.#rows.values()) row.segments = [...retracted(row, period)]
   }
@@ -141,7 +145,7 @@ function withNewestFault(segments: readonly StoredSegment[], fault: StoredSegmen
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
 
 /**
- * Makes room in a lane that flaps. The joined segment has the worse state, so that no fault disappears. 2 s of "out of
+ * Makes room in a row that flaps. The joined segment has the worse state, so that no fault disappears. 2 s of "out of
  * sync" and 3 healthy seconds become 5 s of "out of sync at times". The newest segment is never joined.
  */
 function joinShortestPair(segments: StoredSegment[]): void {
@@ -166,7 +170,10 @@ const reading = (state: Segment['state'], label: string): RowState => ({ phase: 
 const ok = reading('ok', '')
 const unknown = reading('unknown', 'unknown')
 
-/** `failures` are those of the current incident. `TimelineRecorder.show` dates and labels the faults of clients. */
+/**
+ * The current state of each row. `failures` are those of the current incident. `TimelineRecorder.show` sets the times
+ * and labels of the faults that affect clients.
+ */
 export function readingsOf(
   sample: ImpactSample,
   state: ObservedSituation,
