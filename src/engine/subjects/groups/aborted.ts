@@ -8,30 +8,44 @@ import { transactionTopic, type BlockedPartition } from '../../../model/facts/tr
 import type { CommitHistory } from './commit-history.ts'
 import { pausedMs, pollMs } from './times.ts'
 
-/** Twice the time for which a broker gets no Fetch after a lost one. A stuck consumer is unnoticed for at most this long. */
+/**
+ * How long a lag may be treated as possibly aborted, and so the longest time for which a stuck consumer goes unnoticed.
+ * It is twice the time for which a broker gets no Fetch after a lost one.
+ */
 const maxUncertaintyMs = 600_000
-/** A choice. A larger aborted transaction is rare at the end of a log, because its application writes the records again. */
+/**
+ * The largest lag that may consist of aborted records. The value is a choice: a larger aborted transaction is rarely at
+ * the end of a log, because its application writes the records again.
+ */
 const maxAbortedRecords = 10_000
 
-/** The rows that await a Fetch, without those in which Kafka shows that no aborted transaction ends the log. */
+/**
+ * The rows whose lag may consist of aborted records: those that await a Fetch, unless Kafka shows that their log does
+ * not end in an aborted transaction.
+ */
 export function uncertainRows(commits: Commits, blocked: readonly BlockedPartition[] = []): ReadonlySet<number> {
   const { partitions, partitionOf } = commits.layout
   const topics = topicsByName(partitions)
-  // If both internal topics are missing, ACLs hide them.
+  // Without the transaction topic, the cluster has no transactions. This holds only if `__consumer_offsets` is visible:
+  // if both are missing, ACLs hide them.
   if (topics.has(offsetsTopic) && !topics.has(transactionTopic)) return new Set()
   const open = new Set(blocked.map(({ topic, partition }) => `${topic}/${partition}`))
   const nameAt = (row: number): string => `${topicNameAt(commits, row)}/${partitions.partition[partitionOf[row] ?? -1]}`
   return new Set([...(commits.awaitsFetch ?? [])].filter((row) => !open.has(nameAt(row))))
 }
 
-/** The lag has already counted against the limit. A missing Fetch does not take that back. */
+/**
+ * Whether the lag has already exceeded the limit with a known age. If so, a missing Fetch does not make it uncertain
+ * again.
+ */
 export function hasCounted(commitHistory: CommitHistory, maxLagMs: number): boolean {
   return !commitHistory.mayBeAborted && commitHistory.isDated && commitHistory.ageMs > Math.max(maxLagMs, pausedMs)
 }
 
 /**
- * Whether the consumer may be waiting at the end of a quiet log. `commitHistory` has the age of this poll, and the lag of the
- * last one. A young lag is normal, and stays known.
+ * Whether the consumer may have read everything, and is waiting at the end of a quiet log. `commitHistory` has the age
+ * from this poll, and the lag from the previous one. Returns false for a young lag, which is normal and keeps its known
+ * age.
  */
 export function mayHaveReadAll(commitHistory: CommitHistory, lag: number): boolean {
   const hasGrown = Math.fround(lag) > commitHistory.lag

@@ -14,33 +14,42 @@ export class CommitHistory {
   offset = Number.NaN
   lag = Number.NaN
   leader = -1
-  /** Since the offset was seen to change, or was first seen. */
+  /** The time since the offset was last seen to change, or since it was first seen. */
   unmovedMs = 0
   /**
-   * If that change was first seen after a gap in the polls, the gap's length. The commit came at any time within it.
+   * If the offset's last change was first seen after a gap in the polls, the length of that gap. The commit may have
+   * come at any time within the gap.
    */
   pollGapMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
   /** How long records usually wait for a commit. Known from the first commit on. */
   usualWaitMs = Number.NaN
-  /** The usual time between commits, which is longer than the wait in a quiet partition. Known from the second on. */
+  /**
+   * The usual time between commits. In a quiet partition it is longer than `usualWaitMs`. Known from the second commit
+   * on.
+   */
   intervalMs = Number.NaN
   /** The age that the oldest record had reached at the last commit that was not late. */
   dueAgeMs = Number.NaN
-  /** Since a commit last left a backlog. */
+  /** The time since a commit last left a backlog. */
   sinceBacklogMs = Number.NaN
-  /** Records per ms. */
+  /** How fast the group consumes, in records per ms. */
   pace = Number.NaN
   /** The records after the commit that Kafka has deleted. The consumer may have read them first. */
   deleted = 0
-  /** Since the last change of leader or coordinator that found the consumer at work. */
+  /**
+   * The time since the last change of leader or coordinator that happened while the consumer was not already paused.
+   */
   sinceFailoverMs = Number.NaN
   /** False if `ageMs` is only an upper bound. */
   isDated = false
   /** The last commit ended a pause that was later than usual. */
   wasLate = false
-  /** A usual pause has been long enough to put the partition behind, and no prompt commit has followed. */
+  /**
+   * The partition falls behind only because its commits are rare: a usual pause has been long enough for that, and no
+   * prompt commit has followed.
+   */
   isPeriodic = false
   /**
    * The lag may consist of records that the consumer has processed and will not commit. See `followProcessedLag` in
@@ -51,7 +60,7 @@ export class CommitHistory {
   mayBeAborted = false
   /** The facts show that the deleted records were not read. */
   isLost = false
-  /** The group had no consumers when they were deleted. */
+  /** The group had no consumers when the records were deleted, so it cannot have read them. */
   isLossCertain = false
   /** The deleted records were about as old as the topic's retention when the first of them was deleted. */
   wasAtRetention = false
@@ -83,20 +92,20 @@ export class CommitHistory {
     return this.hasMoved ? this.unmovedMs : Infinity
   }
 
-  /** Since a commit last showed the consumer at work on a backlog. Infinity: none has. */
+  /** The time since a commit last showed the consumer working on a backlog. Infinity: no commit has. */
   get sinceBusyMs(): number {
     if (this.leftBacklog || this.wasLate) return this.unmovedMs
     return Number.isNaN(this.sinceBacklogMs) ? Infinity : this.sinceBacklogMs
   }
 
-  /** Records after the commit are deleted, and only the next commit shows whether they were read. */
+  /** Whether records after the commit have been deleted, and only the next commit can show whether they were read. */
   get mayHaveLost(): boolean {
     return this.deleted > 0 && !this.isLost
   }
 
   /**
-   * The partition's leader or the group's coordinator changed shortly before the oldest unread record was written. A
-   * change that was seen any later may have followed the consumer's stop.
+   * Whether the partition's leader or the group's coordinator changed shortly before the oldest unread record was
+   * written. A later change does not count, because the consumer may have stopped before it.
    */
   get followsFailover(): boolean {
     const leadMs = this.sinceFailoverMs - this.ageMs
@@ -110,7 +119,7 @@ export class CommitHistory {
     return this.usualWaitMs >= pausedMs && pauseMs <= 2 * this.usualWaitMs
   }
 
-  /** One late commit may have ended a hang, so it does not establish a rhythm. */
+  /** Whether `intervalMs` can be trusted. It cannot after one late commit, which may have ended a hang. */
   get hasCommitInterval(): boolean {
     return !Number.isNaN(this.intervalMs) && !this.wasLate
   }
@@ -150,7 +159,10 @@ const flag = {
 } as const
 export const cellsPerRow = Object.keys(cell).length
 
-/** There may be half a million rows, so a `CommitHistory` is only a cursor that one row after the other is read into. */
+/**
+ * The commit histories of all rows, in typed arrays. There may be half a million rows, so they are not objects: a
+ * `CommitHistory` is only a cursor into which the rows are read one at a time.
+ */
 export interface CommitHistories {
   readonly offsets: Float64Array
   readonly cells: Float32Array
@@ -169,7 +181,7 @@ export function commitHistoriesFor(offsets: Float64Array): CommitHistories {
 
 export const noCommitHistories = commitHistoriesFor(new Float64Array())
 
-/** A copy, so that a group that is no longer reported does not keep the arrays of a whole poll alive. */
+/** Copies the rows, so that a group that is no longer reported does not keep the arrays of a whole poll alive. */
 export function detached({ pasts, firstRow, endRow }: CommitHistoryRows): CommitHistoryRows {
   if (endRow - firstRow === pasts.offsets.length) return { pasts, firstRow, endRow }
   const offsets = pasts.offsets.slice(firstRow, endRow)
@@ -182,13 +194,14 @@ export const partitionAt = ({ cells }: CommitHistories, row: number): number =>
 
 const blank = new CommitHistory()
 
-/** A row that does not exist reads as a partition without a past. */
+/** Reads one row into `commitHistory`. A row that does not exist gives an empty history. */
 export function readCommitHistory(
   { offsets, cells }: CommitHistories,
   row: number,
   commitHistory = new CommitHistory(),
 ): CommitHistory {
-  // A single read out of bounds would make V8 allocate for every number that it reads here.
+  // Check the bounds first, because a single read out of bounds would make V8 allocate for every number that it reads
+  // here.
   if (row < 0 || row >= offsets.length) return Object.assign(commitHistory, blank)
   const at = row * cellsPerRow
   const flags = cells[at + cell.flags] ?? 0

@@ -8,7 +8,10 @@ import type { StalledGroup } from './stalled-groups.ts'
 import { brieflyMs, pollMs } from './times.ts'
 import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from './usage.ts'
 
-/** Worst first. An `idle` group has no consumers and is not missed, or is ignored. */
+/**
+ * The levels of a group, worst first. A group is `idle` if it is ignored, or if it has no consumers and none are
+ * expected.
+ */
 export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
 export type GroupLevel = (typeof groupLevels)[number]
 
@@ -20,7 +23,7 @@ interface DiagnosisTraits {
 
 const ofApplication = { level: 'warning', cause: 'application' } as const
 
-/** Worst first. The names are label values and JSON values. */
+/** The diagnoses, worst first. The names are label values and JSON values. */
 const table = {
   stalled: { level: 'critical', cause: 'kafka' },
   waiting_for_kafka: { level: 'critical', cause: 'kafka' },
@@ -49,7 +52,7 @@ export const diagnosisTraits: Readonly<Record<DiagnosisKind, DiagnosisTraits>> =
 export const diagnosisKinds = Object.keys(table) as DiagnosisKind[]
 export const rankOf = Object.fromEntries(diagnosisKinds.map((kind, i) => [kind, i])) as Record<DiagnosisKind, number>
 
-/** What one partition with a committed offset can show. */
+/** The diagnoses that apply to a single partition with a committed offset. */
 export type PartitionKind = Exclude<
   DiagnosisKind,
   'stalled' | 'records_skipped' | 'offsets_expired' | 'not_ready' | 'missing' | 'no_consumers'
@@ -62,7 +65,7 @@ export interface OfPartition {
   readonly partitions: number
   readonly worst: {
     readonly commitHistory: Readonly<CommitHistory>
-    /** The partition's member works off a backlog, here or in other partitions. */
+    /** The member that owns the partition is working through a backlog, in this partition or in others. */
     readonly isInBacklog: boolean
   }
 }
@@ -85,13 +88,16 @@ export type Diagnosis =
       readonly topic: string
       /** `unassigned`: no member has them. `uncommitted`: they have no offset. */
       readonly reason: 'unassigned' | 'uncommitted'
-      /** Empty for the whole topic. */
+      /** The unread partitions. Empty if the whole topic is unread. */
       readonly numbers: readonly number[]
     }
   | { readonly kind: 'unknown'; readonly reason: UnknownReason }
   | { readonly kind: 'not_ready' | 'missing' | 'rebalancing' | 'periodic' | 'no_consumers' | 'keeping_up' }
 
-/** What the partitions of all groups are judged by. Ages are as of the poll, because a consumer may have committed since. */
+/**
+ * The facts from one poll by which the partitions of all groups are judged. Ages are as of the poll, because a consumer
+ * may have committed since.
+ */
 export interface PollFacts {
   readonly commits: Commits
   readonly nowMs: number
@@ -107,22 +113,28 @@ export interface GroupActivity {
   /** For how long the exporter has seen no offset advance. */
   readonly idleMs: number
   readonly rebalancingMs: number
-  /** For too long to be a deployment, and without a commit. */
+  /** The group has been rebalancing without a commit for longer than a deployment takes. */
   readonly isRebalancing: boolean
   /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
   readonly graceMs: number
   readonly hasOffsets: boolean
   readonly hadMembers: boolean
   readonly hasAdvanced: boolean
-  /** An advance that was first seen after a gap counts from the gap's start. -Infinity: none was seen. */
+  /**
+   * When an offset last advanced. An advance that was first seen after a gap in the polls counts from the gap's start.
+   * -Infinity: none was seen.
+   */
   readonly advancedAt: number
   readonly hasNoConsumers: boolean
-  /** Nothing has shown consumers for a while. Those that use assign() commit nothing while their topic is quiet. */
+  /**
+   * There has been no evidence of consumers for a while. The delay is for consumers that use assign(), which commit
+   * nothing while their topic is quiet.
+   */
   readonly isInactive: boolean
   /**
    * The group looks like a batch job that waits for its next run. Example: it was idle for 60 min, ran for under 20 min
-   * (a third), and has now been idle for at most 90 min (1.5 times). Larger factors would excuse a service that has
-   * died twice. Smaller ones would report a job that runs long or starts late as gone.
+   * (a third), and has now been idle for at most 90 min (1.5 times). With larger factors, a service that has died twice
+   * would count as a batch job. Smaller ones would report a job that runs long or starts late as gone.
    */
   readonly isBetweenRuns: boolean
   readonly trend: LagTrend | undefined

@@ -7,7 +7,7 @@ import { readCommitHistory, type CommitHistory, type CommitHistoryRows } from '.
 import type { Position, Skip } from './skips.ts'
 import { maxBatchMs, settledMs } from './times.ts'
 
-/** By partition. */
+/** Partition number -> its commit history, for the partitions that have a committed offset. */
 export function commitsIn({ pasts, firstRow, endRow }: CommitHistoryRows): ReadonlyMap<number, CommitHistory> {
   const rows = Array.from({ length: endRow - firstRow }, (_, i) => readCommitHistory(pasts, firstRow + i))
   return new Map(
@@ -21,8 +21,8 @@ export const positionsIn = (rows: CommitHistoryRows): readonly Position[] =>
   [...commitsIn(rows).values()].map(positionOf)
 
 /**
- * The offsets that have expired one by one while records were waiting. That of a quiet partition also expires under a
- * running consumer that uses assign(), which keeps its position and skips nothing.
+ * The offsets that have expired one by one while records were waiting. A quiet partition is left out: its offset also
+ * expires under a running consumer that uses assign(), which keeps its position and skips nothing.
  *
  * Example: with offsets kept for 7 days, a missing offset counts if it was seen unmoved for 3.5 days and its next
  * record was a minute old. The full 7 days would miss a commit that predates the first poll. Much less would count
@@ -60,9 +60,12 @@ export interface Resumption {
 }
 
 /**
- * A consumer that reads the whole log again before its first commit looks the same as one that skips it. So a skip is
- * only inferred: not where no record was waiting, and not after a gap that is longer than any batch, which hides the
- * first commit. `unobservedMs` is the time since a poll last showed the offsets missing.
+ * Decides from their first commits where the consumers resumed after their offsets had expired. `unobservedMs` is the
+ * time since a poll last showed the offsets missing.
+ *
+ * A skip is only inferred, because a consumer that reads the whole log again before its first commit looks the same. No
+ * skip is reported if no record was waiting, or if a gap in the polls was longer than any batch and so may hide the
+ * first commit.
  *
  * Example: offset 1,000 has expired, and the log ended at 5,000 before the consumers returned. A first commit of 5,020
  * counts as a skip of 4,020 records. One of 3,000 shows that the consumers read the old records.
@@ -93,7 +96,8 @@ export function resumptionOf(
 }
 
 /**
- * Takes out the partitions whose commit has returned into the skipped range. undefined if no partition is left.
+ * Removes from a skip the partitions whose commit has moved back into the skipped range. Returns undefined if no
+ * partition is left.
  *
  * Example: after a skip from 1,000 to 5,000, a commit of 4,998 or less undoes it.
  */

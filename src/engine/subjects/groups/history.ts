@@ -1,6 +1,6 @@
 /**
- * Adds each poll to the memory of consumer groups (usage.ts). A poll that lacks a group is a gap in that group's past.
- * Only the group's deletion ends it.
+ * Adds each poll to the usage of the consumer groups (usage.ts). A poll that lacks a group counts as a gap in that
+ * group's history. The history ends only when the group is deleted.
  */
 import type { Configs } from '../../../model/facts/configs.ts'
 import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
@@ -47,7 +47,10 @@ import {
   type Skipped,
 } from './usage.ts'
 
-/** Bounds the memory where applications generate group ids. Further groups are forgotten, so their skips are missed. */
+/**
+ * The most groups with expired offsets that are remembered. This bounds the memory where applications generate group
+ * ids. Further groups are forgotten, so their skips are missed.
+ */
 const maxExpiredGroups = 1_000
 /** Kafka's default of offsets.retention.minutes. */
 const defaultOffsetsRetentionMinutes = 7 * 24 * 60
@@ -68,7 +71,9 @@ interface Polled {
   readonly limitOf: LimitOf
 }
 
-/** Call for each new fact. */
+/**
+ * Updates the groups' usage. Call it for each new fact, so that it also notices when the last poll has become stale.
+ */
 export function nextGroupUsages(
   before: GroupUsages,
   view: View,
@@ -80,7 +85,7 @@ export function nextGroupUsages(
   return { byId: new Map([...before.byId].map(([id, usage]) => [id, inGap(usage)])), hasListed: before.hasListed }
 }
 
-/** The new poll as every output must show it. */
+/** The new poll with the history's corrections applied. Every output must show this version. */
 export function corrected(groups: View['groups'], { commits }: GroupUsages): View['groups'] {
   if (groups === undefined || commits === undefined || commits === groups.value.commits) return groups
   return { ...groups, value: { ...groups.value, commits } }
@@ -142,11 +147,15 @@ function inGap(usage: GroupUsage): GroupUsage {
   return { ...usage, topics, gap: { since: usage.seenAt, lastAt: Infinity } }
 }
 
-/** For a group that no longer exists. undefined if it was deleted on purpose, or will not be missed. */
+/**
+ * The usage to keep for a group that no longer exists because its offsets have expired. Returns undefined if the group
+ * was deleted on purpose, or if no application depends on it.
+ */
 function ifGroupExpired(id: string, usage: GroupUsage, poll: Poll): GroupUsage | undefined {
   const limitOf = limitsOfGroup(poll.limits, id)
   const topics = usage.topics.flatMap((topic) => ifExpired(withoutGroup(topic, poll.nowMs), usage.type, poll) ?? [])
-  // An earlier process may have fired an alert for a group that this one has never seen in use.
+  // A group that this process has never seen in use is kept too, because an earlier process may have fired an alert for
+  // it.
   const mayAlert = topics.some(({ topic }) => usage.usedAt === undefined || isRegular(usage, limitOf(topic)))
   if (!mayAlert || isRetired(id, usage)) return undefined
   return {
@@ -170,8 +179,8 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
   const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
   const mustCommit = expectedGroups(poll.limits).has(group.id) || isEndless(rebalances)
-  // The group had members 10 min ago, and after a gap it is empty with higher offsets. That commit is dated to the
-  // gap's start. Dated now, it would suggest that consumers still run.
+  // Example: the group had members 10 min ago, and after a gap in the polls it is empty with higher offsets. That
+  // commit gets the time of the gap's start, because the current time would suggest that consumers still run.
   const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
   const committedAt = hasLeftInGap ? before.seenAt : nowMs
   const isUsed = members > 0 || (hasAdvanced && !hasLeftInGap)
@@ -206,7 +215,8 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
     resets: nextResets(before.resets, moved.resets, topics, nowMs),
     lost,
     lostAt: lost > before.lost ? nowMs : before.lostAt,
-    // A commit that is first seen after a failover may be from before it, and so not the low point of the lag.
+    // Take no mark during a grace period. A commit that is first seen after a failover may be from before the failover,
+    // so the lag is no longer at its low point.
     marks: hasAdvanced && graceMs === 0 ? withMark(marks, moved, nowMs) : marks,
   }
 }
@@ -323,7 +333,10 @@ function isSetByTool({ hadMembers, isIdle }: GroupUsage, { members, protocolType
   return hadMembers && isIdle && members === 0 && protocolType === ''
 }
 
-/** undefined if no offset of the topic has expired. They expire one by one, except in an empty classic group. */
+/**
+ * Follows the topic's expired offsets until the consumers resume. Returns undefined if none has expired. Offsets expire
+ * one by one, except in an empty classic group.
+ */
 function followExpired(before: TopicUsage, movement: Movement, commits: number, poll: Poll): Resumption | undefined {
   const { topic, expired = [], partitions, missingAt = poll.nowMs } = before
   if (expired.length === 0 && commits >= partitions) return undefined
@@ -331,7 +344,10 @@ function followExpired(before: TopicUsage, movement: Movement, commits: number, 
   return resumptionOf(topic, [...expired, ...vanished], movement, poll.nowMs - missingAt)
 }
 
-/** Notes which topics are over their limit, because the loss of their members must not pass for a recovery. */
+/**
+ * Records which topics are over their limit, so that a topic that later loses its members does not seem to have
+ * recovered.
+ */
 function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonly TopicUsage[] {
   return measureTopics(topics, facts).map(({ usage, totals, isOverLimit }) => {
     const wasOverLimit = usage.wasOverLimit
@@ -350,8 +366,8 @@ function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonl
  */
 function nextRebalances(usage: GroupUsage, group: Group, hasAdvanced: boolean, nowMs: number): Rebalances | undefined {
   const before = hasAdvanced ? undefined : usage.rebalances
-  // Joining an empty group is a rebalance, too, but too short for the polls. It counts only if records are waiting,
-  // because a healthy job with nothing to read also joins and leaves without a commit.
+  // Joining an empty group is a rebalance too, but too short for the polls to see. It counts only if records are
+  // waiting, because a healthy job with nothing to read also joins and leaves without a commit.
   const hasRejoined = !hasAdvanced && usage.isIdle && (group.members ?? 0) > 0 && usage.topics.some(hasWaitingRecords)
   if (isRebalancingOrNotReady(group) || hasRejoined) return { since: before?.since ?? nowMs, lastAt: nowMs }
   const stableMs = before?.stableMs ?? 0
@@ -402,5 +418,8 @@ export function isGroupAbsent(
   return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id) && !unconfirmedIds.includes(id)
 }
 
-/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+/**
+ * The ids as a set. Memoizing works because the list keeps its identity from poll to poll while the groups stay the
+ * same.
+ */
 export const setOf = memoize((ids: readonly string[]) => new Set(ids))

@@ -11,7 +11,7 @@ export interface LagTotals {
   unknown: number
   /** Assigned partitions that have records, but no committed offset. Kafka defines no lag for them. */
   uncommitted: number
-  /** The records in these partitions, and the sum of their log start offsets. */
+  /** The number of records in the `uncommitted` partitions, and the sum of their log start offsets. */
   unstarted: number
   unstartedFrom: number
   /** The partitions that usually pause for over a minute. */
@@ -23,11 +23,16 @@ export interface LagTotals {
   /** The sum of the committed offsets. */
   committed: number
   records: number
-  /** Without the partitions in which only transaction markers and aborted records are left, or may be. */
+  /**
+   * `records` without the partitions whose lag consists, or may consist, only of transaction markers and aborted
+   * records.
+   */
   readable: number
   /** When the oldest unread record was written, in `mono` ms. Infinity if no such record is known. */
   oldestAt: number
-  /** The partitions with an old lag that may consist of processed records. They count for no limit. */
+  /**
+   * The partitions with an old lag that may consist of processed but uncommitted records. They count toward no limit.
+   */
   trailing: number
   /** The records after the committed offsets that Kafka has deleted, and those of them that the group had not read. */
   deleted: number
@@ -39,7 +44,7 @@ export interface TopicTotals extends Readonly<LagTotals> {
   /** The rows of `Commits` are `firstRow` up to, but not including, `endRow`. */
   readonly firstRow: number
   readonly endRow: number
-  /** Also counts the partitions without a row. */
+  /** The number of partitions in the topic, including those without a row. */
   readonly topicPartitions: number
 }
 
@@ -103,13 +108,13 @@ export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals
 interface Polled {
   readonly commits: Commits
   readonly nowMs: number
-  /** By default every row is. */
+  /** Whether a row's lag can be used. By default, every row is valid. */
   readonly isValid?: (row: number) => boolean
 }
 
 const cursor = new CommitHistory()
 
-/** The rows are those of one group in one topic. */
+/** Sums the rows of one group in one topic. */
 export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: CommitHistoryRows): TopicTotals {
   const { partitions, partitionOf } = poll.commits.layout
   const topic = partitions.topics[partitions.topicOf[partitionOf[firstRow] ?? -1] ?? -1]

@@ -1,11 +1,17 @@
 /** Decides whether a group that commits is catching up or falling behind. */
 import { maxBatchMs, pollMs, settledMs } from './times.ts'
 
-/** Taken when the group commits, which is the low point of the sawtooth of its lag. */
+/**
+ * A sample of a group's lag. It is taken when the group commits, because the lag is a sawtooth and that is its low
+ * point.
+ */
 export interface LagMark {
   /** `mono` ms. */
   readonly at: number
-  /** An assigned partition without a commit counts from its log start, because it may be queued behind the others. */
+  /**
+   * The group's total lag. An assigned partition without a commit counts from its log start, because it may be queued
+   * behind the others.
+   */
   readonly lag: number
   readonly committed: number
   readonly partitions: number
@@ -32,7 +38,7 @@ export interface LagTrend {
   readonly direction: 'growing' | 'shrinking' | 'steady'
   readonly consumed: number
   readonly produced: number
-  /** Until the whole group has caught up at this pace. Infinity unless the lag is shrinking. */
+  /** The time until the whole group has caught up at this rate. Infinity unless the lag is shrinking. */
   readonly catchUpMs: number
 }
 
@@ -41,9 +47,11 @@ const windowMs = 0.9 * settledMs
 
 export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks {
   const pauseMs = mark.at - (before?.newest.at ?? mark.at)
-  // Scrapers and failovers cause further polls. Marks that are 3 s apart would take one commit for a burst of speed.
+  // Ignore a mark that comes too soon after the last. Scrapes and failovers cause extra polls, and with marks 3 s
+  // apart, one commit would look like a burst of speed.
   if (before !== undefined && pauseMs < 0.9 * pollMs) return before
-  // What came before a stall, a rewind or a repair says nothing about the consumers' speed now.
+  // Restart the window after a stall, a rewind or a repair, because earlier marks say nothing about the consumers'
+  // current speed.
   const isContinued =
     before?.newest.partitions === mark.partitions &&
     mark.committed > before.newest.committed &&
@@ -84,8 +92,8 @@ function hasKeptPace({ oldest, newest }: LagMarks, mark: LagMark): boolean {
 }
 
 /**
- * The lag had grown, and now falls because the consumers are over twice as fast, as from 100 to 250 records/s after
- * scaling out. The old marks would still say `growing`. With a smaller factor, one extra commit would pass for a
+ * Whether the lag had grown, and now falls because the consumers are over twice as fast, as from 100 to 250 records/s
+ * after scaling out. The old marks would still say `growing`. With a smaller factor, one extra commit would look like a
  * repair.
  */
 function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boolean {
@@ -119,7 +127,7 @@ function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['directio
   return growth > 0 ? 'growing' : 'shrinking'
 }
 
-/** undefined until the group has committed for long enough. */
+/** The trend of the group's lag. Returns undefined until its commits span `windowMs`. */
 export function lagTrendOf(marks: LagMarks | undefined): LagTrend | undefined {
   if (marks === undefined || marks.newest.at - marks.oldest.at < windowMs) return undefined
   const { oldest, newest } = marks

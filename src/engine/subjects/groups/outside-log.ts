@@ -9,7 +9,10 @@ export interface OutsideLog {
   readonly partitions: readonly number[]
 }
 
-/** With any other diagnosis, the consumers may be reading far ahead of their commit, or a reset is not the next step. */
+/**
+ * The diagnoses for which out-of-range offsets are reported, and at which end of the log. The others are left out,
+ * because the consumers' position may be far ahead of their commit, or because an offset reset is not the next step.
+ */
 const sides: Readonly<Partial<Record<DiagnosisKind, OutsideLog['side']>>> = {
   records_skipped: 'before_start',
   beyond_log_end: 'beyond_end',
@@ -19,10 +22,13 @@ const sides: Readonly<Partial<Record<DiagnosisKind, OutsideLog['side']>>> = {
   not_committing: 'before_start',
 }
 
-/** For the topic of the diagnosis. */
+/**
+ * The partitions of the diagnosis's topic whose committed offset is out of range. Returns undefined if there are none
+ * to report.
+ */
 export function commitsOutsideLog(diagnosis: Diagnosis, { topics, usage }: GroupVerdict): OutsideLog | undefined {
   const side = sides[diagnosis.kind]
-  // Kafka itself moves the start offset of a share group.
+  // Share groups are skipped, because Kafka itself moves their start offset.
   if (side === undefined || !('topic' in diagnosis) || usage.type === 'share') return undefined
   const rows = topics.find(({ topic }) => topic === diagnosis.topic)?.usage
   if (rows === undefined || rows.expiredAt !== undefined) return undefined

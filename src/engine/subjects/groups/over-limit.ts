@@ -1,4 +1,4 @@
-/** Decides which of a group's topics are over their limit. The history and the verdict both ask here. */
+/** Decides which of a group's topics are over their limit. history.ts and verdict.ts both use it. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
@@ -13,7 +13,10 @@ export interface TopicMeasure {
   readonly limit: GroupLimit
   /** The group no longer consumes the topic, and is not expected to. Its lag does not count. */
   readonly isAbandoned: boolean
-  /** What is held against the limit. It includes partitions without an offset, and offsets that have expired. */
+  /**
+   * The age and the number of records that are compared with the limit. Partitions without an offset, and offsets that
+   * have expired, are included.
+   */
   readonly ageMs: number
   readonly records: number
   readonly isOverLimit: boolean
@@ -26,7 +29,8 @@ export interface LimitFacts {
   /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
   readonly graceMs: number
   /**
-   * A missing first commit counts as lag, because the group is expected or keeps rebalancing. Others may never commit.
+   * A missing first commit counts as lag, because the group is expected or keeps rebalancing. Other groups may never
+   * commit by design.
    */
   readonly mustCommit: boolean
   readonly limitOf: (topic: string) => GroupLimit
@@ -49,7 +53,10 @@ export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts):
   return measures
 }
 
-/** For a group whose lag Kafka hides. A failover can outlast the strictest limit, and must not alert every team. */
+/**
+ * Whether a group whose lag cannot be read has been blocked for long enough to alert. That takes at least `settledMs`,
+ * because a failover can outlast the strictest limit and must not alert every team.
+ */
 export function isBlockedTooLong(durationMs: number, { maxLagMs }: Pick<GroupLimit, 'maxLagMs'>): boolean {
   return durationMs > Math.max(maxLagMs, settledMs)
 }
@@ -69,8 +76,8 @@ function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: 
   // The group gets 22.5 s to commit past them. The alert's wait counts toward that: a wait of 10 s leaves 12.5 s, and
   // the default wait leaves nothing.
   const isUnverified = nowMs - usage.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
-  // An outage starts no breach and resolves none. With a limit of 60 s, an age of 80 s with 30 s excused is only in
-  // doubt.
+  // An outage neither starts nor resolves a breach of the limit. With a limit of 60 s, an age of 80 s of which 30 s are
+  // a grace period is only uncertain.
   const isOverLimit = isTooOld && (usage.wasOverLimit || (!isUnverified && ageMs - graceMs > limit.maxLagMs))
   const isAgeUncertain = isTooOld ? !isOverLimit : counts && totals.trailing > 0 && usage.movedAfter === undefined
   return {
@@ -88,10 +95,14 @@ function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: 
   }
 }
 
-/** Since when records have waited in a partition without an offset that the group has to read. Infinity: in none. */
+/**
+ * Since when records have been waiting in a partition that the group has to read but has no offset in. Infinity if
+ * there is no such partition.
+ */
 function uncommittedSince(usage: TopicUsage, limit: GroupLimit, mustCommit: boolean): number {
   if (usage.uncommitted.length === 0) return Infinity
-  // Some applications never commit, and some read one partition for each group.
+  // Count such partitions only with evidence that the group has to read them. Some applications never commit, and some
+  // use one group for each partition.
   const isSubscribed = usage.wasAssigned && (usage.partitions > 0 || mustCommit)
   if (!isSubscribed && !usage.wasComplete && !expectsTopic(limit, usage.topic)) return Infinity
   return usage.uncommitted.reduce((oldest, { since = Infinity }) => Math.min(oldest, since), Infinity)

@@ -1,6 +1,7 @@
 /**
- * Diagnoses one partition of a group from its stored past (commit-history.ts): the first rule that holds gives the answer.
- * No alert depends on which rule that is, because a group alerts by its limit. So in doubt a rule does not hold.
+ * Diagnoses one partition of a group from its commit history (commit-history.ts): the first rule that holds gives the
+ * answer. No alert depends on which rule that is, because a group alerts by its limit. So a rule does not hold unless
+ * its evidence is clear.
  */
 import { membersOf, topicNameAt, type Group, type Member } from '../../../model/facts/groups.ts'
 import type { GroupActivity, PartitionKind, PollFacts } from './diagnosis.ts'
@@ -12,9 +13,10 @@ import type { GroupUsage } from './usage.ts'
 type Rule = readonly [PartitionKind, (partition: Partition, group: GroupActivity) => boolean]
 
 const rules: readonly Rule[] = [
-  // 1. No consumer can work around an outage. But Kafka's recovery would not bring consumers back.
+  // 1. The partition accepts no writes, which no consumer can work around. A group without consumers is excluded,
+  //    because Kafka's recovery would not bring them back.
   ['waiting_for_kafka', (p, group) => p.isUnwritable && !group.hasNoConsumers],
-  // 2. The group would skip the records up to its commit.
+  // 2. The commit is beyond the log end, so the group would skip the records up to its commit.
   ['beyond_log_end', (p) => p.lag < 0],
   // 3. A young lag is normal.
   ['keeping_up', (p) => p.isCurrent],
@@ -25,7 +27,8 @@ const rules: readonly Rule[] = [
   ['rebalancing', (_, group) => group.isRebalancing],
   ['open_transaction', (p) => p.isAtOpenTransaction],
   ['unread_partitions', (p) => p.isUnassigned],
-  // 9. A commit is not a position: a sink or a batch job has come back from such a pause before.
+  // 9. The consumer may be reading far ahead of its commit: this sink or batch job has come back from such a pause
+  //    before.
   ['periodic', (p) => p.isInUsualPause && !p.isOverLimit],
   // 10. The rest of the group works or has nothing to read, so the fault is in this partition.
   ['stuck', (p) => p.isLate && (p.isLeftBehind || (p.isOnlyOneWithLag && p.isBlocked))],
@@ -50,7 +53,7 @@ export class Partition {
     this.#topic = topic
   }
 
-  /** Turns to a row of the topic. */
+  /** Moves this cursor to a row of the topic. */
   at(row: number): this {
     this.#row = row
     readCommitHistory(this.#topic.usage.pasts, row, this.commitHistory)
@@ -66,7 +69,7 @@ export class Partition {
     return this.#judge.poll.isValid(this.#row) ? (this.#judge.poll.commits.lag[this.#row] ?? Number.NaN) : Number.NaN
   }
 
-  /** Of the oldest unread record that still exists. 0 without lag, NaN if it is not known. */
+  /** The age of the oldest unread record that still exists. 0 without lag, NaN if it is not known. */
   get ageMs(): number {
     const { commits, nowMs } = this.#judge.poll
     return this.lag > 0 ? nowMs - (commits.writtenAt[this.#row] ?? Number.NaN) : this.lag
@@ -77,7 +80,8 @@ export class Partition {
   }
 
   /**
-   * A limit in records applies to the partitions with at least the average lag: of 900, 200 and 100, only to the first.
+   * Whether this partition puts its topic over the limit. A limit in records applies to the partitions with at least
+   * the average lag: of 900, 200 and 100, only to the first.
    */
   get isOverLimit(): boolean {
     const { isOverLimit, limit, totals } = this.#topic
@@ -96,7 +100,7 @@ export class Partition {
   get isUncertain(): boolean {
     const { activity, poll } = this.#judge
     const { limit, usage } = this.#topic
-    // The lag may have built up while Kafka took no commits.
+    // Subtract the grace period, because the lag may have built up while Kafka accepted no commits.
     const isOld = this.ageMs - activity.graceMs >= Math.min(settledMs, limit.maxLagMs)
     // At first, only the producer's timestamps say that the partition is behind.
     const isNew = poll.nowMs - usage.observedSince < pausedMs
@@ -105,9 +109,9 @@ export class Partition {
   }
 
   /**
-   * A batch job between its runs has lost its consumers only once it is over its limit. A group that has committed
-   * without ever having members uses assign(). Kafka does not show its consumers, so it must be both over its limit and
-   * late.
+   * Whether the group's consumers count as gone. For a batch job between its runs, that is so only once it is over its
+   * limit. A group that has committed without ever having members uses assign(). Kafka does not show such consumers, so
+   * the partition must be both over its limit and late.
    */
   get hasLostConsumers(): boolean {
     const { hasNoConsumers, hadMembers, hasAdvanced, isBetweenRuns } = this.#judge.activity
@@ -115,7 +119,10 @@ export class Partition {
     return hadMembers || !hasAdvanced ? this.isOverLimit || !isBetweenRuns : this.isOverLimit && this.isLate
   }
 
-  /** A transaction that starts at 101 also blocks a commit of 100, which may be the previous transaction's marker. */
+  /**
+   * Whether an open transaction blocks the consumer at its committed offset. A transaction that starts at 101 also
+   * blocks a commit of 100, because offset 100 may be the previous transaction's marker.
+   */
   get isAtOpenTransaction(): boolean {
     const { blocked, commits } = this.#judge.poll
     const { offset, partition } = this.commitHistory
@@ -142,7 +149,8 @@ export class Partition {
   }
 
   /**
-   * The member works off a backlog. It may take one partition at a time, and then its others are queued.
+   * Whether the partition's member is working through a backlog. It may take one partition at a time, so its other
+   * partitions are queued rather than stuck.
    *
    * Example: in a group that commits every 60 s, this holds for 150 s after a commit of the member that left a backlog.
    */
@@ -150,7 +158,10 @@ export class Partition {
     return !isLaterThan(this.#judge.usage.intervalMs ?? 0, this.#work.sinceBusyMs)
   }
 
-  /** The commit is overdue. Until the partition has shown a rhythm, only the user's limit can say so. */
+  /**
+   * Whether the next commit is overdue. Until the partition's commit interval is known, only the user's limit decides
+   * that.
+   */
   get isLate(): boolean {
     const hasOutlastedLimit = this.isOverLimit && this.#waitedMs >= Math.min(this.#topic.limit.maxLagMs, maxBatchMs)
     if (Number.isNaN(this.#intervalMs)) return hasOutlastedLimit
@@ -161,7 +172,7 @@ export class Partition {
   }
 
   /**
-   * Other partitions have advanced long after this one stopped.
+   * Whether other partitions have advanced long after this one stopped.
    *
    * The advance must come a usual pause plus one poll after the stop, and at least 40 s after it. Example: a sink
    * commits each partition every 300 s, at different times, and this one has waited since 0 s. An advance elsewhere at
@@ -170,7 +181,7 @@ export class Partition {
   get isLeftBehind(): boolean {
     const { activity, poll } = this.#judge
     const { waitedMs, usualWaitMs, intervalMs } = this.commitHistory
-    // The partitions of a sink commit in turn, so they also stop in turn.
+    // A sink commits its partitions one after another, so they also stop at different times.
     const turnMs = Math.min(usualWaitMs, intervalMs) + pollMs || 0
     return activity.advancedAt - (poll.nowMs - waitedMs) >= Math.max(pausedMs, turnMs)
   }
@@ -180,8 +191,8 @@ export class Partition {
   }
 
   /**
-   * No slow batch explains the pause: it is longer than any batch, or it breaks the limit while
-   * the same member commits elsewhere.
+   * Whether the pause cannot be explained by a slow batch: it is longer than any batch, or it breaks the limit while
+   * the same member commits in other partitions.
    *
    * A consumer that usually commits within 40 s is blocked after 5 min. Over its limit it is blocked sooner, once its
    * member commits another partition 40 s or more into the pause. Example: with a limit of 60 s, a pause from 0 s to
@@ -195,12 +206,15 @@ export class Partition {
     return isPrompt && this.isOverLimit && this.#waitedMs - this.#work.sinceCommitMs >= pausedMs
   }
 
-  /** Without the time in which Kafka took no commits, or the partition was queued. */
+  /**
+   * How long records have waited for a commit, without the time in which Kafka accepted no commits or the partition was
+   * queued.
+   */
   get #waitedMs(): number {
     return Math.min(this.commitHistory.waitedMs - this.#judge.activity.graceMs, this.#work.sinceBusyMs)
   }
 
-  /** NaN until the partition has shown a rhythm. */
+  /** The expected time between commits. NaN until the partition's commits have shown it. */
   get #intervalMs(): number {
     return this.commitHistory.hasMoved
       ? this.commitHistory.expectedIntervalMs(this.#judge.usage.intervalMs)
@@ -226,7 +240,7 @@ export class PartitionJudge {
   readonly group: Group
   readonly usage: GroupUsage
   readonly activity: GroupActivity
-  /** Without the abandoned ones. */
+  /** The group's topics, without the abandoned ones. */
   readonly topics: readonly TopicMeasure[]
   #owners: Owners | undefined
   #workByRow: ReadonlyMap<number, Work> | undefined
@@ -275,7 +289,7 @@ export class PartitionJudge {
   }
 }
 
-/** By topic and partition. */
+/** Topic -> partition -> the member to which it is assigned. */
 type Owners = ReadonlyMap<string, ReadonlyMap<number, Member>>
 
 function ownersIn(group: Group): Owners {

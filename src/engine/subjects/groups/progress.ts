@@ -1,6 +1,7 @@
 /**
- * Adds one poll to the past of each committed offset. The time since the last poll that showed the group may be of any
- * length: an offset that is the same after a gap has not moved in it, and one that differs has moved at an unknown time.
+ * Adds one poll to the commit history of each group and partition. The gap since the last poll that showed the group
+ * may be of any length. An offset that is the same after a gap has not moved during it, and one that differs has moved
+ * at an unknown time.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isPurgedBy, type Commits, type Group } from '../../../model/facts/groups.ts'
@@ -31,9 +32,12 @@ import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts
 
 /** What is kept of a group's progress in one topic. */
 export interface TopicProgress extends CommitHistoryRows {
-  /** A commit has reached the end of a log, so the consumers commit the next offset, as Kafka expects. */
+  /**
+   * A commit has reached the end of a log. This shows that the consumers commit the next offset to read, as Kafka
+   * expects, and not the last processed one.
+   */
   readonly commitsExactly: boolean
-  /** These wait for a newer log start offset, which comes from another source. */
+  /** The jumps that may be skips. They wait for a newer log start offset, which comes from another source. */
   readonly jumps: readonly Jump[]
 }
 
@@ -41,7 +45,7 @@ export interface TopicProgress extends CommitHistoryRows {
 export interface Movement extends TopicProgress {
   readonly hasAdvanced: boolean
   readonly hasRewound: boolean
-  /** The commits from which the group has gone back far enough to be behind, and by how many records. */
+  /** Set if the group has rewound far enough to be behind: by how many records, and the commits before the rewind. */
   readonly rewind: { records: number; readonly former: Position[] } | undefined
   /** A partition that used to keep up has ended a late pause. */
   readonly hasResumed: boolean
@@ -58,7 +62,10 @@ export interface ProgressFacts extends SkipFacts {
   /** For how long the exporter has seen the group's offsets in this topic. */
   readonly observedMs: number
   readonly hasNewCoordinator: boolean
-  /** Members have joined a group that was only seen empty. So it had no consumers that use assign(). */
+  /**
+   * Members have joined a group that had only been seen empty. This shows that the group does not use assign(), so it
+   * really had no consumers before.
+   */
   readonly hasFirstMembers: boolean
 }
 
@@ -74,16 +81,19 @@ export const noProgress: TopicProgress = {
 }
 /**
  * The share of the usual pause that remains after a shorter pause. Example: a sink commits every 300 s, and once after
- * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. At 0.4 or less,
- * 300 s would be late. Nearer to 1, a consumer that has become faster would keep its long allowance for more commits.
+ * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. At 0.4 or less, 300
+ * s would be late. Nearer to 1, a consumer that has become faster would keep its long interval for more commits.
  */
 const decay = 0.8
 const yearMs = 365 * 86_400_000
-/** An age from a timestamp alone is not believed beyond this. A timestamp in seconds instead of ms dates from 1970. */
+/**
+ * The greatest age that is believed on the basis of a record's timestamp alone. A timestamp in seconds instead of ms
+ * would date the record to 1970.
+ */
 const maxCredibleAgeMs = 10 * yearMs
 
 export class CommitTracker {
-  /** The poll's columns, in which the ages and losses that the past refutes are corrected. */
+  /** The poll's columns, with corrections to the ages and lost records that the commit history contradicts. */
   readonly commits: Draft<Commits>
   readonly pasts: CommitHistories
   isCorrected = false
@@ -155,12 +165,14 @@ export class CommitTracker {
     this.#date(commitHistory, row, step, facts)
     if (!Number.isNaN(lag)) commitHistory.mayBeAborted = isUncertain && mayHaveReadAll(commitHistory, lag)
     if (commitHistory.mayBeAborted) this.#correct('writtenAt', row, Number.NaN)
-    // The age goes on growing after the deletion, so only the first poll that shows the deletion can judge it.
+    // Compare the age with the retention only at the first poll that shows the deletion, because the age keeps growing
+    // afterwards.
     if (commitHistory.deleted === 0) commitHistory.wasAtRetention = false
     else if (!wasDeleted)
       commitHistory.wasAtRetention = isAtRetention(Math.max(commitHistory.ageMs || 0, formerAgeMs || 0), facts)
     this.#judgeDeleted(commitHistory, row, facts)
-    // A late commit after a rebalance also goes back, but only by one record or a few seconds.
+    // A small step back is not a rewind: a late commit after a rebalance also goes back, but only by one record or a
+    // few seconds.
     if (step < -1 && !(commitHistory.isDated && commitHistory.ageMs < settledMs)) {
       movement.rewind ??= { records: 0, former: [] }
       movement.rewind.records -= step
@@ -185,12 +197,13 @@ export class CommitTracker {
     const hasJumpedAtRetention = jump !== undefined && commitHistory.ageMs >= (facts.retentionMs ?? Infinity)
     const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > commitHistory.offset
     const mayHaveSkipped = hasBacklog(commitHistory, facts) && isPassed
-    // If a skip of a million records counted as the consumer's pace, the next such skip would look like reading.
+    // Do not learn the consumer's rate from a skip. If a skip of a million records counted, the next such skip would
+    // look like reading.
     if (!hasSkipped && !mayHaveSkipped) learnPace(commitHistory, step, facts.elapsedMs)
     learnPeriod(commitHistory, facts)
     learnCommitInterval(commitHistory, facts)
     const passedAgeMs = commitHistory.ageMs + Math.min(facts.elapsedMs, pollMs)
-    // The end of a hang says nothing about the age at which records are due.
+    // A late commit may end a hang, so it must not raise the age at which records are due.
     commitHistory.dueAgeMs = commitHistory.wasLate ? Math.min(commitHistory.dueAgeMs, passedAgeMs) : passedAgeMs
     movement.passedAgeMs = Math.max(movement.passedAgeMs, passedAgeMs)
     movement.hasAdvanced = true
@@ -213,12 +226,13 @@ export class CommitTracker {
   }
 
   /**
-   * Transaction markers and aborted records that the poller has not seen look like deleted records. So a single offset
-   * does not count, nor does an empty log at whose end a consumer may have been waiting all along.
+   * Sets `deleted`, the number of deleted records after the commit. Transaction markers and aborted records that the
+   * poller has not seen look like deleted records. So a single offset does not count, nor does an empty log at whose
+   * end a consumer may have been waiting all along.
    *
    * Example: the commit is 100. A log start of 101 counts as 0 deleted records, and one of 150 as 50. But if the log
-   * also ends at 150, the 50 count only with a sign that they were real records (`hadRecords`), such as a lag that has
-   * grown.
+   * also ends at 150, the 50 count only with evidence that they were real records (`hadRecords`), such as a lag that
+   * has grown.
    */
   #countDeleted(commitHistory: CommitHistory, row: number, step: number, { group, topic }: ProgressFacts): void {
     const { lost, lag, start, end } = this.#polled
@@ -255,7 +269,8 @@ export class CommitTracker {
   ): void {
     const lag = this.#polled.lag[row] ?? Number.NaN
     const boundMs = step >= 0 ? commitHistory.ageMs + elapsedMs : Number.NaN
-    // Of a lag that may trail, only the records that have arrived since the last move have an age.
+    // If the lag may consist of processed records, only the records that have arrived since the offset last moved have
+    // an age.
     const grownMs = step === 0 && (commitHistory.ageMs > 0 || lag > commitHistory.lag) ? boundMs : 0
     const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
     const reportedMs = commitHistory.mayLagBeProcessed ? grownMs : polledMs
@@ -284,7 +299,10 @@ export class CommitTracker {
     if (isDeleted && !commitHistory.isLost && commitHistory.hasMoved) this.#correct('lost', row, Number.NaN)
   }
 
-  /** Few polls need a correction, so a column is copied only at its first one. */
+  /**
+   * Overwrites one value of the poll. Few polls need a correction, so a column is copied only when it is first
+   * corrected.
+   */
   #correct(column: 'writtenAt' | 'lost', row: number, value: number): void {
     if (this.commits[column] === this.#polled[column]) this.commits[column] = this.#polled[column].slice()
     this.commits[column][row] = value
@@ -293,8 +311,8 @@ export class CommitTracker {
 }
 
 /**
- * Decides whether the commit may trail the consumer, so that the lag consists of processed records. `commitHistory` still has
- * the lag and the age of the last poll.
+ * Decides whether the lag may consist of records that are processed but not committed. `commitHistory` still has the
+ * lag and the age from the previous poll.
  *
  * Example: a client processes the last record, 99, and commits 99 instead of 100. On a quiet topic, its lag of 1 ages
  * for ever and must not alert. A lag of 2 is real. So is a lag of 1 once a commit in this topic has reached a log end.
@@ -307,7 +325,8 @@ function followProcessedLag(
   { group }: ProgressFacts,
 ): void {
   const maxUncommitted = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
-  // A real lag that is a minute old stays real after a step that leaves more than it took, as from 100 records to 90.
+  // A real lag that is a minute old stays real if a commit leaves more records than it has passed, as from a lag of 100
+  // to 90.
   const isStillBehind = !commitHistory.mayLagBeProcessed && commitHistory.ageMs >= settledMs && step > 0 && lag > step
   const growsUnread = commitHistory.mayLagBeProcessed && step === 0 && group.members === 0 && lag > commitHistory.lag
   if (growsUnread) commitHistory.ageMs = 0
@@ -348,10 +367,10 @@ function learnPeriod(commitHistory: CommitHistory, { elapsedMs }: ProgressFacts)
  * Example: every poll shows a commit, so both are 15 s. Then a commit comes after 300 s. It is late, so `usualWaitMs`
  * stays at 15 s, while `intervalMs` rises to 300 s. The next commit decides:
  * - If it comes after 15 s, the pause was a hang, and `intervalMs` returns to 15 s.
- * - If it comes after 300 s again, that is the new rhythm, and `usualWaitMs` rises to 300 s.
+ * - If it comes after 300 s again, that is the new commit interval, and `usualWaitMs` rises to 300 s.
  */
 function learnCommitInterval(commitHistory: CommitHistory, { elapsedMs, graceMs }: ProgressFacts): void {
-  // A gap can hide any number of commits, and shows nothing about their rhythm.
+  // A gap in the polls can hide any number of commits, and so shows nothing about their interval.
   const isGap = elapsedMs > 1.5 * pollMs || commitHistory.pollGapMs > 0 || graceMs > 0
   const waitMs = commitHistory.waitedMs + Math.min(elapsedMs, pollMs)
   if (!commitHistory.hasMoved) {
@@ -361,7 +380,7 @@ function learnCommitInterval(commitHistory: CommitHistory, { elapsedMs, graceMs 
   }
   const kept = isGap ? 1 : decay
   const sinceLastMs = commitHistory.unmovedMs + elapsedMs
-  // Hours without records say nothing about the time between commits.
+  // Limit the measured interval, because hours without records say nothing about the time between commits.
   const shownMs = Math.min(sinceLastMs + commitHistory.pollGapMs, waitMs + maxBatchMs)
   // A prompt commit shows that the late one before it has ended a hang.
   if (commitHistory.wasLate && !isLaterThan(commitHistory.usualWaitMs, commitHistory.waitedMs))

@@ -1,4 +1,7 @@
-/** Remembers that a group's offsets were moved other than by consuming. That explains a lag or its end, and raises no alert. */
+/**
+ * Remembers that a group's offsets were moved other than by consuming. A reset explains why a lag has appeared or
+ * vanished, and raises no alert.
+ */
 import { commitsIn } from './expired-offsets.ts'
 import type { CommitHistoryRows } from './commit-history.ts'
 import type { Position } from './skips.ts'
@@ -17,7 +20,7 @@ export interface Reset {
 
 type Topics = readonly (CommitHistoryRows & { readonly topic: string })[]
 
-/** At most one for each topic. */
+/** The resets that are still worth showing, at most one for each topic. */
 export function nextResets(
   before: readonly Reset[],
   found: readonly Reset[],
@@ -30,7 +33,10 @@ export function nextResets(
   return [...byTopic.values()]
 }
 
-/** A rewind explains the lag until the group is back at its former offsets. */
+/**
+ * Whether a reset is still shown. Each is shown for a fixed time, and a rewind also until the group is back at its
+ * former offsets, because it explains the lag until then.
+ */
 function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: number): boolean {
   const rows = topics.find((each) => each.topic === topic)
   if (rows === undefined) return false
@@ -44,9 +50,9 @@ function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: numbe
 /**
  * Merges two resets in one topic. Those of different partitions add up, because one reset can show in several polls.
  *
- * If they share a partition, one is kept. Example: a rewind from 9,000 to 1,000, and then one from 2,000 to 1,500. The
- * first is larger and still explains the lag, so it stays. Had the group returned to 9,000 in between, the second
- * would.
+ * If they share a partition, only one is kept. Example: a rewind from 9,000 to 1,000, and then one from 2,000 to 1,500.
+ * The first is larger and still explains the lag, so it is kept. If the group had returned to 9,000 in between, the
+ * second would be kept.
  */
 function joined(earlier: Reset | undefined, later: Reset, topics: Topics): Reset {
   const moved = new Map(later.former.map(({ partition, offset }) => [partition, offset]))

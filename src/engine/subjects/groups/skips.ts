@@ -1,7 +1,7 @@
 /**
- * Decides whether deleted records were unread, and counts those that a group has skipped. A commit is not a position:
- * a consumer has read at least what it committed, so a deletion beyond the commit proves no loss by itself. A consumer
- * that finds its position deleted jumps to the start or the end of the log, and its next commit erases every trace.
+ * Decides whether deleted records were unread, and counts those that a group has skipped. A consumer's position may be
+ * far ahead of its commit, so a deletion beyond the commit does not by itself prove data loss. A consumer that finds
+ * its position deleted jumps to the start or the end of the log, and its next commit erases every trace of that.
  */
 import type { CommitHistory } from './commit-history.ts'
 import { brieflyMs, isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
@@ -26,7 +26,7 @@ export interface Skip {
   readonly expired?: readonly Position[] | undefined
 }
 
-/** For two skips in one topic. The partition is that of the later one. */
+/** Merges two skips in one topic. The result has the partition of the later one. */
 export function sumOfSkips(earlier: Skip | undefined, later: Skip): Skip {
   if (earlier === undefined) return later
   return {
@@ -37,7 +37,9 @@ export function sumOfSkips(earlier: Skip | undefined, later: Skip): Skip {
   }
 }
 
-/** A reset to a partition's first expired offset also undoes its later skips. */
+/**
+ * Keeps only the first expired offset of each partition, because a reset to that offset also undoes the later skips.
+ */
 function firstOfEachPartition(earlier: readonly Position[], later: readonly Position[]): readonly Position[] {
   const known = new Set(earlier.map(({ partition }) => partition))
   return [...earlier, ...later.filter(({ partition }) => !known.has(partition))]
@@ -47,9 +49,11 @@ function firstOfEachPartition(earlier: readonly Position[], later: readonly Posi
 export interface Jump {
   readonly partition: number
   readonly from: number
-  /** The records beyond those that the consumer reads at its pace. */
+  /** By how many records the commit has advanced beyond what the consumer reads at its usual rate. */
   readonly excess: number
-  /** As after auto.offset.reset=latest, which also skips records that still exist. */
+  /**
+   * The commit has jumped to the log end, as with auto.offset.reset=latest. That also skips records that still exist.
+   */
   readonly isToEnd: boolean
   readonly isInferred: boolean
   readonly wasAtRetention?: boolean | undefined
@@ -60,14 +64,14 @@ export interface Jump {
 /** What a group's partitions in one topic have in common. */
 export interface SkipFacts {
   readonly nowMs: number
-  /** Since the last poll that showed the group. */
+  /** The time since the last poll that showed the group. */
   readonly elapsedMs: number
   /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
   readonly graceMs: number
   readonly groupIntervalMs: number
   readonly haveMembersLeft: boolean
   readonly maxLagMs: number
-  /** undefined if it is not known, or if the log's size can delete records sooner. */
+  /** The topic's retention.ms. undefined if it is not known, or if a size limit can delete records sooner. */
   readonly retentionMs: number | undefined
 }
 
@@ -112,8 +116,8 @@ function hasStopped(
   { groupIntervalMs, graceMs, maxLagMs }: SkipFacts,
 ): boolean {
   const expectedMs = commitHistory.expectedIntervalMs(groupIntervalMs)
-  // Without a known rhythm, only the limit (2 h by default) says which pause is too long. But a retention of 1 h
-  // deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains it.
+  // Without a known commit interval, only the limit (2 h by default) says which pause is too long. But a retention of 1
+  // h deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains that age.
   const isTooOld =
     Number.isNaN(expectedMs) &&
     commitHistory.ageMs > brieflyMs &&
@@ -135,13 +139,14 @@ function hasStopped(
  * backlog shows before it is deleted. With a commit every 10 min, it is half of the interval, 5 min.
  */
 export function hasBacklog({ backlogMs, intervalMs }: CommitHistory, { retentionMs = Infinity }: SkipFacts): boolean {
-  // Ages are no more exact than the polls, however short the retention is.
+  // A backlog younger than one poll never counts, however short the retention is, because ages are no more exact than
+  // the polls.
   if (backlogMs < pollMs) return false
   return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
 }
 
 /**
- * `commitHistory` is from before the commit, which has advanced by `step` records.
+ * Decides whether a commit that has advanced by `step` records is a jump. `commitHistory` is from before that commit.
  *
  * - A stopped consumer: 5,000 records after its commit were deleted. A step of 5,000 or more has jumped over them.
  * - A slow consumer with a backlog: at 100 records/s, a step of 1,500 is expected after 15 s. A step of over 3,000 is a
@@ -153,7 +158,8 @@ export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFa
   const wasOvertaken = commitHistory.deleted > 0
   // In a long gap, the consumer may have read the records before their deletion.
   const isLongGap = elapsedMs > settledMs
-  // A consumer may itself delete what it has read. Retention spares such young records.
+  // Records that are younger than the retention are no evidence of a skip. Retention does not delete them, but a
+  // consumer may itself delete what it has read.
   if (!wasOvertaken && (isLongGap || commitHistory.ageMs + elapsedMs + pollMs < retentionMs)) return undefined
   if (
     commitHistory.isLossCertain ||
@@ -167,7 +173,8 @@ export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFa
     return step >= commitHistory.deleted ? jumpFrom(commitHistory, commitHistory.deleted, false, facts) : undefined
   // A consumer that has just resumed catches up faster than its usual pace.
   if (isLongGap || !hasBacklog(commitHistory, facts) || (commitHistory.wasLate && !wasOvertaken)) return undefined
-  // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
+  // The step that reading alone would give. It is only an estimate: a consumer reads on from its buffer after the
+  // deletion, and the number of commits between two polls varies.
   const expected = commitHistory.pace * (commitHistory.unmovedMs + elapsedMs)
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && commitHistory.ageMs >= retentionMs)
@@ -187,7 +194,8 @@ function jumpFrom(commitHistory: CommitHistory, excess: number, isToEnd: boolean
 }
 
 /**
- * undefined unless the log start has passed the jump's origin. A single offset is usually a transaction marker.
+ * The skip that a jump amounts to. Returns undefined unless the log start has passed the jump's origin by more than one
+ * offset, because a single offset is usually a transaction marker.
  *
  * Example: a jump from 1,000 has an excess of 8,000, and the log starts at 4,000. The group has skipped the 3,000
  * deleted records, or all 8,000 if it jumped to the log end.

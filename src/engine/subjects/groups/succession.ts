@@ -25,7 +25,10 @@ export function stemOf(id: string): string | undefined {
   return stem === id ? undefined : stem
 }
 
-/** Names the successor of each group that has one. It has the same stem, and has committed in one of the same topics. */
+/**
+ * Sets `successor` on each stopped group that has been replaced. A successor has the same stem, and has committed in
+ * one of the same topics.
+ */
 export function linkSuccessors(byId: Map<string, GroupUsage>, nowMs: number): void {
   const newest = new Map<string, { readonly id: string; readonly usage: GroupUsage }>()
   const stopped: (readonly [string, GroupUsage])[] = []
@@ -60,7 +63,7 @@ function keysOf({ stem = '', topics }: GroupUsage): readonly string[] {
  * most 15 min, and at most half of the stopped group's life.
  *
  * Example: a group that ran for a day and stopped 2 min after `next` appeared is replaced. One that ran for 3 min, 2 of
- * them beside `next`, is not. A larger allowance would hide a dead instance, and a smaller one would alert after
+ * them beside `next`, is not. Allowing a longer overlap would hide a dead instance, and a shorter one would alert after
  * deployments.
  */
 function replaces(next: GroupUsage, { usedAt, createdAt = -Infinity, observedSince }: GroupUsage): boolean {

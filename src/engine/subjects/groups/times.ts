@@ -16,7 +16,7 @@ export const pollMs = 15_000
 export const pausedMs = 40_000
 /** Four polls. A younger lag is normal, a shorter trend is noise, and a longer gap can hide a change of pace. */
 export const settledMs = 60_000
-/** The default of max.poll.interval.ms. No batch excuses a longer pause. */
+/** The default of max.poll.interval.ms. A longer pause cannot be explained by a slow batch. */
 export const maxBatchMs = 300_000
 /**
  * Separates brief use, such as a person who inspects a topic or two releases that overlap, from regular use. With less,
@@ -24,9 +24,15 @@ export const maxBatchMs = 300_000
  * longer.
  */
 export const brieflyMs = 15 * 60_000
-/** Skipped records do not come back, so no fact ends their alert. This is long enough for it to be delivered. */
+/**
+ * How long a skip is reported. Skipped records do not come back, so nothing else would resolve their alert. The time is
+ * long enough for the alert to be delivered.
+ */
 export const keepSkippedMs = 3_600_000
-/** A dropped topic, a loss that no longer grows, or a skip that can be undone is shown until a working day has passed. */
+/**
+ * How long a dropped topic, a data loss that no longer grows, or a skip that can be undone is shown. The time covers a
+ * working day.
+ */
 export const newsMs = 86_400_000
 /** A group that has been idle for this long, plus its lag limit, starts no alert. Three days cover a weekend. */
 export const groupAbandonedAfterMs = 3 * 86_400_000

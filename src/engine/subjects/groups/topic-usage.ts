@@ -10,9 +10,12 @@ import { keepExpiredMs, pollMs } from './times.ts'
 /** A partition with records, in which the group has no committed offset. */
 export interface Uncommitted {
   readonly partition: number
-  /** The high watermark when the exporter first saw that. */
+  /** The high watermark when the exporter first saw the partition with records and without a commit. */
   readonly end: number
-  /** When further records were first seen. The earlier ones may predate the group. */
+  /**
+   * When records beyond `end` were first seen. The wait counts from this time, because the earlier records may predate
+   * the group.
+   */
   readonly since?: number | undefined
 }
 
@@ -27,12 +30,18 @@ export interface TopicUsage extends TopicProgress {
   readonly movedAfter?: number | undefined
   /** When the topic was last assigned to a member, or an offset changed. */
   readonly usedAt?: number | undefined
-  /** In the last known assignment, no member had the topic. That outlasts a rebalance and an empty group. */
+  /**
+   * In the last known assignment, no member had the topic. The flag is kept through a rebalance and while the group is
+   * empty.
+   */
   readonly isDropped: boolean
   readonly wasAssigned: boolean
-  /** The lag was over its limit before the topic was dropped. Losing its members is no recovery. */
+  /**
+   * The lag was over its limit before the topic was dropped. This is kept so that losing its members does not count as
+   * a recovery.
+   */
   readonly wasOverLimit: boolean
-  /** The group once had an offset in every partition, so it does not read a few by design. */
+  /** The group once had an offset in every partition, so it is not one that reads only some partitions by design. */
   readonly wasComplete: boolean
   readonly uncommitted: readonly Uncommitted[]
   /** The sum and the number of the committed offsets. */
@@ -41,7 +50,7 @@ export interface TopicUsage extends TopicProgress {
   /** The last known lag, and when its oldest record was written. */
   readonly records: number
   readonly oldestAt?: number | undefined
-  /** Kafka has expired the offsets although records were unread. */
+  /** When Kafka was found to have expired the offsets although records were unread. */
   readonly expiredAt?: number | undefined
   /** The offsets that Kafka has expired, until their partitions have a commit again. */
   readonly expired?: readonly Position[] | undefined
@@ -72,7 +81,7 @@ interface PolledTopic {
   readonly isExpected: boolean
   readonly movement: Movement
   readonly expired: readonly Position[] | undefined
-  /** The poll before, of those that showed the group. */
+  /** The time of the previous poll that showed the group. */
   readonly lastSeenAt: number
 }
 
@@ -83,7 +92,7 @@ export function nextTopicUsage(before: TopicUsage | undefined, polled: PolledTop
   const { nowMs } = facts
   const partitions = known + unknown
   const hasMoved = movement.hasAdvanced || (before?.partitions === partitions && before.committed !== committed)
-  // A group in which no member has an assignment has a fault, and has dropped nothing.
+  // If no member has any assignment, the group has a fault, which does not mean that it has dropped the topic.
   const isAssigned = assignment?.size ? assignment.has(topic) : undefined
   const isDropped = isAssigned === undefined ? before?.isDropped === true && !hasMoved : !isAssigned
   const isKnown = unknown + totals.undated === 0
@@ -160,8 +169,9 @@ function nextUncommitted(
 }
 
 /**
- * For a topic in which the group has no offsets any more. Kafka expires them after `offsets.retention.minutes`, except
- * those of share groups. If they are gone sooner, they were deleted on purpose, and the result is undefined.
+ * The usage of a topic in which the group no longer has offsets, if Kafka has expired them. Kafka does that after
+ * `offsets.retention.minutes`, except for share groups. Offsets that are gone sooner were deleted on purpose, and the
+ * result is undefined.
  *
  * Example: a classic group with unread records became empty on day 0, and the retention is 7 days. Offsets that vanish
  * on day 2 were deleted. From one poll before day 7, they have expired.
@@ -193,7 +203,10 @@ export function ifExpired(before: TopicUsage, type: GroupType, facts: TopicFacts
   return stillMissing(usage, facts)
 }
 
-/** OffsetFetch omits a topic that an ACL hides, without an error. The offsets are then unknown, and not deleted. */
+/**
+ * Marks the offsets of a topic that an ACL hides as unknown rather than deleted. OffsetFetch omits such a topic without
+ * an error.
+ */
 export function asHidden(usage: TopicUsage): TopicUsage {
   return {
     ...usage,
@@ -203,15 +216,18 @@ export function asHidden(usage: TopicUsage): TopicUsage {
   }
 }
 
-/** For a group that no longer exists. If its consumers left before their first commit, its offsets are still expired. */
+/**
+ * The usage of a topic whose group no longer exists. If the consumers returned after an expiry but left before their
+ * first commit, the offsets count as expired again.
+ */
 export function withoutGroup(usage: TopicUsage, nowMs: number): TopicUsage {
   if (usage.expiredAt !== undefined || usage.partitions > 0 || !usage.expired?.length) return usage
   return { ...usage, ...noProgress, totals: noTopicTotals, expiredAt: nowMs }
 }
 
 /**
- * For a topic without a commit, while the group rebalances or is empty. Members may already have chosen their positions,
- * so only an empty group's log ends are updated.
+ * The usage of a topic without a commit, while the group rebalances or is empty. The log ends of expired offsets are
+ * updated only if the group is empty, because members may already have chosen their positions.
  */
 export function withoutAssignment(before: TopicUsage, { members }: Group, facts: TopicFacts): TopicUsage {
   const usage = { ...before, ...noProgress, totals: noTopicTotals, missingAt: before.expired && facts.nowMs }

@@ -22,7 +22,7 @@ export interface Period {
 }
 
 export interface Rebalances extends Period {
-  /** For how long polls have shown the group stable since. A gap does not count. */
+  /** For how long polls have shown the group stable since `lastAt`. A gap in the polls does not count. */
   readonly stableMs?: number | undefined
 }
 
@@ -33,9 +33,9 @@ export interface GroupUsage {
   /** The first and the last poll that showed the group's offsets. */
   readonly observedSince: number
   readonly seenAt: number
-  /** The last time in which Kafka may have refused the group's commits. `lastAt` is Infinity while it lasts. */
+  /** The last period in which Kafka may have refused the group's commits. `lastAt` is Infinity while it lasts. */
   readonly gap?: Period | undefined
-  /** undefined if the group was there at the first poll. */
+  /** When the group first appeared. undefined if it already existed at the first poll. */
   readonly createdAt?: number | undefined
   readonly usedAt?: number | undefined
   readonly advancedAt?: number | undefined
@@ -48,7 +48,10 @@ export interface GroupUsage {
   readonly lastIdleMs: number
   /** A run of rebalances during which no offset has advanced. */
   readonly rebalances?: Rebalances | undefined
-  /** For a generated id: what it shares with the ids of the application's other starts, and the one that took over. */
+  /**
+   * For a generated group id: `stem` is what it shares with the ids of the application's other starts, and `successor`
+   * is the id of the group that took over.
+   */
   readonly stem?: string | undefined
   readonly successor?: string | undefined
   /** In the order of the poll's rows, and followed by the topics whose offsets have expired. */
@@ -87,11 +90,11 @@ export const neverUsed: GroupUsage = {
 }
 
 /**
- * How much of a pause or of a lag's age may be Kafka's fault. After a gap, consumers have until the next calm poll to
- * find their coordinator and commit.
+ * The grace period: how much of a pause or of a lag's age may be Kafka's fault. After a gap, consumers have until the
+ * next calm poll to find their coordinator and commit.
  *
- * Example: the group was last seen at 0 s, and is seen again at 60 s. That poll excuses 60 s, and one at 62 s excuses
- * 62 s. From 73.5 s on, nothing is excused.
+ * Example: the group was last seen at 0 s, and is seen again at 60 s. The grace period is 60 s at that poll, and 62 s
+ * at a poll at 62 s. From 73.5 s on, it is 0.
  */
 export function graceMsOf(gap: Period | undefined, nowMs: number): number {
   return gap !== undefined && nowMs - gap.lastAt < 0.9 * pollMs ? nowMs - gap.since : 0
@@ -106,9 +109,9 @@ export const isEndless = (rebalances: Rebalances | undefined): boolean =>
   rebalances !== undefined && rebalances.lastAt - rebalances.since >= pausedMs
 
 /**
- * Consumers that use assign() are not members, and show only by their commits. So a group that never had members counts
- * as without consumers once a commit is late: after 150 s if it commits every 60 s, after 37.5 min (2.5 * `brieflyMs`)
- * if its interval is not known yet, and after 40 s if no commit was seen.
+ * Whether the group has no consumers. Consumers that use assign() are not members, and show only by their commits. So a
+ * group that never had members counts as without consumers once a commit is late: after 150 s if it commits every 60 s,
+ * after 37.5 min (2.5 * `brieflyMs`) if its interval is not known yet, and after 40 s if no commit was seen.
  */
 export function hasNoConsumers(usage: GroupUsage, nowMs: number): boolean {
   const { isIdle, hadMembers, advancedAt, intervalMs = brieflyMs } = usage
@@ -120,13 +123,16 @@ export function hasNoConsumers(usage: GroupUsage, nowMs: number): boolean {
   return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(usage, nowMs))
 }
 
-/** The names that Kafka's own tools use unless they are given one. */
+/** Whether the id is one that Kafka's command-line tools use by default. */
 const isOfTool = (id: string): boolean => /^(?:console|perf)-(?:consumer-\d+|share-consumer(?:-\d+)?)$/.test(id)
 
 /** Whether no application depends on the group. */
 export const isRetired = (id: string, usage: GroupUsage): boolean => usage.successor !== undefined || isOfTool(id)
 
-/** Whether the group's consumers are running or will be missed. An expected group counts without this. */
+/**
+ * Whether the group's consumers are running, or an application depends on them. An expected group counts as in use
+ * regardless of this test.
+ */
 export function isInUse(id: string, usage: GroupUsage, limit: GroupLimit, nowMs: number): boolean {
   const { usedAt = -Infinity } = usage
   if (!usage.isIdle) return true

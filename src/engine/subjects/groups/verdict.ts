@@ -1,4 +1,7 @@
-/** Judges one consumer group: its diagnosis is the worst of its own (`rules`), its partitions' and its losses. */
+/**
+ * Judges one consumer group. Its diagnosis is the worst among those of the group itself (`rules`), of its partitions,
+ * and of its lost records.
+ */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { isRebalancingOrNotReady, readsTopics, type Group } from '../../../model/facts/groups.ts'
@@ -30,14 +33,14 @@ export interface GroupVerdict {
   readonly diagnosis: Diagnosis
   /** The next worst diagnosis of another kind. */
   readonly also: Diagnosis | undefined
-  /** Over the topics that are not abandoned. */
+  /** The totals over the topics that are not abandoned. */
   readonly totals: Readonly<LagTotals>
   readonly lag: Lag
   readonly topics: readonly TopicVerdict[]
   readonly losses: readonly SkippedRecords[]
-  /** The entries that apply, at least one. */
+  /** The configured limits that apply to the group. There is at least one. */
   readonly limits: readonly GroupLimit[]
-  /** The entry that names the group exactly. */
+  /** The configured limit that names the group exactly, and so makes it an expected group. */
   readonly expectedBy: GroupLimit | undefined
   /** The group is expected, but has neither offsets nor working consumers. */
   readonly isMissing: boolean
@@ -45,7 +48,10 @@ export interface GroupVerdict {
   readonly isReported: boolean
   /** The group belongs to one of Kafka's tools, or has a successor. */
   readonly isRetired: boolean
-  /** Only its first assignment shows which topics a group has dropped. */
+  /**
+   * The group has just been found, and its assignment is not known yet. Only the assignment shows which topics it has
+   * dropped.
+   */
   readonly awaitsAssignment: boolean
 }
 
@@ -74,9 +80,10 @@ const rules: readonly Rule[] = [
     { kind: 'rebalancing' },
     (group, { isRebalancing, hasOffsets }) => isRebalancing && !hasOffsets && readsTopics(group),
   ],
-  // 3. Nothing shows consumers. The workers of Kafka Connect have a group, but read nothing.
+  // 3. The group has no offsets, and no members that read topics. Kafka Connect's workers, for example, have a group
+  //    but read nothing.
   [{ kind: 'no_consumers' }, (group, { hasOffsets }) => !hasOffsets && (group.members === 0 || !readsTopics(group))],
-  // 4. Good news needs the lag of every partition.
+  // 4. A group can be called healthy only if the lag of every partition is known.
   [unknown('lag'), (_, __, totals) => totals.unknown > 0],
   [unknown('deleted'), (_, __, totals) => totals.deleted > totals.lost],
   [unknown('age'), (_, __, totals) => totals.undated > 0],
@@ -92,7 +99,8 @@ const rules: readonly Rule[] = [
     { kind: 'periodic' },
     (_, { isBetweenRuns, isInactive }, { periodic }) => (isInactive ? isBetweenRuns : periodic > 0),
   ],
-  // 7. A young lag does not show that anything reads.
+  // 7. An inactive group has no consumers even if its lag is young, because a young lag does not show that anything
+  //    reads.
   [{ kind: 'no_consumers' }, (_, { isInactive }) => isInactive],
 ]
 
@@ -157,7 +165,10 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   }
 }
 
-/** Members that joined before their topic existed have no partition, and some clients never rebalance. */
+/**
+ * Whether the group is empty, or its members have no partitions. Members that joined before their topic existed get
+ * none, and some clients never rebalance afterwards.
+ */
 function readsNothing({ members, assignment }: Partial<Group> = {}): boolean {
   return members === 0 || (assignment !== undefined && [...assignment.values()].every(({ length }) => length === 0))
 }
@@ -190,7 +201,7 @@ type Draft = { -readonly [Key in keyof TopicVerdict]: TopicVerdict[Key] }
 
 function judgeTopics(facts: GroupFacts, activity: GroupActivity, poll: PollFacts): readonly TopicVerdict[] {
   const { group, usage, expectedBy, limitOf, stall } = facts
-  // While Kafka stalls a group, its owners still need to hear that it is over its limit.
+  // A stalled group gets no grace period, because its owners still need to be notified that it is over its limit.
   const graceMs = stall === undefined ? activity.graceMs : 0
   const current = poll.areAllValid ? usage.topics : usage.topics.map((topic) => withValidTotals(topic, poll))
   const mustCommit = expectedBy !== undefined || activity.isRebalancing
@@ -203,7 +214,7 @@ function judgeTopics(facts: GroupFacts, activity: GroupActivity, poll: PollFacts
   return topics.filter(({ isAbandoned, usage }) => !isAbandoned || usage.expiredAt === undefined)
 }
 
-/** Leaves out what a broker has reported that has died since the poll. */
+/** Recomputes the totals without the rows that came from a broker that has died since the poll. */
 function withValidTotals(usage: TopicUsage, poll: PollFacts): TopicUsage {
   for (let row = usage.firstRow; row < usage.endRow; row++) {
     if (!poll.isValid(row)) return { ...usage, totals: totalsOf(poll, usage) }
@@ -211,7 +222,7 @@ function withValidTotals(usage: TopicUsage, poll: PollFacts): TopicUsage {
   return usage
 }
 
-/** Worst first. */
+/** The findings in one topic, worst first. */
 function diagnoseTopic(
   measure: TopicMeasure,
   judge: PartitionJudge | undefined,
@@ -221,7 +232,8 @@ function diagnoseTopic(
   if (usage.expiredAt !== undefined) return [{ kind: 'offsets_expired', topic, records, expired: usage.expired }]
   const isBehind = isOverLimit || ageMs >= Math.min(settledMs, limit.maxLagMs)
   if (usage.isDropped) {
-    // A service that has died looks like a topic that was dropped on purpose. For a day, the page shows both.
+    // A service that has died looks like a topic that was dropped on purpose. So the page shows even an abandoned topic
+    // for a day.
     const isShown = isBehind && (!isAbandoned || poll.nowMs - (usage.usedAt ?? -Infinity) < newsMs)
     return isShown ? [{ kind: 'unread_partitions', topic, reason: 'unassigned', numbers: [] }] : []
   }
@@ -273,7 +285,10 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
   return found.sort(worstFirst)
 }
 
-/** What the group has skipped recently, and what it is bound to skip. A loss that has not grown for a day is old news. */
+/**
+ * The records that the group has skipped recently, and those that it is bound to skip because they are deleted. The
+ * latter are left out once their number has not grown for a day.
+ */
 function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly SkippedRecords[] {
   const { usage, group, expectedBy, limitOf } = facts
   // If the group was never seen in use, every deleted record counts as lost. No proof is needed, as it starts no alert.

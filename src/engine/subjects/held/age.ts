@@ -6,7 +6,10 @@
  * No verdict reads a held value.
  */
 
-/** Longer than the slowest poll of the groups (45 s) and a failover together. The help texts state this time. */
+/**
+ * How long a value is held once no broker responds. It is longer than the slowest poll of the groups (45 s) and a
+ * failover together. The help texts state this time.
+ */
 export const holdMs = 120_000
 
 /** Both times are in `mono` ms. */
@@ -20,7 +23,10 @@ export const isRecent = (at: number, now: number): boolean => now - at <= holdMs
 
 export const justRead = (at: number): Age => ({ readAt: at, confirmedAt: at })
 
-/** The age of a value that a poll at `now` could not read. After a long gap it may have changed unseen. */
+/**
+ * The age of a value that a poll at `now` could not read. A value that cannot change is confirmed again, except after a
+ * long gap, in which it may have changed unobserved.
+ */
 export function heldAge(age: Age, cannotChange: boolean, now: number): Age {
   return cannotChange && isRecent(age.confirmedAt, now) ? { readAt: age.readAt, confirmedAt: now } : age
 }

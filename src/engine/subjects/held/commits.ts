@@ -13,11 +13,14 @@ import {
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
 import { heldAge, isRecent, justRead, type Age } from './age.ts'
 
-/** A value without an age is from the newest poll. So a `Group` of which nothing is held serves as it is. */
+/**
+ * A group's held values. A value without an age is from the newest poll, so a plain `Group` is a valid `HeldGroup` with
+ * nothing held.
+ */
 export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown'> {
   readonly commitsAge?: Age | undefined
   readonly membersAge?: Age | undefined
-  /** Since when the coordinator has listed the group and withheld the rest, in `mono` ms. */
+  /** Since when (`mono` ms) the coordinator has listed the group but withheld its offsets or members. */
   readonly withheldSince?: number | undefined
 }
 
@@ -29,7 +32,7 @@ export interface HeldCommits extends Pick<Commits, 'layout' | 'committed' | 'end
   readonly groups: readonly HeldGroup[]
 }
 
-/** The poll, and the groups that it lacks although they still exist. Their lag is left to lag.ts. */
+/** Adds to the poll the last values of the groups that it lacks although they still exist. lag.ts holds their lag. */
 export function holdCommits(
   before: HeldCommits | undefined,
   poll: Groups,
@@ -64,7 +67,8 @@ function holdGroups(
     const [group, last] = [listed.get(id), earlier.get(id)]
     if (last === undefined || (group !== undefined && isFullyRead(group))) return group ?? []
     const cannotChange = coordinatorOf?.(id) === noLeader || unloaded?.has(id) === true
-    // A coordinator that lists a group and withholds the rest, as after a change of ACLs, may do so for ever.
+    // Hold the values only for `holdMs` if the coordinator lists the group but withholds them, as after a change of
+    // ACLs, because that may last for ever.
     const withheldSince = group !== undefined && !cannotChange ? (last.withheldSince ?? before.polledAt) : undefined
     const hold = (age = justRead(before.polledAt)): Age | undefined =>
       isRecent(withheldSince ?? now, now) ? heldAge(age, cannotChange, now) : undefined
@@ -135,7 +139,7 @@ function mergeRows(
     partitionOf: partitionOf.subarray(0, count),
   }
   return {
-    // The label text is cached for each layout.
+    // Reuse an unchanged layout, because the label text is cached for each layout.
     layout: sameGroupLayout(before.layout, layout) ? before.layout : layout,
     committed: committed.subarray(0, count),
     end: end.subarray(0, count),

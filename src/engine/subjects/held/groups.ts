@@ -25,7 +25,7 @@ export function nextHeldGroups(
   return withoutDeletedTopics(holdLag(before, commits, offsets, partitions), layout)
 }
 
-/** A recreated topic counts as deleted. */
+/** Clears the commits and the lag of deleted topics. A recreated topic counts as deleted. */
 function withoutDeletedTopics(held: HeldGroups, layout: Layout): HeldGroups {
   const { partitions, partitionOf } = held.layout
   if (partitions === layout) return held

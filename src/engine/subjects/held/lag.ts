@@ -68,7 +68,10 @@ function endAt(offsets: HeldOffsets, row: number): End | undefined {
   return Number.isNaN(end) ? undefined : { end, readAt: offsets.readAt[row] ?? -Infinity }
 }
 
-/** The end moves with the commit, so that the next poll finds the same distance between them. */
+/**
+ * Keeps the last lag. The end offset is shifted with the commit, so that the next poll finds the same distance between
+ * them.
+ */
 function sameLag(committed: number, last: Lag): Lag {
   return { ...last, committed, end: last.end + committed - last.committed }
 }
@@ -78,7 +81,8 @@ function countLag(committed: number, last: Lag | undefined, ofPartition: End | u
   if (newest === undefined) return undefined
   // A share group's lag leaves out the records that it has finished beyond its committed offset.
   const consumed = last?.committed === committed ? last.end - last.lag : committed
-  // The end offset may be older than the commit. A negative lag means lost records, so only a measured one may stay.
+  // The end offset may be older than the commit, which would make the lag negative. That would indicate lost records,
+  // so a lag is negative only if it was measured that way.
   const lag = Math.max(newest.end - consumed, Math.min(0, last?.lag ?? 0))
   return { committed, lag, end: consumed + lag, readAt: newest.readAt }
 }

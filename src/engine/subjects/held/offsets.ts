@@ -32,7 +32,8 @@ function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offs
     // A slow leader's response may be from before this poll, and still be newer than the held value.
     const isNew = (observedAt[from] ?? -Infinity) >= Math.min(at.mono, held.readAt[row] ?? -Infinity)
     if (!isNew || (answeredBy[from] ?? -1) < 0) continue
-    // A new leader responds before it knows its high watermark.
+    // Keep the held value of an offset that is missing, because a new leader responds before it knows its high
+    // watermark.
     for (const column of offsetColumns) {
       const offset = value[column][from] ?? Number.NaN
       if (!Number.isNaN(offset)) held[column][row] = offset
@@ -50,7 +51,7 @@ function isComplete({ latest, earliest, answeredBy, observedAt }: Offsets, polle
 
 const offsetColumns = ['latest', 'earliest'] as const
 
-/** Leaves out the partitions of deleted and recreated topics. */
+/** Copies the held offsets into a layout. The offsets of deleted and recreated topics are dropped. */
 function copyFor(layout: Layout, held: HeldOffsets | undefined): HeldOffsets {
   const rows = held === undefined || held.layout === layout ? undefined : mapRows(held.layout, layout)
   const copy = (column: Float64Array | undefined, unknown: number): Float64Array => {
