@@ -3,7 +3,7 @@
  * failover on a cluster with 50,000 topics adds only a few objects.
  */
 
-/** `unconfirmedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts. */
+/** One day of one topic. `doubtedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts. */
 export type TopicDay = readonly [day: number, unwritableMs: number, unobservedMs: number, doubtedMs: number]
 
 export interface TopicDays {
@@ -20,7 +20,7 @@ export function withDay(topic: TopicDays, added: TopicDay): TopicDays {
   return { ...topic, days: topic.days.with(-1, [last[0], last[1] + added[1], last[2] + added[2], last[3] + added[3]]) }
 }
 
-/** Doubted time was either an outage, or a time in which the exporter could not see the topic. */
+/** Resolves a day's unconfirmed time: it becomes downtime if `isOutage`, and otherwise unobserved time. */
 export function withoutUnconfirmed(entry: TopicDay, isOutage: boolean): TopicDay {
   const [day, unwritableMs, unobservedMs, unconfirmedMs] = entry
   if (unconfirmedMs === 0) return entry

@@ -40,7 +40,7 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): ImpactRun | un
 }
 
 /**
- * The adjacent stretches that cost most. Only the partitions that were affected in all of them count.
+ * The adjacent intervals that cost most. Only the partitions that were affected in all of them count.
  *
  * Example: 40 partitions take no writes for 20 s, which costs 40 × 20² = 16,000. If 2 of them stay so until 60 s, the
  * whole costs 2 × 60² = 7,200, and the first 20 s are the worst. Until 100 s, the whole costs 20,000 and is the worst.
