@@ -45,7 +45,7 @@ export interface Watched extends Situation {
 
 /**
  * Whether a condition has held for a minute, which is longer than a failover takes. If the exporter watches no quorum,
- * this is the only sign that a failover is stuck.
+ * this is the only evidence that a failover is stuck.
  */
 export function hasLastedAMinute({ conditions, at }: Situation, name: ConditionName, broker?: number): boolean {
   return conditions.some(

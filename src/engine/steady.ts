@@ -47,7 +47,10 @@ const noCheckIsPending: Rule = ({ view, history }) =>
   (history.epochHistory?.ends.watermarks.unchecked.size ?? 0) === 0 &&
   [...view.knownBrokers.values()].every(({ unlistedSince }) => unlistedSince === undefined)
 
-/** A write of the canary fails by remaining unanswered, which no new fact announces. */
+/**
+ * A cluster with a canary is never steady, because a canary write fails by remaining unanswered, which no new fact
+ * announces.
+ */
 const noCanaryRuns: Rule = ({ view }) => view.canary === undefined
 
 const rules: readonly Rule[] = [

@@ -12,7 +12,7 @@ import { isRecent, type Age } from '../subjects/held/age.ts'
 import type { HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
 
-/** In all of these, NaN means unknown. */
+/** Values by index in a layout. Here and in `GroupOffsets`, NaN means unknown. */
 interface Column {
   readonly layout: Layout
   readonly valueAt: (index: number) => number
@@ -22,17 +22,23 @@ export interface GroupOffsets {
   readonly layout: GroupLayout
   readonly committed: (row: number) => number
   readonly lag: (row: number) => number
-  /** Whether a sum over the row lacks a term. Undefined if that is so for no row. */
+  /**
+   * Whether a sum that includes this row is incomplete, because a lag or a commit is unknown. Undefined if all rows are
+   * complete.
+   */
   readonly isIncomplete: ((row: number) => boolean) | undefined
 }
 
-/** An exporter that reaches no broker must not show a calm cluster for long. On a slow cluster, fresh facts can be old. */
+/**
+ * Whether the cluster was read recently enough to export held values. An exporter that reaches no broker must not show
+ * a healthy cluster for long. A fresh fact always counts, because on a slow cluster it can be old.
+ */
 function isClusterWatched({ view, history: { topologyAt, heldGroups }, at }: Situation): boolean {
   if (view.topology !== undefined || view.groups !== undefined) return true
   return isRecent(Math.max(topologyAt?.last ?? -Infinity, heldGroups?.polledAt ?? -Infinity), at.mono)
 }
 
-/** By partition. */
+/** The latest or earliest offset of each partition, including held values. */
 export function partitionOffsets(situation: Situation, column: 'latest' | 'earliest'): Column | undefined {
   const { heldOffsets } = situation.history
   if (heldOffsets === undefined || !isClusterWatched(situation)) return undefined
@@ -101,7 +107,7 @@ export function groupOffsets(situation: Situation): GroupOffsets | undefined {
     layout,
     committed: (row) => committed[row] ?? Number.NaN,
     lag: (row) => lag[row] ?? Number.NaN,
-    // A scrape of a healthy cluster does not pay for a check of each row.
+    // Omit the test if nothing is missing, so that a scrape of a healthy cluster need not check each row.
     isIncomplete: endsReadAt !== undefined || groups.some(lacksCommits) ? isIncomplete : undefined,
   }
 }

@@ -5,7 +5,10 @@ import type { Situation } from '../situation.ts'
 import type { ServerLog } from '../subjects/server-lifecycle/server-logs.ts'
 import { processesOn } from './servers/processes.ts'
 
-/** A smaller lag is normal, because servers keep writing to their logs while the exporter reads them. */
+/**
+ * The number of unread bytes above which the exporter is behind in a log file. A smaller lag is normal, because servers
+ * keep writing to their logs while the exporter reads them.
+ */
 const minLagBytes = 64 * 1024
 
 export interface FollowedLogs {
@@ -38,7 +41,10 @@ export function serversOfOrigin(situation: Situation, name: string): readonly Se
   }))
 }
 
-/** An origin without any file stands in for its files, so that it is reported like one that cannot be read. */
+/**
+ * The log files, plus a placeholder for each failed origin that has no file, so that such an origin is reported like an
+ * unreadable file.
+ */
 export function withUnreadOrigins({ files, origins = [] }: Logs): readonly LogFile[] {
   const withFiles = new Set(files.map(({ origin }) => origin))
   const nothing = { up: false, lagBytes: 0, bytes: 0, rotations: 0, truncations: 0, cutLines: 0 }

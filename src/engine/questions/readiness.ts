@@ -14,13 +14,19 @@ import { isClusterSeen } from './freshness.ts'
 import type { Severity } from '../records/faults.ts'
 import type { Watched } from '../situation.ts'
 
-/** A slow link or a busy host causes these failures too, so a later attempt may succeed. */
+/**
+ * The failure reasons that are worth waiting out. A slow link or a busy host causes them too, so a later attempt may
+ * succeed.
+ */
 const slowFailures: ReadonlySet<string | undefined> = new Set(['timeout', 'hung', 'deadline'])
 
-/** The server has responded, and would respond the same again. */
+/** The failure reasons that are final: the server has responded, and would respond the same again. */
 const refusals: ReadonlySet<string> = new Set(['auth', 'protocol'])
 
-/** A source that has failed this often has had a poll that began after all brokers were probed. */
+/**
+ * After this many failures, `check` stops waiting for a source. At least one of the failed polls then began after all
+ * brokers were probed.
+ */
 const failuresToGiveUp = 2
 
 /** The state at the moment from which the sources knew all brokers. Earlier polls may have covered only some. */
@@ -89,7 +95,7 @@ function isLateFromZookeeper(
   { errors }: SourceStatus,
   isPending: boolean,
 ): boolean {
-  // An ensemble without a known quorum is a finding of its own.
+  // Do not wait for an ensemble without a known quorum, which is reported as a finding of its own.
   if (view.zookeeper !== undefined && judgement.quorums.get('zookeeper')?.available !== true) return false
   // ZooKeeper refuses by closing the connection, so only a slow failure is worth waiting for.
   const isSlow = name === 'znodes' && view.znodes === undefined && errors.some(({ reason }) => slowFailures.has(reason))
@@ -174,14 +180,20 @@ function isAddressOpen({ history, judgement }: Watched): boolean {
   return history.addresses.size > judgement.addresses.length
 }
 
-/** More time neither grants ACLs nor makes advertised addresses reachable. */
+/**
+ * Whether ACLs hide all topics, or a broker's state is unknown. `check` does not wait then, because more time neither
+ * grants ACLs nor makes advertised addresses reachable.
+ */
 function isViewLimited(state: Watched): boolean {
   return areAllTopicsHidden(state) || [...state.judgement.brokers.values()].some((broker) => broker.state === 'unknown')
 }
 
-/** Ends after the first rejection, because repeated authentication with a wrong password can lock the account. */
+/**
+ * Whether `check` can end although no broker can be read. It ends after the first rejection, because repeated
+ * authentication with a wrong password can lock the account.
+ */
 function isAccessFailureFinal(state: Watched): boolean {
-  // In a total outage, ZooKeeper knows which broker has to start first.
+  // In a total outage, wait for the ISRs from ZooKeeper, because they show which broker has to start first.
   const isReadingIsrs =
     state.judgement.quorums.get('zookeeper')?.available === true &&
     state.view.znodes?.value.brokers?.size === 0 &&
@@ -211,7 +223,10 @@ function areControllersUnprobed(state: Watched): boolean {
   return areNamed && controllers?.length === 0 && state.sources.has('quorum')
 }
 
-/** For a few seconds after controllers have died, their leader still counts them, and still leads without a majority. */
+/**
+ * Whether the KRaft leader's report may be outdated. For a few seconds after controllers have died, their leader still
+ * counts them, and still leads without a majority.
+ */
 function isKraftLeaderBehind({ view, judgement }: Watched): boolean {
   const { available, servingVoters, configuredVoters, majority = 0 } = judgement.quorums.get('kraft') ?? {}
   if (available === false || servingVoters === undefined || configuredVoters === undefined) return false
@@ -219,7 +234,10 @@ function isKraftLeaderBehind({ view, judgement }: Watched): boolean {
   return servingVoters < majority || servingVoters + unresponsive.length > configuredVoters
 }
 
-/** Servers that respond without a leader are electing one or have lost the quorum. Only time distinguishes the two. */
+/**
+ * Whether more time could decide the state of ZooKeeper's quorum. Servers that respond without a leader are electing
+ * one or have lost the quorum, and only time distinguishes the two.
+ */
 function isZookeeperOpen({ view, judgement, sources }: Watched): boolean {
   if (!sources.has('zookeeper') || judgement.quorums.get('zookeeper')?.available !== undefined) return false
   const ensemble = view.zookeeper?.value
@@ -240,7 +258,7 @@ function isStallSuspected({ history }: Watched): boolean {
   return history.stalls.backlogs.length > 0
 }
 
-/** Whether a silent broker may yet prove to be running. It would then be only this host that cannot reach it. */
+/** Whether an unresponsive broker may yet prove to be running, and only unreachable from this host. */
 export function mayTurnOutAlive(state: Watched): boolean {
   const { view, history, judgement } = state
   if ([...judgement.brokers.keys()].some((id) => isSessionOpen(state, id))) return true
@@ -264,7 +282,10 @@ function isSessionOpen({ view, history: { coordinator }, judgement }: Watched, i
   return coordinator === 'kraft' ? metadataFetchOf(view, id) === 'fetching' : judgement.sessions.has(id)
 }
 
-/** Longer than a replica that is out of sync has to stand still before it counts as stuck. */
+/**
+ * How long out-of-sync replicas are watched. It is longer than such a replica must make no progress before it counts as
+ * stuck.
+ */
 export const watchReplicasMs = 25_000
 
 /** The running brokers that are out of sync, and whose lag is not known to shrink. */
@@ -274,10 +295,16 @@ export function unexplainedFollowers({ judgement: { replication, brokers, degrad
   )
 }
 
-/** Covers the next probe of each address, which asks for the broker's id. */
+/**
+ * How long to wait for a bootstrap server's broker id. It covers the next probe of each address, which asks for that
+ * id.
+ */
 const identifyMs = 2_500
 
-/** A broker without an address may be the one that responds at an address which no broker advertises. */
+/**
+ * Whether a broker that counts as down, but has no address to probe, may be the server that responds at an address
+ * which no broker advertises.
+ */
 function mayBeBootstrapServer(
   { view: { knownBrokers }, history, judgement, at }: Watched,
   baseline: Baseline,

@@ -1,6 +1,7 @@
 /**
- * Decides whether the active KRaft controller still notifies the brokers in ZooKeeper mode. Any election can end that, by
- * finalizing the migration, and these brokers show nothing of it. The evidence is the leader's flag, or else its writes.
+ * Decides whether the active KRaft controller still notifies the brokers in ZooKeeper mode. Any election can finalize
+ * the migration and so end the notifications, without any symptom on those brokers. The evidence is the leader's
+ * migration flag (`isReady`), or else its writes to the znode `/migration`.
  */
 import { freshSince } from '../../../model/refresh.ts'
 import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
@@ -8,10 +9,16 @@ import type { Situation } from '../../situation.ts'
 import { frozenAfterMs } from '../../subjects/migration/memory.ts'
 import { isWriterLeading, migrationOf, type Migration } from './phase.ts'
 
-/** Several missed updates of `/migration`: too few for an alert, but too many for a yes. */
+/**
+ * How long `/migration` may stay unchanged before the controller's writes count as paused. That is several missed
+ * updates: too few for an alert, but too many for may-stop to answer yes.
+ */
 const pausedAfterMs = 4_000
 
-/** With `takenAt` (`mono` ms), only a write counts that is recent enough for a turn requested at that time. */
+/**
+ * Whether the controller is known to notify the brokers. With `takenAt` (`mono` ms), a write counts only if it is
+ * recent enough for a turn requested at that time.
+ */
 export function notifiesBrokers(migration: Migration, situation: Situation, takenAt: number | undefined): boolean {
   const { view, history, judgement } = situation
   const { unchangedMs = 0, advancedAfter = -Infinity } = history.migration.written ?? {}

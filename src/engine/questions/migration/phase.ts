@@ -16,7 +16,7 @@ import {
 } from '../../subjects/migration/memory.ts'
 import { isZookeeperWorking } from '../quorum/proof.ts'
 
-/** With the value of the active controller's metric ZkMigrationState in each. */
+/** The phases of a migration, each with the value that the active controller's metric ZkMigrationState has in it. */
 export const phases = {
   initial: 'PRE_MIGRATION',
   metadata_load: 'PRE_MIGRATION',
@@ -43,7 +43,10 @@ export interface Migration {
   /** The servers that have yet to restart in this phase. */
   readonly pendingBrokers: readonly number[]
   readonly pendingControllers: readonly string[]
-  /** In records of the metadata log. The two offsets are read seconds apart, so a few are normal. */
+  /**
+   * How far ZooKeeper is behind the metadata log, in records. The two offsets are read seconds apart, so a lag of a few
+   * records is normal.
+   */
   readonly zookeeperLag: number | undefined
   /** Whether the controller's changes reach ZooKeeper. */
   readonly isWriting: boolean | undefined
@@ -92,7 +95,8 @@ const judgeMigration = memoize((known: JudgedFacts): Migration | undefined => {
   const isOnZookeeper = phase === 'initial' || phase === 'rollback'
   const pendingControllers = phase === 'dual_write' || phase === 'finalized' ? flagged : []
   const needsZookeeper = phase !== 'finalized' || notOnKraft.length + pendingControllers.length > 0
-  // A controller without the flag may have led while the exporter was not looking.
+  // Without the znodes, ZooKeeper's copy is trusted only if every controller has the migration flag. One without it may
+  // have led, and so finalized the migration, while the exporter was not watching.
   const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
   const isZookeeperProven = isZookeeperWorking(known)
   const isCopyCurrent = view.znodes === undefined ? areAllFlagged && isZookeeperProven : isWriting
@@ -155,7 +159,9 @@ export function isWriterLeading({ quorum }: JudgedFacts['view'], { written }: Mi
   return described.leaderEpoch === written.kraftEpoch
 }
 
-/** With ZooKeeper down, its last offset still holds. */
+/**
+ * How many records of the metadata log ZooKeeper lacks. While ZooKeeper is down, its last known offset is still valid.
+ */
 function lagOfZookeeper({ view, history }: JudgedFacts): number | undefined {
   const { offset = -1, unchangedMs = 0 } = history.migration.written ?? {}
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
@@ -171,10 +177,12 @@ function lagOfZookeeper({ view, history }: JudgedFacts): number | undefined {
 function judgeWriting({ view, history }: JudgedFacts, lag: number | undefined): boolean | undefined {
   const { written } = history.migration
   if (written === undefined) return undefined
-  // Without metadata.max.idle.interval.ms, an idle controller appends nothing.
+  // A lag of 0 counts as writing even if the offset does not move, because without metadata.max.idle.interval.ms an
+  // idle controller appends nothing.
   if (lag === 0) return true
   if (written.unchangedMs >= frozenAfterMs) return false
-  // ZooKeeper may be switched off seconds after the election that has finalized the migration.
+  // Unknown if another controller leads and the znodes cannot be read: ZooKeeper may be switched off seconds after the
+  // election that has finalized the migration.
   if (view.znodes === undefined && isWriterLeading(view, history.migration) === false) return undefined
   return written.advancedAfter !== undefined || undefined
 }
@@ -185,7 +193,7 @@ export function isQuorumNeeded(known: JudgedFacts, kind: QuorumKind): boolean {
   return decidesFailover(known, kind) || (migration?.phase !== undefined && migration.neededQuorums.includes(kind))
 }
 
-/** With its chroot. Brokers in KRaft mode no longer have the setting. */
+/** The brokers' zookeeper.connect, including its chroot. Brokers in KRaft mode no longer have the setting. */
 export function zookeeperConnectOf({ view }: JudgedFacts): string | undefined {
   return [...(view.configs?.value.brokers.values() ?? [])]
     .map(({ values }) => values.get('zookeeper.connect'))

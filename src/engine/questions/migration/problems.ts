@@ -19,7 +19,10 @@ export interface Found {
 export interface Row {
   /** `unsafe`: a failover fails, or metadata is in danger. `stuck`: Kafka works, but the migration cannot or should not go on. */
   readonly impact: 'unsafe' | 'stuck'
-  /** The servers whose stop does harm. The stop of a single server that the problem is about is its repair. */
+  /**
+   * The kinds of server that must not be stopped during this problem. Stopping a single server that the problem is
+   * about is allowed, because that is the repair.
+   */
   readonly forbids: readonly ('brokers' | 'controllers')[]
   readonly find: (migration: Migration | undefined, situation: Situation) => Found | undefined
 }
@@ -40,10 +43,13 @@ const running = ({ judgement }: Situation, ids: readonly number[]) =>
   ids.filter((id) => judgement.brokers.get(id)?.state === 'up')
 const isUnchangedFor = ({ at, history }: Situation, ms: number): boolean => at.mono - history.migration.changedAt >= ms
 
-/** Longer than a server that responds takes to finish its start. */
+/**
+ * How long the migration's state must be unchanged before some problems are reported. It is longer than a server that
+ * responds takes to finish its start.
+ */
 const settleMs = 30_000
 
-/** Causes come first. */
+/** The problems by name. Causes come before their effects. */
 export const migrationProblems = {
   two_controllers: {
     impact: 'unsafe',
@@ -74,7 +80,9 @@ export const migrationProblems = {
       ofBrokers(running(situation, brokers.zookeeper).filter((id) => isNotReady(situation, id))),
     ),
   },
-  /** Where the quorum is known to be lost, `quorum_lost` reports that. */
+  /**
+   * The controllers seem to be unavailable. If their quorum is known to be lost, `quorum_lost` reports that instead.
+   */
   controllers_lost: {
     impact: 'unsafe',
     forbids: ['brokers'],
@@ -86,7 +94,7 @@ export const migrationProblems = {
       )
     }),
   },
-  /** Also after the rollback, until the epoch is raised. */
+  /** This problem outlasts the rollback, until the controller epoch is raised. */
   stale_controller_epoch: { impact: 'unsafe', forbids: ['brokers'], find: (_, situation) => staleEpoch(situation) },
   leftover_znode: {
     impact: 'unsafe',
@@ -99,7 +107,10 @@ export const migrationProblems = {
         {},
     ),
   },
-  /** Where ZooKeeper decides on failover too, `quorum_lost` reports that. */
+  /**
+   * ZooKeeper has no quorum during the dual write. In phases in which failover depends on ZooKeeper too, `quorum_lost`
+   * reports that instead.
+   */
   zookeeper_lost: {
     impact: 'stuck',
     forbids: [],
@@ -139,7 +150,10 @@ export const migrationProblems = {
       ),
     ),
   },
-  /** The controller reads the znode only when it becomes active, so deleting a leftover beside it is not enough. */
+  /**
+   * `/migration` is malformed or missing. The controller reads this znode only when it becomes active, so deleting a
+   * leftover znode while the controller is active is not enough.
+   */
   znode_unusable: {
     impact: 'stuck',
     forbids: ['brokers'],
@@ -176,11 +190,14 @@ const findProblems = memoize((situation: Situation): readonly MigrationProblem[]
     const found = migrationProblems[name].find(migrationOf(situation), situation)
     return found === undefined ? [] : [{ name, ...found }]
   })
-  // A problem further up in the table is the reason why the migration does not start.
+  // Report `not_starting` only if no problem further up in the table explains why the migration does not start.
   return problems.filter(({ name }, index) => name !== 'not_starting' || index === 0)
 })
 
-/** `/migration` says that the metadata has been copied, although a broker is the controller. */
+/**
+ * Whether `/migration` is left over from an earlier attempt: it says that the metadata has been copied, although a
+ * broker is the controller.
+ */
 export function hasLeftover({ view, history }: Situation): boolean {
   const { migration, controller } = view.znodes?.value ?? {}
   const isOnZookeeper = controller?.id !== undefined && !isKraftActive(view, history.migration.brokers)
@@ -192,7 +209,11 @@ function isNotReady({ view }: Situation, id: number): boolean {
   return probeResponsesOf(view.liveness?.value).get(address)?.migration?.isReady === false
 }
 
-/** A KRaft controller stamps partition states with its own epoch. ZooKeeper's aborts elections for a higher one. */
+/**
+ * Finds a controller epoch in ZooKeeper that is too low after a rollback. A KRaft controller stamps partition states
+ * with its own epoch, and a ZooKeeper-mode controller aborts the election of a partition whose epoch is higher than its
+ * own.
+ */
 function staleEpoch({ view, history }: Situation): Found | undefined {
   const { controller, controllerEpoch, migration } = view.znodes?.value ?? {}
   const { kraftEpoch, brokers, seenAt } = history.migration
@@ -221,7 +242,10 @@ function protocolMismatch({ brokers, controllers }: Migration, situation: Situat
 
 export const releaseIn = (version: string): string => /^\d+\.\d+/.exec(version.trim())?.[0] ?? version
 
-/** The controller checks once a second whether all brokers have registered. It reads every topic first. */
+/**
+ * How long a migration may take to begin once all brokers are ready. The controller checks once a second whether all
+ * brokers have registered, but it reads every topic first.
+ */
 const startsWithinMs = 120_000
 
 function notStarting(
@@ -234,7 +258,8 @@ function notStarting(
     described?.observers.every((observer) => observer.id !== id),
   )
   if (apart.length > 0 && isUnchangedFor(situation, settleMs)) return { brokers: apart }
-  // Without ZooKeeper, a long copy of the metadata looks the same.
+  // Report this only if the exporter reads the znodes. Without them, a long copy of the metadata looks like a migration
+  // that does not start.
   const isProvisioned = readsZnodes && (reachesControllers || view.znodes?.value.migration?.state === 'present')
   return pendingBrokers.length === 0 && isProvisioned && isUnchangedFor(situation, startsWithinMs) && {}
 }

@@ -36,7 +36,10 @@ const maxReservedId = 1_000
 const required = (isMet: boolean | undefined, otherwise: ReadinessState = 'blocked'): ReadinessState =>
   isMet === undefined ? 'unknown' : isMet ? 'met' : otherwise
 
-/** The check precedes the controllers' first start, so controllers that were not compared do not block it. */
+/**
+ * The condition that the controllers' settings match the brokers'. The readiness check runs before the controllers'
+ * first start, so controllers that were not compared do not block it.
+ */
 export function settingsCondition(situation: Situation): ReadinessCondition {
   const { areBrokersRead, isComplete, needed, differences, harmful } = compareSettings(situation)
   const areEqual = isComplete && differences.length === 0 && !needed.some(({ values }) => values.includes(hiddenValue))
@@ -72,7 +75,7 @@ export function readinessConditions(situation: Situation): readonly ReadinessCon
     ofBrokers('brokers', (id) => required(addresses.has(id)), [...judgement.brokers.keys()]),
     ofBrokers('version', (id) => required(newest !== undefined && releaseOf(id) === newest)),
     ofBrokers('latest_version', (id) => required(releaseOf(id) === '3.9', 'advice')),
-    // Brokers do not reveal their patch release.
+    // Judged by the minor release alone, because brokers do not reveal their patch release.
     ofBrokers('known_bugs', (id) => required((releaseOf(id) ?? '') >= '3.8', 'advice')),
     ofBrokers('protocol_version', (id) => {
       const version = configOf(id, 'inter.broker.protocol.version')

@@ -49,7 +49,10 @@ export interface SettingsComparison {
   /** What the controllers' config has to contain, because a broker's value is not Kafka's default, or a controller weakens it. */
   readonly needed: readonly BrokerSetting[]
   readonly differences: readonly SettingDifference[]
-  /** `values` has only the brokers' values that a controller weakens. */
+  /**
+   * The differences that can cost data or remove a protection. `values` has only the brokers' values that a controller
+   * weakens.
+   */
   readonly harmful: readonly (SettingDifference & { readonly key: HarmfulKey })[]
 }
 
@@ -98,7 +101,8 @@ function differenceIn(
   { key, values }: BrokerSetting,
   all: readonly MigrationController[],
 ): readonly SettingDifference[] {
-  // KRaft needs another class of authorizer than ZooKeeper mode does.
+  // For the authorizer, compare only whether one is set, because KRaft needs a different class than ZooKeeper mode
+  // does.
   const isSame = (a: string, b: string): boolean =>
     key === 'authorizer.class.name' ? (a === '') === (b === '') : a === b
   const controllers = namesWhere(all, key, (own) => values.some((value) => !isSame(value, own)))

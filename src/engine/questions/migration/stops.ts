@@ -17,18 +17,19 @@ import { canHarm, compareSettings } from './settings.ts'
 /** A fact that decides on the stop, and that the exporter does not see. */
 export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'
 
-/** What an objection of this premise is about. */
+/** What a migration objection is about: a problem, a fact that could not be checked, or the metadata load. */
 export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
 
 const refused = (migration: MigrationObstacle): Objection => ({ cause: 'migration', migration })
 const unchecked = (migration: MigrationObstacle): Objection => ({ cause: 'migration_unchecked', migration })
 
-/** undefined without a migration. */
+/** Checks that the stop does no harm to a migration. undefined without a migration. */
 export function keepsMigrationSafe(question: StopQuestion): PremiseResult | undefined {
   const migration = migrationOf(question.situation)
   const problems = problemsOfMigration(question.situation)
   const isAnyRepair = problems.some((problem) => isRepair(problem, question))
-  // The repair of one reason for a stuck migration must not wait for that of another.
+  // If this stop repairs one problem, other `stuck` problems do not block it, so that one repair never waits for
+  // another.
   const blocking = problems.filter(
     (problem) => forbids(problem, question) && !(isAnyRepair && migrationProblems[problem.name].impact === 'stuck'),
   )
@@ -90,7 +91,8 @@ function byPhase(
 function ofBrokers(migration: Migration, { situation, running, held, takenAt }: StopQuestion): Objection | undefined {
   const { phase, brokers, readsZnodes, reachesControllers, isWriting, controllers } = migration
   const { view, history } = situation
-  // may-stop lists this as the cost of the restart that the next steps recommend.
+  // Restarting a ZooKeeper-mode broker after finalization has its own cause, which may-stop lists as the cost of the
+  // restart that the next steps recommend.
   if (phase === 'finalized' && [...brokers.migration, ...brokers.zookeeper].some((id) => running.has(id)))
     return { cause: 'migration_repair' }
   if (phase === 'hybrid') {
@@ -104,12 +106,14 @@ function ofBrokers(migration: Migration, { situation, running, held, takenAt }: 
   const goesForward = brokers.zookeeper.some((id) => running.has(id))
   if (goesForward && hasLeftover(situation)) return refused('leftover_znode')
   const znode = view.znodes?.value.migration
-  // Without its memory, the exporter cannot distinguish a rollback from controllers that it does not reach.
+  // Apply the rollback's check also if no controller is reachable: without its history, the exporter cannot distinguish
+  // a rollback from controllers that it does not reach.
   if (phase === 'rollback' || (!goesForward && !reachesControllers && znode?.state !== 'present')) {
     const isKnown = view.znodes?.value.controllerEpoch !== undefined && (history.migration.kraftEpoch ?? -1) >= 0
     return isKnown ? undefined : unchecked('epoch')
   }
-  // The migration begins by itself once the last broker has registered.
+  // The remaining checks apply only to the restart of the last ZooKeeper-mode broker, because the migration begins by
+  // itself once that broker has registered.
   if (!brokers.zookeeper.every((id) => running.has(id) || held.brokers.has(id))) return undefined
   if (goesForward && compareSettings(situation).harmful.length > 0) return unchecked('controller_settings')
   if (!readsZnodes) return unchecked('znode')
@@ -139,7 +143,10 @@ function ofControllers(
   return isAvailable === true || isProven ? undefined : unchecked('zookeeper')
 }
 
-/** Right after the exporter's start, it has not seen yet whether the controller still writes to ZooKeeper. */
+/**
+ * Objects to stopping a ZooKeeper server while it is unknown whether the migration is finalized. Right after its start,
+ * the exporter has not yet seen whether the controller still writes to ZooKeeper.
+ */
 function ofZookeeper({ situation: { view, history } }: StopQuestion): Objection | undefined {
   const { stage, written } = history.migration
   const isOpen =

@@ -95,7 +95,10 @@ function entriesOf({ layout }: PartitionHealth, ranks: Uint8Array): TopicFault[]
   return entries
 }
 
-/** Among outages, users look for their own topics first. The stalled groups show what the outage of an internal topic means. */
+/**
+ * Sorts outages before under-replication. Within each, the applications' topics come before internal ones, because
+ * users look for their own topics first, and the stalled groups already show the impact of an internal topic's outage.
+ */
 function byUrgency(partitions: PartitionTable): (a: TopicFault, b: TopicFault) => number {
   const severity = ({ fault }: TopicFault): number => faults.indexOf(fault)
   const audience = ({ topic }: TopicFault): number => (isCanary(partitions, topic.first) ? 2 : Number(topic.internal))
@@ -131,7 +134,10 @@ const countFailing = memoize((health: PartitionHealth): number => {
   return failing
 })
 
-/** Zero unwritable partitions is good news, and needs every way in which writes can fail to be ruled out. */
+/**
+ * Whether every way in which writes can fail has been checked. Only then may a count of zero unwritable partitions be
+ * reported.
+ */
 function areWritesJudged({ judgement: { health, replication, stalls } }: Situation): boolean {
   return (
     health?.unjudged === 0 &&
@@ -149,7 +155,10 @@ export interface UnwritableShare {
   readonly partitions: number
 }
 
-/** Adds up to `countUnwritable`. The worst cause comes first, and each partition counts once. */
+/**
+ * The unwritable partitions by cause, worst first. Each partition counts once, so the shares add up to
+ * `countUnwritable`.
+ */
 export function unwritableCauses(situation: Situation): readonly UnwritableShare[] {
   const found = partitionFaults(situation)
   if (found === undefined) return []

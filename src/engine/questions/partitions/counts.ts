@@ -33,8 +33,8 @@ export function partitionCounts({ view, judgement }: Situation): PartitionCounts
 }
 
 /**
- * Whether Kafka's leaders and ISRs follow the state of the brokers. They keep naming a dead broker until its failover,
- * and without a controller for good. The counts from them are then too low.
+ * Whether Kafka's leaders and ISRs reflect the state of the brokers. They keep naming a dead broker until its failover,
+ * and indefinitely without a controller. Counts that are based on them are then too low.
  */
 export function isMetadataCurrent(situation: Situation): boolean | undefined {
   const { health, hasMetadata, reachable, failsOver } = situation.judgement

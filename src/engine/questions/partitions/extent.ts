@@ -5,7 +5,10 @@ import type { Situation } from '../../situation.ts'
 import { isUnwritable, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
 
-/** The whole that a count of partitions is a part of. It leaves out the canary's, as the counts do. */
+/**
+ * The total number of partitions, as the denominator for counts of affected partitions. Like those counts, it leaves
+ * out the canary's.
+ */
 export function countClientPartitions({ judgement: { partitions } }: Situation): number | undefined {
   return partitions && clientPartitionsIn(partitions)
 }
@@ -36,7 +39,9 @@ const usersTopicsIn = memoize((partitions: PartitionTable): readonly Topic[] =>
   partitions.layout.topics.filter(({ first, internal }) => !internal && !isCanary(partitions, first)),
 )
 
-/** Whether "no topic" says more than the name of the applications' only topic would. */
+/**
+ * Whether the applications have more than one topic. If they have only one, naming it says more than "no topic" does.
+ */
 export function hasSeveralTopics({ judgement: { partitions } }: Situation): boolean {
   return partitions !== undefined && usersTopicsIn(partitions).length > 1
 }

@@ -36,7 +36,10 @@ export function replicaLags({ view, history }: Pick<Situation, 'view' | 'history
   return new Map(behind.map(([id, records]) => [id, { records, seconds: secondsLeft(id, records, history.lags) }]))
 }
 
-/** Whether a broker's lag fell at the last poll, with no replica stuck. After a long rise, the trend shows that much later. */
+/**
+ * Whether a broker's lag fell at the last poll, with no replica stuck. After a long rise, the lag's trend would show
+ * the turnaround much later.
+ */
 export function hasLagJustFallen({ history }: Pick<Situation, 'history'>, id: number): boolean {
   const [earlier, last] = history.lags.slice(-2).map(({ behind }) => behind.get(id))
   if (earlier === undefined || last === undefined || last >= earlier) return false

@@ -10,10 +10,15 @@ export interface MinIsrAge {
   readonly isOld: boolean
 }
 
-/** Leaves time for a read that starts one poll late, or is slow. */
+/**
+ * The age from which the values count as old. The margin leaves time for a read that starts one poll late, or is slow.
+ */
 const oldAfterMs = 1.5 * currentConfigsMs
 
-/** The brokers' defaults are read together with the topics, so they need no age of their own. */
+/**
+ * When the oldest min.insync.replicas of a topic was read. The brokers' defaults are read together with the topics, so
+ * they need no age of their own.
+ */
 const oldestRead = memoize(({ topics }: Configs) => {
   let at = Infinity
   for (const { minInsyncReplicas, observedAt } of topics.values()) {

@@ -9,7 +9,8 @@ import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { connectionFailureOf } from '../../subjects/brokers/details.ts'
 
 /**
- * Whether log end offsets are missing for a reason that waiting does not remove, and that is no sign of a faulty broker:
+ * Whether log end offsets are missing for a reason that waiting does not remove, and that is no symptom of a faulty
+ * broker:
  * - The exporter's authentication is refused.
  * - The service has no ISRs, or refuses the request.
  * - The only leaders that report none lack the exporter's listener.
@@ -51,9 +52,10 @@ export function canaryFailures(
 }
 
 /**
- * A stall of one partition says nothing about the partitions of a leader that reports no offsets. A broker without
- * metadata does not know that it leads, and may need a restart to learn it, so it does not block its own stop.
- * A leader to which the exporter cannot connect is not counted on anyway.
+ * Whether it is known that writes make progress. Every leader must report its offsets, because a stall elsewhere says
+ * nothing about that leader's partitions. There are two exceptions. A stopping broker without metadata does not know
+ * that it leads, and may need the restart to learn it, so it does not block its own stop. A leader to which the
+ * exporter cannot connect is not counted on anyway.
  */
 export function isProgressKnown(situation: Situation, stopping: ReadonlySet<number>): boolean {
   const { view, history, judgement } = situation
@@ -66,12 +68,15 @@ export function isProgressKnown(situation: Situation, stopping: ReadonlySet<numb
   return view.offsets !== undefined && history.stalls.stalls !== undefined && unreadLeaders.every(cannotReport)
 }
 
-/** replica-progress.ts needs up to 70 s to find a stuck replica that is out of sync. */
+/**
+ * How long after the exporter's start a stuck replica may still be undetected. replica-progress.ts needs up to 70 s to
+ * find one that is out of sync.
+ */
 const rediscoveryMs = 80_000
 
 /**
- * The exporter's restart repairs no broker. One that did not replicate before it, and is not catching up now, may still
- * be in the ISRs of idle partitions.
+ * Whether a broker that did not replicate before the exporter's restart may still be stuck. If it is not catching up
+ * now, it cannot be trusted yet, although it may still be in the ISRs of idle partitions.
  */
 function mayStillBeStuck({ at, history, judgement }: Situation, stopping: ReadonlySet<number>): boolean {
   const { restoredSuspects = [] } = history.degradation
@@ -82,7 +87,10 @@ function mayStillBeStuck({ at, history, judgement }: Situation, stopping: Readon
     .some((id) => outOfSync?.has(id) === true && degradation?.catchUp.get(id) !== 'shrinking')
 }
 
-/** A suspicion lasts until a later poll, and at least this long, because one poll may fail to read the partition. */
+/**
+ * The shortest time for which a stall stays suspected. The suspicion lasts until a later poll, and at least this long,
+ * because one poll may fail to read the partition.
+ */
 const suspicionMs = 2_500
 
 /** Whether a high watermark has just been seen standing still, but not yet for long enough to count as a stall. */

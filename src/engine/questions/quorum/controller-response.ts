@@ -14,16 +14,23 @@ import type { Situation } from '../../situation.ts'
  */
 export type ControllerResponse = 'responds' | 'hidden' | 'pending' | 'silent'
 
-/** A request that fails sooner was rejected, as by a broker that has just lost the controller's role. */
+/**
+ * A failed request that took at least this long counts as timed out. One that fails sooner was rejected, for example by
+ * a broker that has just lost the controller's role.
+ */
 const timedOutMs = 3_000
 
-/** With `requestedAt` (`mono` ms), only a response counts that is recent enough for a turn requested at that time. */
+/**
+ * Whether the active controller responds. With `requestedAt` (`mono` ms), a response counts only if it is recent enough
+ * for a turn requested at that time.
+ */
 export function controllerResponse({ view, sources }: Situation, requestedAt?: number): ControllerResponse {
   const source = sources?.get('reassignments')
   const { reassignments, service } = view
   if (source === undefined || !service.hasQuorum || reassignments?.value.access === 'unsupported') return 'hidden'
   if (source.up === undefined) return 'pending'
-  // A proxy may reject the request at once and every time.
+  // A request that has never succeeded and fails quickly says nothing about the controller, because a proxy may reject
+  // it every time.
   if (source.lastSuccess === undefined && !hasTimedOut(source)) return 'hidden'
   if (hasTimedOut(source) || source.failures > 1) return 'silent'
   const since = requestedAt === undefined ? -Infinity : freshSince(requestedAt)
@@ -34,7 +41,10 @@ export function hasTimedOut({ up, durationMs = 0 }: SourceStatus): boolean {
   return up === false && durationMs >= timedOutMs
 }
 
-/** Longer than brokers take to learn of a new controller or registration. */
+/**
+ * How long the probe responses must be unchanged to count as settled. It is longer than brokers take to learn of a new
+ * controller or registration.
+ */
 export const settledAfterMs = 10_000
 
 /** Whether the brokers' responses to probes have stopped changing. During a migration they name a random controller. */

@@ -11,14 +11,16 @@ import type { FailedServer } from '../../records/failovers.ts'
 const toleratedElections = 3
 
 /**
- * One new leadership is tolerated for each voter, and at least three. A voter that restarts explains one more, because
- * both its stop and its return can cause an election. So three voters may have 3, and 6 in a rolling restart. That
- * loses each voter once. If one is lost again without a turn, only three elections are tolerated.
+ * Whether the quorum has held too many recent elections. One election is tolerated for each voter, and at least three.
+ * A voter that restarts explains one more, because both its stop and its return can cause an election. So three voters
+ * may have 3, and 6 in a rolling restart. A rolling restart stops each voter only once: if a voter fails again without
+ * a turn, only three elections are tolerated.
  */
 export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   const { recentElections = 0, configuredVoters: voters = 3 } = situation.judgement.quorums.get(kind) ?? {}
   if (recentElections <= toleratedElections) return false
-  // The record of a controller's address may not be matched to a voter.
+  // Also look up the servers by their probed address, because the lifecycle of a controller's address may not be
+  // matched to a voter.
   const probed = serversOf(situation.view, kind).flatMap(
     (server) => lifecycleOf(situation, server.kind, server.id) ?? [],
   )
@@ -31,7 +33,10 @@ export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
 const hasFailedRepeatedly = ({ unplannedReturns = [] }: ServerLifecycle, { at }: Situation): boolean =>
   unplannedReturns.filter((returnedAt) => at.mono - returnedAt < electionWindowMs).length > 1
 
-/** The address of a deleted pod vanishes, and refuses nothing. */
+/**
+ * Whether a failed server's process may have exited. A timeout or a missing route counts too, because the address of a
+ * deleted pod vanishes instead of refusing connections.
+ */
 const mayHaveExited = ({ hasEnded, lastReason }: FailedServer): boolean =>
   hasEnded || lastReason === 'no_route' || lastReason === 'timeout'
 

@@ -44,7 +44,10 @@ function missingInKraft(situation: Situation, evidence: MissingMetadata['evidenc
   return isMissing ? { quorum: 'kraft', servers, evidence } : undefined
 }
 
-/** A broker forwards DescribeQuorum even to controllers that reject its fetches, so a response alone proves nothing. */
+/**
+ * Whether the quorum works and a broker of this cluster is alive in it. A response to DescribeQuorum alone does not
+ * prove that, because a broker forwards the request even to controllers that reject its fetches.
+ */
 function isQuorumInUse({ history, judgement }: Situation): boolean {
   const { alive } = history.elections
   const hasBroker = alive === undefined || [...judgement.brokers.keys()].some((id) => alive.has(id))

@@ -35,8 +35,8 @@ export type QuorumProof =
       /** The flag that would make the exporter watch the servers, or undefined if it already does. */
       readonly flag: '--zookeeper.server' | '--kafka.controller' | undefined
       /**
-       * True if there is a sign of a fault. False if a healthy cluster would look the same, and the status then stays
-       * OK.
+       * True if there is a symptom of a fault. False if a healthy cluster would look the same, and the status then
+       * stays OK.
        */
       readonly isSuspect: boolean
     }
@@ -48,8 +48,8 @@ export type QuorumProof =
 const maxProofAgeMs = 60_000
 
 /**
- * How long the quorum may stay unconfirmed before that is a sign of a fault. This is longer than an election, and
- * longer than a restart of the broker that was queried.
+ * How long the quorum may stay unconfirmed before that counts as a symptom of a fault. This is longer than an election,
+ * and longer than a restart of the broker that was queried.
  */
 const suspectAfterMs = 5_000
 
@@ -76,7 +76,10 @@ function provenSince({ at, view }: Pick<Situation, 'at' | 'view'>): number {
   return at.mono - stretchedMaxAgeMs(maxProofAgeMs, slowestProbeMs(view))
 }
 
-/** Also if no failover depends on ZooKeeper. */
+/**
+ * Whether ZooKeeper's quorum is proven to work. Unlike `quorumProofs`, this also answers if no failover depends on
+ * ZooKeeper.
+ */
 export function isZookeeperWorking(facts: Facts): boolean {
   return zookeeperProof(facts, provenSince(facts)).state === 'proven'
 }

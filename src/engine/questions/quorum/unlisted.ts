@@ -7,7 +7,10 @@ export function zookeeperOfBrokers({ view }: Watched): ReturnType<typeof zookeep
   return zookeeperOf(view.configs?.value.brokers, view.knownBrokers)
 }
 
-/** The provider of a managed service runs its ZooKeeper, and often hides it. */
+/**
+ * Whether failover depends on a ZooKeeper that the user runs. The provider of a managed service runs its ZooKeeper, and
+ * often hides it.
+ */
 export function dependsOnOwnZookeeper(state: Watched): boolean {
   const { hasQuorum, isManaged } = state.judgement.service
   return hasQuorum && !isManaged && state.history.coordinator !== undefined && decidesFailover(state, 'zookeeper')
@@ -18,5 +21,5 @@ export function needsZookeeperListed(state: Watched): boolean {
   return !isListed && dependsOnOwnZookeeper(state)
 }
 
-/** They run only if a server is listed. */
+/** The sources that run only if a ZooKeeper server is listed in the exporter's configuration. */
 const zookeeperSources = ['zookeeper', 'sessions', 'znodes']

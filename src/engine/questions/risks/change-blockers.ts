@@ -34,7 +34,7 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
   return (
     ofBrokers('brokers_down', ({ state }) => state === 'down') ??
     ofBrokers('brokers_unknown', ({ state }) => state === 'unknown') ??
-    // A fenced broker still responds to probes.
+    // The checks above miss a fenced broker, because it still responds to probes.
     ofBrokers('brokers_unregistered', ({ takeoverObstacle }) => takeoverObstacle === 'unregistered') ??
     when('quorum_lost', isQuorumLost) ??
     // A broker that is restarted without a quorum does not come back.
@@ -49,7 +49,7 @@ export function changeBlocker(situation: Situation): ChangeBlocker | undefined {
     ofBrokers('brokers_degraded', (broker) => broker.degraded !== undefined || hasStuckRequest(broker)) ??
     ofBrokers('request_unanswered', ({ unanswered }) => unanswered?.isNoticed === true && unanswered.blocksStops) ??
     ofBrokers('request_unanswered', (_, id) => judgement.canary?.unconfirmed?.includes(id) === true) ??
-    // All replicas still count as in sync during the first seconds of a stall.
+    // `under_replicated` misses the first seconds of a stall, in which all replicas still count as in sync.
     counted('stalled', stalls?.rows.length) ??
     when('turn', turns.some(isHeld))
   )

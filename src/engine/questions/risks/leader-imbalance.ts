@@ -6,9 +6,12 @@ import { isHeld } from '../../../model/records/turns.ts'
 import type { Situation } from '../../situation.ts'
 import type { Affected } from './kinds.ts'
 
-/** Fewer partitions than this hardly change the load of a broker. */
+/** The fewest extra partitions that count as an imbalance. Fewer hardly change the load of a broker. */
 const minExtraLeaders = 5
-/** The extra partitions count from this share of the broker's own: one restart in a cluster of three gives 50 %. */
+/**
+ * The smallest ratio of a broker's extra partitions to its own that counts as an imbalance. One restart in a cluster of
+ * three gives 50 %.
+ */
 const minExtraShare = 0.4
 
 export interface LeaderImbalance extends Affected {
@@ -58,7 +61,10 @@ export function leaderImbalance(situation: Situation): LeaderImbalance | undefin
   return { ...worst, names, partitions: partitions.leader.length, isElectionSafe: isSettled(situation) }
 }
 
-/** A preferred election could otherwise move leaders to a broker that is degraded, or about to be stopped. */
+/**
+ * Whether the cluster has no fault and no turn is held. Otherwise a preferred leader election could move leaders to a
+ * broker that is degraded, or about to be stopped.
+ */
 function isSettled({ judgement, conditions, turns }: Situation): boolean {
   const isFaultless = !conditions.some(({ holds }) => holds === true) && judgement.degradation?.brokers.size === 0
   return isFaultless && judgement.underReplicated === 0 && !turns.some(isHeld)

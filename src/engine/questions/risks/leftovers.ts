@@ -12,7 +12,10 @@ import type { Situation } from '../../situation.ts'
 import type { Affected } from './kinds.ts'
 import { areReplicasCopies } from '../../../model/facts/service.ts'
 
-/** A throttle needs both the topics' lists and a rate. One that slows replicas down already is the fault `throttled`. */
+/**
+ * Finds a replication throttle that remains although no reassignment runs. A throttle needs both the topics' replica
+ * lists and a rate. One that already slows replicas down is reported as the fault `throttled` instead.
+ */
 export function leftOverThrottle({
   history,
   judgement,
@@ -20,7 +23,8 @@ export function leftOverThrottle({
   const throttles = history.degradation.throttles?.value
   if (throttles === undefined || judgement.moves?.partitions !== 0 || judgement.degradation?.throttle !== undefined)
     return undefined
-  // The configs of a removed broker are kept until they go stale, and kafka-configs.sh cannot change them.
+  // Consider only running brokers. The configs of a removed broker are kept until they go stale, and kafka-configs.sh
+  // cannot change them.
   const isUp = (id: number): boolean => judgement.brokers.get(id)?.state === 'up'
   if (![...throttles.rates.keys()].some(isUp)) return undefined
   const brokers = new Map([...throttles.keys.brokers].filter(([id]) => isUp(id)))
@@ -50,7 +54,7 @@ export function weakCanary({
     view.canaryTopic === undefined ? undefined : partitions && topicsByName(partitions.layout).get(view.canaryTopic)
   if (partitions === undefined || topic === undefined || !areReplicasCopies(judgement.service, topic.name))
     return undefined
-  // A new topic would get the same defaults.
+  // No risk if the topic was created with the default replication factor, because a new topic would get the same.
   if (view.canary?.value.omissions?.omitted.includes('replication factor') === true) return undefined
   const replicas = minReplicationFactor(partitions, topic)
   // Before Kafka 3.7, a single replica with a higher min ISR rejects every write.

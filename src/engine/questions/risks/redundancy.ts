@@ -23,7 +23,7 @@ export function smallQuorum(kind: QuorumKind) {
 
 /** The topics with several replicas and a min ISR of 1. A single replica is a risk of its own. */
 export function singleCopyTopics({ judgement: { partitions, brokers, service } }: Situation): Affected | undefined {
-  // With fewer brokers there is no fix: a min ISR of 2 would reject writes in every restart.
+  // Report nothing in a small cluster, which has no fix: a min ISR of 2 would reject writes in every restart.
   if (partitions === undefined || brokers.size < safeReplicationFactor) return undefined
   const names = topicsWithMinIsrOne(partitions).filter((name) => areReplicasCopies(service, name))
   return names.length === 0 ? undefined : { names }

@@ -4,13 +4,19 @@ import { differingControllers } from '../../subjects/disagreements.ts'
 import type { OverdueElections } from '../../subjects/quorum/overdue-elections.ts'
 import type { Situation } from '../../situation.ts'
 
-/** -1: there is none. In ZooKeeper mode only brokers report the controller, so it is unknown while none responds. */
+/**
+ * The id of the active controller, or -1 if there is none. In ZooKeeper mode only brokers report the controller, so it
+ * is unknown while no broker responds.
+ */
 export function activeControllerId({ view, judgement }: Situation): number | undefined {
   const isReported = judgement.coordinator === 'kraft' || (view.liveness !== undefined && judgement.reachable === true)
   return isReported ? judgement.controller?.id : undefined
 }
 
-/** undefined as well if no bootstrap server leads to a broker of the cluster. */
+/**
+ * Whether the active controller works. undefined if that is unknown, or if no bootstrap server leads to a broker of the
+ * cluster.
+ */
 export function isControllerUp(situation: Situation, bootstrapServers: readonly string[]): boolean | undefined {
   const { view, history, judgement } = situation
   return knowsNoBroker(bootstrapServers, view.knownBrokers, history.liveness) ? undefined : judgement.controller?.up

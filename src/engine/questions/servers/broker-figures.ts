@@ -3,7 +3,9 @@ import { lastLogDirs } from '../../subjects/brokers/disks.ts'
 import type { Situation } from '../../situation.ts'
 
 export interface DiskFigures {
-  /** Of the fullest log directory, from 0 to 1. Brokers report the size of the volume from Kafka 3.3 on. */
+  /**
+   * The used share of the fullest log directory, from 0 to 1. Brokers report the size of the volume from Kafka 3.3 on.
+   */
   readonly usedShare: number | undefined
   /** The size of all partitions. */
   readonly bytes: number | undefined

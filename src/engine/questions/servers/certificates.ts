@@ -29,9 +29,15 @@ export interface CertificateVerdict extends CertificateHolder, Pick<ChainReading
 }
 
 const dayMs = 86_400_000
-/** Strimzi renews 30 days before the end, and may then wait a week for a maintenance window. */
+/**
+ * The earliest that a renewal counts as overdue, as the time before expiry. Strimzi renews 30 days before expiry, and
+ * may then wait a week for a maintenance window.
+ */
 const maxNoticeMs = 21 * dayMs
-/** A certificate with a shorter life is renewed by a program, and Vault's agent waits for more than 90 % of it. */
+/**
+ * Up to this lifetime, a renewal is overdue only in the last 5 % of the lifetime. Such a certificate is renewed by a
+ * program, and Vault's agent waits for more than 90 % of the lifetime.
+ */
 const shortLifetimeMs = 35 * dayMs
 /** The last reading of a server that no longer completes handshakes counts for this long, unless it shows a problem. */
 const maxReadingAgeMs = 180_000
@@ -44,7 +50,7 @@ function noticeMs({ notBefore, notAfter }: Certificate): number {
 
 function judgeChain({ chain, isRejected, ...reading }: ChainReading): readonly CertificateVerdict[] {
   const { kind, member, readAt } = reading
-  // Of two that end together, the CA has to be renewed first.
+  // Sorted by expiry. Of two certificates that expire together, the CA comes first, because it has to be renewed first.
   const byEnd = chain.toReversed().sort((a, b) => a.notAfter - b.notAfter)
   const invalid = invalidIn(chain, readAt)
   const overdue = byEnd.find((each) => each.notAfter - readAt < noticeMs(each))

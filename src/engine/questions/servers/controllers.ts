@@ -103,7 +103,10 @@ export function storageFormat({
   return { clusterId: history.topology?.clusterId, isDynamic: history.quorums.kraft?.last?.isDynamic === true }
 }
 
-/** `name` is a voter's id or its address. A controller is up once it responds and takes part in the quorum. */
+/**
+ * Whether a controller is up or down. `name` is a voter's id or its address. A controller is up once it responds and
+ * takes part in the quorum.
+ */
 export function controllerReach(
   { view, history, judgement }: Pick<Situation, 'view' | 'history' | 'judgement'>,
   name: string,

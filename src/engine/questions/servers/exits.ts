@@ -17,7 +17,7 @@ export function lifecycleOf(
   return [...lives.values()].find((lifecycle) => lifecycle.kind !== 'zookeeper' && lifecycle.nodeId === Number(id))
 }
 
-/** undefined unless the server is known to be silent now. */
+/** The server's current outage. undefined unless the server is known to be unresponsive now. */
 export function outageOf(known: Known, kind: ServerLifecycle['kind'], id: string | number): ServerOutage | undefined {
   const lifecycle = lifecycleOf(known, kind, id)
   return lifecycle?.state === 'unknown' ? undefined : lifecycle?.outage
@@ -44,7 +44,9 @@ export function currentAttempt(
   return isInProgress(attempt) ? attempt : undefined
 }
 
-/** A start was not seen to end, or a supervisor may begin the next one at any time. */
+/**
+ * Whether the server may be starting: a start was not seen to end, or a supervisor may begin the next one at any time.
+ */
 export function mayBeStarting(known: Known, kind: ServerLifecycle['kind'], id: string | number): boolean {
   const { isRetried, attempt } = outageOf(known, kind, id) ?? {}
   return isRetried === true || attempt !== undefined
@@ -67,7 +69,10 @@ export function withoutStartMs(
   return hasShownStart || outage.cause !== undefined ? undefined : situation.at.mono - outage.since
 }
 
-/** An election and the brokers' new sessions take a few seconds after a server's return. This leaves room for load. */
+/**
+ * How long the cluster may take to settle after a server's return. An election and the brokers' new sessions take a few
+ * seconds, and the rest is a margin for load.
+ */
 export const settlingMs = 15_000
 
 /** Whether a server of this kind returned so recently that what is still wrong may pass by itself. */

@@ -11,8 +11,8 @@ import { evidenceSince } from '../../subjects/server-lifecycle/server-logs.ts'
 import { ownLogOf } from './processes.ts'
 
 /**
- * The separate controllers that run with another cluster id, by their response or their log. The quorum must miss them,
- * or else it is the exporter's address that is wrong.
+ * The separate controllers that run with another cluster id, according to their response or their log. They must also
+ * be absent from the quorum. If they are not, the exporter is querying a wrong address.
  */
 export function foreignControllers(situation: Situation): readonly QuorumServer[] {
   const { view, judgement } = situation
@@ -25,7 +25,10 @@ export function foreignControllers(situation: Situation): readonly QuorumServer[
   })
 }
 
-/** A refusal is counted once a minute for as long as it lasts, so the controller outlives only one that has ended. */
+/**
+ * Whether the controller's log still shows refusals because of another cluster id. A refusal is recorded once a minute
+ * for as long as it lasts, so its evidence expires only after it has ended.
+ */
 function logsRefusals(situation: Situation, id: number): boolean {
   const lifecycle = lifecycleOf(situation, 'controller', id)
   const log = lifecycle && ownLogOf(lifecycle, situation)

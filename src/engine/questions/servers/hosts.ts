@@ -38,7 +38,8 @@ export const unreachableHosts = memoize((situation: Situation): readonly Unreach
     const processes = listeners.filter(({ kind, id }) => kind !== 'controller' || !isCombinedController(situation, id))
     const probes = kafkaProbesOn(situation, host)
     if (!probes.every((probe) => !probe.up && isNoResponse(probe.failure))) return []
-    // A run that begins in the outage may know the broker of this host only as a bootstrap server. Several are a proxy's.
+    // Count a single probed address as this host's broker: a run that begins during the outage may know that broker
+    // only as a bootstrap server. Several such addresses belong to a proxy.
     const hasUnnamedBroker = probes.length === 1 && listeners.every(({ kind }) => kind === 'zookeeper')
     if (processes.length + sidecars.length + (hasUnnamedBroker ? 1 : 0) < 2) return []
     const servers = listeners.map(({ kind, id }) => ({ kind, id }))
@@ -55,8 +56,8 @@ export function unreachableHostOf(situation: Situation, { kind, id }: Named): st
 }
 
 /**
- * Whether no host but the exporter's own responds. From there, the loss of all other hosts looks the same as a cut of
- * this one. Its servers are no witnesses then, unless they have a quorum.
+ * Whether no host but the exporter's own responds. From that host, the failure of all other hosts looks the same as
+ * being cut off from them. So its servers give no independent confirmation, unless they have a quorum.
  */
 export const isOwnHostAlone = memoize((situation: Situation): boolean => {
   const { history, judgement } = situation
@@ -82,7 +83,10 @@ function listenersOf(situation: Situation): readonly HostListener[] {
   }))
 }
 
-/** A host that refuses or accepts a connection is up. An attempt that never left this host says nothing. */
+/**
+ * Whether a failure means that the host did not respond at all. A host that refuses or accepts a connection is up, and
+ * an attempt that never left the exporter's host says nothing.
+ */
 export function isNoResponse(failure: Failure | undefined): boolean {
   const isUnsent = failure?.sign === 'unresolved' || failure?.sign === 'local_limit'
   return (failure?.reason === 'timeout' || failure?.reason === 'no_route') && !isUnsent
@@ -101,7 +105,10 @@ function kafkaProbesOn({ history }: Situation, host: string): readonly TargetSta
   )
 }
 
-/** Those whose first request has ended. A pod's log comes from the API server, and not from its host. */
+/**
+ * The sidecars on this host whose first request has ended. Pods are left out, because a pod's log comes from the API
+ * server, and not from its host.
+ */
 function sidecarsOn({ view }: Situation, host: string): readonly LogOrigin[] {
   return (view.logs?.value.origins ?? [])
     .filter(({ pod, up }) => pod === undefined && up !== undefined)

@@ -27,10 +27,13 @@ export interface QuotedError {
   readonly otherFiles?: number | undefined
 }
 
-/** A JVM may struggle, or write a heap dump, for this long between an error and its exit. */
+/** Errors within this time before an exit may explain it. A JVM may struggle, or write a heap dump, for this long. */
 const beforeExitMs = 120_000
 
-/** The server has worked for so long with this error that it explains nothing new. */
+/**
+ * Whether an error has repeated for over an hour. The server has worked despite such an error, so it explains no new
+ * fault.
+ */
 export const isBackground = ({ level, isRepeating, firstAt, lastAt }: LoggedError): boolean =>
   level === 'error' && isRepeating && lastAt - firstAt > 3_600_000
 
@@ -42,7 +45,10 @@ export interface ShownErrors {
   readonly more: number
 }
 
-/** Fatal lines come first within the limits, because the line before an exit may follow many errors. */
+/**
+ * The errors to show, within `maxPerFile` and `maxShown`. Fatal lines are preferred, because the line before an exit
+ * may follow many errors.
+ */
 export function shownErrors(situation: Situation): ShownErrors {
   const all = quotedErrors(situation)
   const rankOf = ({ error, isSevere }: QuotedError): number => 2 * Number(isSevere) + Number(error.level === 'fatal')
@@ -54,8 +60,8 @@ export function shownErrors(situation: Situation): ShownErrors {
 }
 
 /**
- * The severe ones first, and the earliest of these, because later errors are often consequences. Of the others the newest
- * comes first, so that an error which has been logged for weeks does not hide it.
+ * All errors worth quoting. The severe ones come first, earliest first, because later errors are often consequences.
+ * The others follow newest first, so that an error which has been logged for weeks does not hide a new one.
  */
 function quotedErrors(situation: Situation): readonly QuotedError[] {
   const logs = situation.history.logs
@@ -67,7 +73,10 @@ function quotedErrors(situation: Situation): readonly QuotedError[] {
   return [...all.filter(({ isSevere }) => isSevere), ...others.toReversed()]
 }
 
-/** A server logs one exception under several messages, and in several files. The first fatal line says most. */
+/**
+ * Keeps one error for each exception, because a server logs it under several messages and in several files. The first
+ * fatal line is preferred, because it says most.
+ */
 function oncePerException(errors: readonly QuotedError[]): readonly QuotedError[] {
   const alike = groupBy(errors, ({ error }) => error.rootCause ?? error.exception ?? error.message)
   return [...alike.values()].flatMap((same) => same.find(({ error }) => error.level === 'fatal') ?? same.slice(0, 1))
@@ -78,7 +87,10 @@ const endsStart = ({ level, message }: LoggedError): boolean =>
 /** The errors of one failed start are this close together. */
 const attemptMs = 10_000
 
-/** Every broker may repeat the same error, which would leave no room for another one. */
+/**
+ * Keeps one repeating error of each kind. Every broker may repeat the same error, which would leave no room for another
+ * one.
+ */
 function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
   const kinds = groupBy(errors, (each) => (each.reason === 'repeating' ? each.error.kind : each))
   return [...kinds.values()].flatMap(([first, ...rest]) => {
@@ -87,7 +99,10 @@ function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
   })
 }
 
-/** The server with this id runs elsewhere, and this host has none of the cluster's servers of that program. */
+/**
+ * Whether the log belongs to another cluster: this cluster's server with that id runs elsewhere, and the host has none
+ * of this cluster's servers of that program.
+ */
 function isOfOtherCluster(situation: Situation, { id, isZookeeper }: LogWriter, host: string | undefined): boolean {
   const isOfProgram = ({ kind }: Process): boolean => (kind === 'zookeeper') === isZookeeper
   if (id === undefined || processesOn(situation, host).some(isOfProgram)) return false
@@ -125,7 +140,7 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
     const sinceStart: QuotedError[] = isSinceStart ? [{ error, server, reason: 'since_start', isSevere: false }] : []
     if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return sinceStart
     const isFatal = error.level === 'fatal'
-    // These lines only follow from the signal that ended a start.
+    // Skip fatal lines that are only a consequence of the signal that interrupted a start.
     if (isFatal && error.lastAt >= interruptedAt && error.lastAt - interruptedAt <= attemptMs) return []
     const isCurrent = situation.at.wall - error.lastAt <= maxPauseMs(error)
     const isCritical = isFatal && (error.rule === undefined || error.rule.severity === 'critical')
@@ -155,13 +170,19 @@ function unrecoveredStartOf(situation: Situation, { events }: LogWriter, own: Pr
   return loggedAt > failure.lostAt ? loggedAt : Math.max(failure.lostAt, failure.backAt - nearRestartMs)
 }
 
-/** An error that comes with each step of a rolling restart begins and ends when some server stops or returns. */
+/**
+ * Whether an error both began and ended near some server's stop or return, as one does that comes with each step of a
+ * rolling restart.
+ */
 function followsRestarts(situation: Situation, { firstAt, lastAt }: LoggedError): boolean {
   const moments = failedServersOf(situation).flatMap(({ lostAt, backAt }) => [lostAt, backAt ?? lostAt])
   return [firstAt, lastAt].every((at) => moments.some((moment) => Math.abs(at - moment) <= nearRestartMs))
 }
 
-/** ZooKeeper also logs a "severe unrecoverable error" when its leader stops, and then joins the next leader. */
+/**
+ * The events that show a successful start, and so make earlier errors obsolete. Joining a quorum counts, because
+ * ZooKeeper also logs a "severe unrecoverable error" when its leader stops, and then joins the next leader.
+ */
 const startEvents = ['kafka_started', 'zk_following', 'zk_leading', 'zk_observing', 'zk_standalone']
 const signalEvents = ['kafka_signal']
 

@@ -27,7 +27,8 @@ export function serverNames(situation: Situation): readonly NamedServer[] {
 }
 
 function controllerNames(situation: Situation): readonly NamedServer[] {
-  // The controllers of a migration that cannot begin have never described a quorum of this cluster.
+  // Fall back on the probed controllers, because those of a migration that cannot begin have never described a quorum
+  // of this cluster.
   const listed = probedControllers(situation.view).flatMap(({ id, address }) =>
     id === undefined || situation.history.coordinator !== 'zookeeper'
       ? []

@@ -14,8 +14,8 @@ export function terminationSince({ termination }: PodState, since: number): PodR
 }
 
 /**
- * For a server that is down: why it exited, and then why it cannot start. If the exporter did not see it fail, the pod's
- * readiness dates the failure.
+ * For a server that is down: why it exited, and then why it cannot start. If the exporter did not see it fail, the time
+ * of the failure is taken from the pod's readiness.
  */
 export function podReportsOf(situation: Situation, id: string, outage: ServerOutage | undefined): readonly PodReport[] {
   const pod = podOfServer(situation, id)

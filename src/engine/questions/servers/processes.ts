@@ -34,12 +34,12 @@ export function processesOf(situation: Judged, isZookeeper: boolean): readonly P
   return [...brokers, ...controllers]
 }
 
-/** Each time that a server was lost, as far as the failovers remember. */
+/** Every server failure in the failover records. */
 export function failedServersOf({ failovers }: Situation): readonly FailedServer[] {
   return (failovers?.records ?? []).flatMap(({ members }) => members)
 }
 
-/** Empty if the host is not one by which the exporter knows a server. */
+/** The server processes on this host. Empty if the exporter knows no server by this host name. */
 export function processesOn(situation: Judged, host: string | undefined): readonly Process[] {
   if (host === undefined) return []
   const { otherHosts = [], pod } = originsByHost(situation.history.logs?.origins ?? []).get(host)?.[0] ?? {}
@@ -74,8 +74,8 @@ export function candidatesFor(
 }
 
 /**
- * False if the server's own host has an origin, and this host is another one. A host of a shared ZooKeeper ensemble may
- * run another cluster's broker with the same id.
+ * Whether the server may have written a log on this host. False if logs are followed on the server's own host, and this
+ * host is another one. A host of a shared ZooKeeper ensemble may run another cluster's broker with the same id.
  */
 export function mayLogOn(situation: Judged, server: Named, host: string | undefined): boolean {
   if (host === undefined) return true
@@ -106,7 +106,9 @@ export function isNamedBy(
 
 const lastLineAt = ({ lines }: ServerLog): number => lines.at(-1)?.writtenAt ?? -Infinity
 
-/** A server that has moved has a log on each host. */
+/**
+ * The server's own log. A server that has moved has a log on each host, so the most recently written one is returned.
+ */
 export function ownLogOf(server: Named, situation: Situation): ServerLog | undefined {
   const withId = logsById(situation.history.serverLogs).get(server.nodeId) ?? []
   const own = withId.filter((log) => isNamedBy(log, server, situation))

@@ -15,8 +15,8 @@ import type { ObjectionCause, GateSituation, Objection, StopQuestion } from './o
 import { replicatedTopicsOn } from './without.ts'
 
 /**
- * A broker that runs although the exporter cannot connect to it leaves the margins unknown. A stop can still be judged,
- * by not counting on that broker.
+ * Whether enough is known about the partitions to judge a stop. A broker that is running but unreachable leaves the
+ * margins unknown, but a stop can still be judged by not counting on that broker.
  */
 export const arePartitionsJudged = memoize(({ judgement }: Situation): boolean => {
   const { margins, underReplicated, hasIsr, brokers } = judgement
@@ -78,7 +78,8 @@ const currentlyUnloaded = memoize(({ view, judgement }: Situation) => pendingCoo
 export function progressSources(situation: Situation): readonly FactName[] {
   const { replication, degradation } = situation.judgement
   const names: FactName[] = needsFreshWrite(situation) ? ['znodes'] : []
-  // A replica that a partition needs may stop only while it is stuck, and it may just have been repaired.
+  // Reread the replicas, because a replica that a partition needs may be stopped only while it is stuck, and it may
+  // just have been repaired.
   const isAnyStuck = [...(degradation?.catchUp.values() ?? [])].includes('not_shrinking')
   if (isAnyStuck && (replication?.underMinIsr ?? 0) > 0) names.push('replicas')
   return names

@@ -3,7 +3,10 @@ import { rejectedCertificates, type CertificateVerdict } from '../servers/certif
 import { controllerIdAt } from '../servers/controllers.ts'
 import type { PremiseResult, StopQuestion } from './objections.ts'
 
-/** Adds the objection to the other evidence about connections. The stop of the last such server is how it is renewed. */
+/**
+ * Adds an objection to `evidence` if a remaining server's certificate is rejected. Stopping the last such server is
+ * allowed, because that is how its certificate is renewed.
+ */
 export function withNewConnections(
   { situation, stop, running }: StopQuestion,
   evidence: PremiseResult | undefined,

@@ -40,7 +40,7 @@ export type PremiseName =
   | 'started'
   /** The stop does no harm to a migration to KRaft. */
   | 'migration'
-  /** No open fault that the other premises do not judge puts the stop in doubt. */
+  /** No open fault makes the stop uncertain, apart from those that the other premises judge. */
   | 'faults'
   | 'turn'
 

@@ -49,7 +49,8 @@ export function objectToRestart(question: StopQuestion): PremiseResult | undefin
   const quorum = lostQuorum(situation) ?? lastSeenLost
   if (quorum === 'kraft' && mayRestoreQuorum(question)) return undefined
   if (quorum !== undefined) return fails({ cause: 'quorum_lost', quorum })
-  // `canFailOver` judges a doubt about the quorum for a broker that responds, and `keepsMajority` for a voter.
+  // An uncertain quorum is judged elsewhere for a broker that responds (`canFailOver`) and for a voter
+  // (`keepsMajority`).
   if (running.size > 0 || stop.controllers.size > 0) return undefined
   const suspect = quorumProofs(situation).find((proof) => proof.state === 'unknown' && proof.isSuspect)
   return suspect && evidenceOf(suspect, question)
@@ -57,7 +58,10 @@ export function objectToRestart(question: StopQuestion): PremiseResult | undefin
 
 const hangs = ({ judgement }: Situation, id: number): boolean => downReasonOf(judgement, id) === 'hung'
 
-/** The restart of a combined node can be the repair, unless too few other voters have a process. */
+/**
+ * Whether restarting these combined nodes could restore a lost KRaft quorum. It cannot if too few other voters have a
+ * running process.
+ */
 function mayRestoreQuorum({ situation, stop }: StopQuestion): boolean {
   const voters = situation.history.quorums.kraft?.voters ?? []
   const usable = voters.filter(
@@ -70,7 +74,8 @@ function mayRestoreQuorum({ situation, stop }: StopQuestion): boolean {
 export function canFailOver(question: StopQuestion): PremiseResult {
   const { situation, stop, held, takenAt } = question
   if (lacksController(situation, stop)) return fails({ cause: 'no_failover' })
-  // Stateless brokers need no election. On other services nothing shows that one would take place.
+  // If the quorum is hidden, only stateless brokers may stop, because they need no election. On other services nothing
+  // shows that an election would take place.
   const { isStateless } = situation.judgement.service
   if (hidesQuorum(situation)) return isStateless ? holds : fails({ cause: 'quorum_refused' })
   const afterTurns = keepsMajority({ ...question, stop: held, held: noServers })
@@ -84,7 +89,10 @@ export function canFailOver(question: StopQuestion): PremiseResult {
   return ofQuorums.objections.length > 0 ? ofQuorums : allOf([ofQuorums, controllerActs(question)])
 }
 
-/** The stop of a controller that does not respond is its repair: the quorum then elects another. */
+/**
+ * Checks that the active controller responds. An unresponsive controller may itself be stopped, because that is the
+ * repair: the quorum then elects another.
+ */
 function controllerActs({ situation, stop, takenAt }: StopQuestion): PremiseResult {
   const response = controllerResponse(situation, takenAt)
   // Kafka checks the ACL before it queues the request, so a denial shows only that the controller runs.
@@ -110,8 +118,8 @@ function lacksController({ judgement: { controller, coordinator, brokers }, hist
 }
 
 /**
- * Whether the next steps may count on a failover if they stop this broker. False if no leaders could be elected, if there
- * is a sign of that, or if the stop would lose a quorum that waiting can repair. A quorum that can never be confirmed
+ * Whether the next steps may count on a failover if they stop this broker. False if no leaders could be elected, if a
+ * symptom suggests so, or if the stop would lose a quorum that waiting can repair. A quorum that can never be confirmed
  * does not hold back a repair.
  */
 export function canFailOverWithout(situation: Situation, broker: number): boolean {
@@ -132,7 +140,7 @@ export function canFailOverWithout(situation: Situation, broker: number): boolea
 }
 
 /**
- * If the quorum is only assumed to work, checks for a sign that it does not: a broker that is unresponsive but still
+ * If the quorum is only assumed to work, checks for evidence that it does not: a broker that is unresponsive but still
  * listed by Kafka. A lost quorum causes exactly that, so the assumption is then replaced by an objection.
  */
 function unlessQuorumUncertain(
@@ -256,16 +264,25 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): PremiseRes
   return needsThem ? fails({ cause: 'open_fault', clause: 'possibly shutting down', brokers }) : evidence
 }
 
-/** Once no server responds, the last margin would outlive the failure of a voter. */
+/**
+ * Whether any server still responds. If none does, the last known margin cannot be trusted, because a voter's failure
+ * would go unnoticed.
+ */
 function canReadQuorum({ view, judgement }: Situation): boolean {
   const controllers = [...(view.quorum?.value.controllers.values() ?? [])]
   return judgement.reachable !== false || controllers.some(({ kind }) => kind !== 'silent')
 }
 
-/** A broker that still responds this long after it left its ISRs has dropped out for another reason. */
+/**
+ * How long after leaving its ISRs a broker may be in a controlled shutdown. One that still responds after this time has
+ * dropped out for another reason.
+ */
 const maxHandoverMs = 60_000
 
-/** A combined node hands over its partitions first, and votes until its broker has shut down. */
+/**
+ * The combined nodes that may be shutting down. Such a node hands over its partitions first, and keeps voting until its
+ * broker has shut down.
+ */
 function votersShuttingDown({ history, judgement, at }: Situation): readonly number[] {
   return (history.quorums.kraft?.voters ?? []).filter((id) => {
     const broker = judgement.brokers.get(id)
@@ -276,7 +293,10 @@ function votersShuttingDown({ history, judgement, at }: Situation): readonly num
   })
 }
 
-/** A controller that the leader still counts after this long without a response is unreachable only for the exporter. */
+/**
+ * How long the quorum's leader may take to notice a failed controller. One that it still counts after this long without
+ * a response is unreachable only for the exporter.
+ */
 const noticedWithinMs = 10_000
 
 /** How many controllers have just stopped responding, while the leader still counts their last fetch. */
@@ -401,7 +421,10 @@ function zookeeperMajority({ situation, stop, held }: StopQuestion): PremiseResu
   return isComplete ? assumes('equal_weights') : fails({ cause: 'weights_unknown', quorum: 'zookeeper' })
 }
 
-/** The leader drops a follower after `syncLimit`, which is 10 s in the usual settings, and is polled every 2 s. */
+/**
+ * How long ZooKeeper's leader may still report a hung follower as synced. It drops a follower after `syncLimit`, which
+ * is 10 s in the usual settings, and is polled every 2 s.
+ */
 const syncedForMs = 12_000
 
 /**
@@ -465,8 +488,9 @@ function byWeights(
 }
 
 /**
- * undefined unless the stop ends the leader of a ZooKeeper ensemble. Its servers use the election ports only to find a
- * leader, so nothing shows a blocked one beforehand. A probe would show only the exporter's own route to such a port.
+ * Notes that the election after stopping ZooKeeper's leader is only assumed to work. undefined for any other stop. The
+ * servers use their election ports only to find a leader, so nothing shows a blocked port beforehand. A probe would
+ * show only the exporter's own route to such a port.
  */
 export function canElectZookeeperLeader({ situation, stop }: StopQuestion): PremiseResult | undefined {
   const ensemble = situation.view.zookeeper?.value

@@ -16,7 +16,10 @@ interface Holders {
   count: number
 }
 
-/** `held` are the other brokers that may stop at any moment. */
+/**
+ * Objects if the stop would take down the last running copy of an offline partition. `held` are the other brokers that
+ * may stop at any moment.
+ */
 export function lastRunningCopy(
   { judgement: { replicas, health }, view, history, sources }: GateSituation,
   running: ReadonlySet<number>,

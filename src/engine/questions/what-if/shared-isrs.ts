@@ -93,8 +93,8 @@ function includesFaultyBroker(replicas: Replicas, brokers: ReadonlySet<number>):
 
 /**
  * Objects while writes stall although every replica responds: one of them does not work, and it may be one that
- * remains. A stall hides every further fault in its ISR, so a stop relies on no member, even once one of them is named.
- * Does not object if a stopping broker is known to be at fault.
+ * remains. A stall hides every further fault in its ISR, so no member of that ISR is relied on, even after one faulty
+ * member has been identified. Does not object if a stopping broker is known to be at fault.
  */
 export function unnamedFaultyPeer(situation: Situation, stopping: ReadonlySet<number>): Objection | undefined {
   const { replicas, disks } = situation.judgement

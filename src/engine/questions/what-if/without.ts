@@ -35,7 +35,7 @@ interface Stopping {
   readonly needsRestart: boolean
 }
 
-/** What is the same for every stop, until a partition, a broker's standing or a turn changes. */
+/** The results that all stops share. They stay valid until a partition, a broker's details or a turn changes. */
 interface Survey {
   /**
    * For each broker, the partitions that stopping this broker alone might disrupt. Its other partitions can safely lose
@@ -97,7 +97,10 @@ export function without(situation: Situation, whatIf: WhatIf): StopEffects {
   }
 }
 
-/** Partitions on shared storage go offline only if no broker is left to take them over. */
+/**
+ * Objects to stopping the last brokers of a service with shared storage, whose partitions go offline only if no broker
+ * is left to take them over.
+ */
 function lastBrokers(
   { judgement: { brokers } }: Situation,
   { service, layout }: PartitionTable,
@@ -376,7 +379,10 @@ function causeIfNotServed(
   return listLength(partitions.replicas, row) === 1 ? 'only_replica' : 'only_copy'
 }
 
-/** If those disks cannot be repaired, the replicas outside the ISR have all that is left of the partition. */
+/**
+ * Whether every complete copy of the partition is in a failed log directory. If those disks cannot be repaired, the
+ * replicas outside the ISR have all that is left of the partition.
+ */
 function areCompleteCopiesOnFailedDisks(cluster: Replicas, row: number): boolean {
   const { replicas, offline } = cluster.table
   const isOnFailedDisk = (id: number): boolean =>
