@@ -21,7 +21,7 @@ export interface Backlog extends LedPartition {
   readonly movedAt: number
   /** For how long the high watermark is proven not to have moved. */
   readonly standstillMs: number
-  /** Unix ms. NaN: the partition is not stalled. */
+  /** When the stall began, in Unix ms. NaN: the partition is not stalled. */
   readonly stalledSince: number
 }
 

@@ -22,8 +22,8 @@ export const health = { fine: 0, unjudged: 1, underMinIsr: 2, unreachableLeader:
 /**
  * The codes of `PartitionHealth.writes`: whether a partition takes writes with acks=all, and why not. If several apply,
  * the last one does.
- * - `unknown`: the state of the leader is unknown, or the min ISR of a partition that was under it, or the ISR has an
- *   unsettled broker.
+ * - `unknown`: the state of the leader is unknown, or the partition was under a min ISR that is now unknown, or the ISR
+ *   has an undecided broker.
  * - `stalled`: the high watermark does not advance, or the canary finds that the leader appends nothing.
  * - `waiting`: an in-sync follower is down, so writes wait until the ISR shrinks.
  * - `rejected`: the partition is under min ISR.
@@ -103,7 +103,7 @@ export interface HealthFacts {
   readonly canary?: Topic | undefined
 }
 
-/** What dates each state. */
+/** The previous health and the current time, from which the start of each state is derived. */
 export interface PreviousHealth {
   readonly before: PartitionHealth | undefined
   /** Each partition's previous index, or -1 if it is new. undefined: nothing changed. */
@@ -116,8 +116,9 @@ export interface PreviousHealth {
  * Judges the health of every partition. A partition is usable only if its leader responds. Metadata alone does not show
  * that, because Kafka keeps reporting a dead leader until its session expires, or forever without a controller.
  *
- * No client depends on the partitions of `canary`, so they count as fine whatever the metadata and the probes say. Only a
- * stall that these do not explain counts, because on an idle cluster nothing else shows it.
+ * No client depends on the partitions of `canary`, so they count as fine whatever the metadata and the probes say. They
+ * count only for a stall that neither the metadata nor the probes explain, because on an idle cluster nothing else
+ * would show such a stall.
  */
 export function judgePartitions(probed: HealthFacts, previous: PreviousHealth): PartitionHealth {
   const facts = withUndecidedBrokers(probed)
@@ -160,7 +161,8 @@ function judgeStates(
     state[row] = current
     if (current === health.leaderless) leaderless++
     if (current === health.unreachableLeader) unreachableLeader++
-    // Other brokers show that the ISR is too small, but not whether clients reach the leader.
+    // A partition under min ISR can count as unjudged too: the metadata shows that its ISR is too small, but not
+    // whether clients reach its leader.
     const isLeaderUnjudged =
       current === health.underMinIsr && reachOf(partitions.leader[row] ?? noLeader) === reach.unjudged
     if (current === health.unjudged || isLeaderUnjudged) unjudged++
@@ -184,8 +186,8 @@ function stateOfPartition({ partitions, reachOf, minIsr, evidence }: HealthFacts
 }
 
 /**
- * Records when each partition entered its state. If the state is unknown now, the previous state is kept, unless the
- * leader is known to run: the outage that was seen is then over.
+ * Records when each partition entered its state. If the state is unknown now, the previous state is kept. The exception
+ * is a leader that is known to run, because its earlier outage is over.
  */
 function trackStates(
   { partitions, minIsr, evidence: { runningUnreachable } }: HealthFacts,

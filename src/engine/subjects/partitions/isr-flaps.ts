@@ -11,7 +11,10 @@ const minDrops = 3
 const flapWindowMs = 600_000
 /** Flapping has ended after this long without a drop: several times the 45 s that Kafka may take to shrink an ISR. */
 const settledMs = 300_000
-/** The partitions of one link leave the ISR over several polls. Drops that are closer together count as one. */
+/**
+ * Drops that are closer together than this count as one, because the partitions of one link leave the ISR over several
+ * polls.
+ */
 const sameDropMs = 5_000
 
 interface LinkFlaps {
@@ -93,7 +96,8 @@ function isrChanges(before: PartitionVerdicts, after: PartitionVerdicts, rowsBef
     byLeader.set(leader, byFollower.set(follower, change))
     return change
   }
-  // The memory ignores metadata from a broker that lags, which would look like a change back.
+  // Compare the partition memories rather than the topologies. The memory ignores metadata from a lagging broker, which
+  // would look as if a change had been undone.
   const [last, current] = [before.memory, after.memory]
   const { replicas } = after.partitions
   for (let row = 0; row < rowsBefore.length; row++) {

@@ -12,7 +12,7 @@ const rowsByLeader = memoize(({ leader }: Partitions): ReadonlyMap<number, reado
   return index
 })
 
-/** In ascending order. */
+/** The rows of the partitions that a broker leads, in ascending order. */
 export function rowsLedBy(partitions: Partitions, leader: number): readonly number[] {
   return rowsByLeader(partitions).get(leader) ?? []
 }

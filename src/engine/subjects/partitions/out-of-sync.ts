@@ -10,7 +10,7 @@ export interface OutOfSync {
   readonly dropped: number
   /** Replicas that a reassignment is adding. */
   readonly adding: number
-  /** The leaders of both kinds. */
+  /** The leaders of the partitions that are counted in `dropped` and `adding`. */
   readonly leaders: ReadonlySet<number>
 }
 

@@ -86,7 +86,8 @@ function nextPresumed(
   { last, partitions, rowsBefore, reported, topologyAt }: ReassignmentInputs,
   now: number,
 ): ReassignmentHistory['presumed'] {
-  // A short reassignment may be over before it is listed. Only a later topology shows its replicas in sync.
+  // Drop the presumed replicas only once Kafka has listed its reassignments and a later topology has arrived. A short
+  // reassignment may be over before it is listed, and only that topology shows its replicas in sync.
   const isAnswered =
     reported?.value.access === 'granted' && reported.at.mono >= presumed.since && topologyAt >= reported.at.mono
   const unconfirmed = isAnswered ? nothingAdded : presumed.adding
@@ -143,7 +144,8 @@ export function addingReplicas(
     const known = topics.get(topic)
     const row = known === undefined ? -1 : findRow(layout, known, partition)
     if (row < 0) continue
-    // With a full ISR the list may be the final one, and without its new replicas the partition would seem to have too few.
+    // Once all replicas are in sync, the new ones no longer count as being added. The replica list may already be the
+    // final one, and without its new replicas the partition would seem to have too few.
     const isCopied = listLength(isr, row) === listLength(replicas, row) && ids.every((id) => listHas(isr, row, id))
     adding.set(row, isCopied ? [] : [...new Set([...(adding.get(row) ?? []), ...ids])])
   }
@@ -159,7 +161,8 @@ export function countedReplicas({ replicas }: Partitions, row: number, adding: A
 /** Counts a partition's out-of-sync replicas, without those that are being added. */
 export function countMissing({ replicas, isr }: Partitions, row: number, adding: Adding): number {
   const added = adding.get(row)
-  // In an outage, every update asks this for each partition. A callback here made over a third of all garbage.
+  // Use a plain loop, because in an outage every update calls this for each partition. A callback here caused over a
+  // third of all garbage.
   let missing = 0
   for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) {
     const id = replicas.values[i] ?? 0

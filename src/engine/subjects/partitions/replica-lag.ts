@@ -26,11 +26,14 @@ const sampleWindowMs = 120_000
  * so a constant lag can look slightly smaller.
  */
 const minProgressShare = 0.01
-/** The trend is judged over this time, whose halves each hold at least two bursts of a throttled follower. */
+/** The time over which the trend is judged. Each half of it holds at least two bursts of a throttled follower. */
 const trendWindowMs = 60_000
 /** A lag has to be watched for this long before it counts as not shrinking: longer than a quota window of 11 s. */
 const minTrendMs = 16_000
-/** The average must fall by this share of the lag's earlier range. A steady decline falls by the whole range. */
+/**
+ * For a clear decline, the average lag must fall from the earlier half of the polls to the later by this share of the
+ * earlier half's range. A steady decline falls by the whole range.
+ */
 const minFallShare = 0.7
 /** Two polls always lie on a line, so a trend or a rate needs three. */
 const minPoints = 3
@@ -82,7 +85,10 @@ function within(points: readonly Point[], ms: number): readonly Point[] {
   return points.filter(({ at }) => newest - at <= ms)
 }
 
-/** A replica that has had all records for a while and is still out of sync waits for something else. */
+/**
+ * Whether the lag has reached 0 only recently. A replica that has had all records for a while and is still out of sync
+ * is waiting for something else, so it does not count as catching up.
+ */
 function hasJustCaughtUp(points: readonly Point[]): boolean {
   return spanMs(points.slice(points.findIndex(({ records }) => records === 0))) < minTrendMs
 }
@@ -93,7 +99,10 @@ function afterFirstRise(points: readonly Point[]): readonly Point[] {
   return points.slice(top)
 }
 
-/** The lags of the earlier and of the later half. Single polls say little, as a throttled follower fetches in bursts. */
+/**
+ * Splits the lags into an earlier and a later half. Halves are compared rather than single polls, because a throttled
+ * follower fetches in bursts.
+ */
 function halvesOf(points: readonly Point[]): readonly [readonly number[], readonly number[]] {
   const lags = points.map(({ records }) => records)
   const middle = Math.floor(lags.length / 2)

@@ -14,17 +14,26 @@ import {
 } from '../../../model/facts/topology.ts'
 import { leaderOffsets } from './replica-lag.ts'
 
-/** An in-sync follower fetches twice a second. This is ten missed fetches, and longer than a usual GC pause. */
+/**
+ * How long an in-sync replica may make no progress before it counts as stuck. An in-sync follower fetches twice a
+ * second, so this is ten missed fetches, and longer than a usual GC pause.
+ */
 const stuckInSyncMs = 5_000
-/** Longer than the 11 s of a quota window, and than the 15 s that the exporter needs to notice a new throttle. */
+/**
+ * How long an out-of-sync replica may make no progress before it counts as stuck. This is longer than a quota window
+ * (11 s), and than the 15 s that the exporter needs to notice a new throttle.
+ */
 const stuckOutOfSyncMs = 20_000
-/** A follower that has all records rejoins the ISR with its next fetch, but Metadata may take a minute to show that. */
+/**
+ * How long a follower that has all records may stay out of the ISR before that counts as a fault. It should rejoin with
+ * its next fetch, but Metadata may take a minute to show that.
+ */
 const notRejoiningMs = 70_000
 
 /** Bounds the stuck replicas that a link names. The others are only counted. */
 const maxNamedPerLink = 100
 
-/** All times in this file are `mono` ms at which a poll began. */
+/** The progress of all followers. All times in this file are the `mono` ms at which a poll began. */
 export interface ReplicaProgress {
   readonly layout: Layout
   readonly followers: ReadonlyMap<number, FollowerTrack>
@@ -40,7 +49,9 @@ interface FollowerTrack {
   readonly leaderEnd: Float64Array
   readonly isInSync: Uint8Array
   readonly isStuck: Uint8Array
-  /** Since when the replica has had a reason to move and has not moved. NaN if it has no such reason. */
+  /**
+   * Since when the replica has made no progress although it should (see `mustMove`). NaN if no progress is expected.
+   */
   readonly waitingSince: Float64Array
   /** Since when an out-of-sync replica has had every record that its leader had one poll earlier. Otherwise NaN. */
   readonly keepsUpSince: Float64Array
@@ -53,7 +64,7 @@ export interface LinkProgress {
   readonly leader: number
   /** The follower has copied records from the leader at some moment after this time. -Infinity: never seen. */
   readonly copiedAfter: number
-  /** The same for replicas that are out of sync. */
+  /** Like `copiedAfter`, but only for replicas that are out of sync. */
   readonly caughtUpAfter: number
   readonly stuckCount: number
   /** The first `maxNamedPerLink` stuck replicas. */
@@ -215,19 +226,25 @@ function earlierAt(track: FollowerTrack | undefined, index: number, leader: numb
 }
 
 /**
- * A follower acknowledges records with its next fetch. So a follower can receive the last records and then stop
- * fetching, while the producers wait and append nothing. All followers then have equal offsets, and only the leader
- * knows which of them has stopped.
+ * Since when an in-sync replica has had records that its leader does not commit, or NaN.
+ *
+ * This catches a follower that receives the last records and then stops fetching, and so never acknowledges them. The
+ * producers wait and append nothing, so all followers have equal offsets, and only the leader knows which of them has
+ * stopped.
  */
 function nextUncommittedSince(reading: Reading, earlier: Earlier | undefined, now: number): number {
   if (!reading.isInSync) return Number.NaN
   const since = earlier?.end === reading.end ? earlier.uncommittedSince : Number.NaN
   if (Number.isNaN(since)) return reading.isUncommitted ? now : Number.NaN
-  // Metadata shows an ISR change late, so the leader may already have gone on without this replica.
+  // Keep the time even if the leader has moved on. It may already have removed this replica from the ISR, which
+  // Metadata shows late.
   return reading.isUncommitted || reading.leaderEnd !== reading.end ? since : Number.NaN
 }
 
-/** The leader reveals which follower held up the commit when it drops that follower from the ISR. */
+/**
+ * If the replica has just left the ISR after its records stayed uncommitted, returns when that wait began. By removing
+ * the follower, the leader reveals that this follower held up the commit.
+ */
 function droppedAfterStallSince(reading: Reading, earlier: Earlier | undefined, now: number): number | undefined {
   if (reading.isInSync || earlier?.end !== reading.end || earlier.isStuck) return undefined
   return now - earlier.uncommittedSince >= stuckInSyncMs ? earlier.uncommittedSince : undefined
@@ -277,7 +294,8 @@ function hasWaitedTooLong(
   if (Number.isNaN(reading.leaderEnd)) return false
   if (reading.isInSync) return now - since >= stuckInSyncMs
   if (!isBehind(reading)) return now - since >= notRejoiningMs
-  // A fetch response has a size limit, so the replicas of a follower that catches up take turns.
+  // An out-of-sync replica is not stuck while another one on its link makes progress. A fetch response has a size
+  // limit, so the replicas of a follower that catches up are served one after another.
   return now - Math.max(since, link.caughtUpAfter) >= stuckOutOfSyncMs
 }
 
@@ -347,7 +365,7 @@ class LinkTally {
   }
 }
 
-/** The list can be too long for `Math.min(...times)`. */
+/** The minimum of a list that can be too long for `Math.min(...times)`. */
 function earliest(times: readonly number[]): number {
   return times.reduce((a, b) => Math.min(a, b))
 }

@@ -30,7 +30,10 @@ export interface BrokerShare {
   readonly inSync: number | undefined
 }
 
-/** The canary is never under min ISR, and does not miss its replicas on brokers that are no longer `expected`. */
+/**
+ * Computes the counts. The canary's partitions never count as under min ISR, and their replicas on brokers that are no
+ * longer `expected` are ignored.
+ */
 export function judgeReplication(
   partitions: Partitions,
   minIsr: MinIsrValues,

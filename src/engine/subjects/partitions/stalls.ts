@@ -39,11 +39,17 @@ export interface Stalls {
 const maxStandstillMs = 3_000
 /** A high watermark that moves is stalled too, if a record waits this long. Followers absorb a burst in less time. */
 const maxCommitMs = 10_000
-/** A standstill of this length is checked again at once. It is below the delay of the source's second request. */
+/**
+ * A high watermark that has not moved for this long is a suspected stall, and is checked again at once. The value is
+ * below the delay of the source's second request.
+ */
 const suspectAfterMs = 500
 /** A leader may fail to report a partition for this long, as during a leader change. After that it is unknown. */
 const maxUnreadMs = 5_000
-/** Enough to confirm a stall. On a busy leader, some partition may be suspect at every poll. */
+/**
+ * The most polls for which a leader that responds again stays in `unprovenLeaders`. That is enough to confirm a stall.
+ * A limit is needed because on a busy leader, every poll may suspect some partition.
+ */
 const maxProvingPolls = 5
 
 /** A partition whose leader is not down, but did not report its offsets. */
@@ -52,7 +58,7 @@ interface UnreadPartition extends LedPartition {
   readonly since: number
   /** When the leader first responded that it does not serve the partition (`mono` ms). */
   readonly refusedAt?: number
-  /** Later metadata still names that leader, and the leader has refused again. */
+  /** The refusal is confirmed: later metadata still names the same leader, and the leader has refused again. */
   readonly isRefused?: boolean
 }
 
@@ -159,7 +165,7 @@ function isReleasedByShrink(
   return !isr.some(isDown) && isr.length >= needed
 }
 
-/** Returns undefined instead of an empty list if a stall could go unnoticed. */
+/** The stalled partitions. Returns undefined instead of an empty list if a stall could go unnoticed. */
 export function judgeStalls(
   { stalls, unreadLeaders, isUndecided, awaitsLeader }: StallHistory,
   view: View,
@@ -193,7 +199,10 @@ function carryOver<T extends LedPartition>(
   }
 }
 
-/** A failover ends no stall if the leader has waiting records that one of its in-sync followers still lacks. */
+/**
+ * The stall that continues after a failover, if any. It continues if the current leader has uncommitted records that
+ * one of its in-sync followers still lacks.
+ */
 function inheritedStall(
   backlog: Backlog,
   row: number,
@@ -274,7 +283,8 @@ interface StallFindings {
 function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, reached: ReachOf): StallFindings {
   const { offsets, commits } = poll
   const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
-  // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
+  // Map the rows rather than discard the poll if topics were created or deleted during it. On a cluster where that
+  // happens all the time, every poll is affected.
   const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
   const found: StallFindings = {
     backlogs: new Backlogs(before.backlogs.length),
@@ -313,7 +323,10 @@ function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, r
   return found
 }
 
-/** A poll does not wait for a slow leader, whose last response stays valid until the next one is overdue. */
+/**
+ * Whether a slow leader's last response still applies. A poll does not wait for a slow leader, so that response stays
+ * valid until the next one is overdue.
+ */
 function isBetweenResponses(leader: number, { offsets, commits, slow, now }: Poll, polledRow: number): boolean {
   const times = slow.get(leader)
   if (times === undefined || offsets.answeredBy[polledRow] !== leader || commits.refused?.has(polledRow) === true)
@@ -340,7 +353,10 @@ function addBacklog(found: StallFindings, backlog: Backlog, delayMs: number): vo
   }
 }
 
-/** A silent leader gets the full number of polls. One that responds again stays only while it is doubted and has polls left. */
+/**
+ * Updates `unprovenLeaders`. An unresponsive leader gets the full number of polls. One that responds again stays only
+ * while it is in `suspected` and has polls left.
+ */
 function nextUnprovenLeaders(
   before: StallHistory['unprovenLeaders'],
   unresponsive: readonly number[],
@@ -360,7 +376,10 @@ function unresponsiveLeaders({ leader }: Partitions, brokers: BrokerVerdicts): r
   return unresponsive.map(([id]) => id).filter((id) => leader.includes(id))
 }
 
-/** Ends the stalls that were kept only until the replicas would rule out a shrunk ISR. */
+/**
+ * Ends the stalls whose high watermark has caught up, once the replicas' offsets show that the ISR has not shrunk below
+ * min ISR (see `mayBeUnderMinIsr`).
+ */
 function withoutEndedStalls(
   before: StallHistory,
   { layout, commits, answeredBy }: Offsets,
@@ -382,7 +401,10 @@ function withoutEndedStalls(
   return summarize(before, backlogs, before.unread, layout, now)
 }
 
-/** A former leader refuses a partition too, until the metadata names the new one. */
+/**
+ * Records that the leader refuses the partition. The refusal counts only if it persists with newer metadata, because a
+ * former leader refuses too until the metadata names the new one.
+ */
 function withRefusal(
   unread: UnreadPartition,
   { commits, startedAt, topologyAt, now }: Poll,
@@ -408,9 +430,9 @@ function isStalled(backlog: Backlog | undefined): boolean {
 }
 
 /**
- * Whether the high watermark may have caught up only because the leader shrank the ISR below min ISR. Writes still fail
- * then, but Metadata shows the smaller ISR later: before Kafka 2.7 by 5 s or more. The sign is that too few of the
- * listed in-sync replicas have the records that were waiting.
+ * Whether the high watermark may have caught up only because the leader shrank the ISR below min ISR. Writes would
+ * still fail, but Metadata shows the smaller ISR late: before Kafka 2.7 by 5 s or more. The evidence is that too few of
+ * the listed in-sync replicas have the records that were waiting.
  */
 function mayBeUnderMinIsr(
   { row, leader, logEnd }: Backlog,
@@ -428,8 +450,9 @@ function mayBeUnderMinIsr(
 }
 
 /**
- * Every duration runs from the arrival of one response to the sending of a later request. A slow link or a pause of the
- * exporter therefore cannot make a wait look longer than it was.
+ * Updates a partition's backlog from a poll, and decides whether the partition is stalled. Every duration runs from the
+ * arrival of one response to the sending of a later request, so a slow link or a pause of the exporter cannot make a
+ * wait look longer than it was.
  */
 function nextBacklog(
   previous: Backlog | undefined,

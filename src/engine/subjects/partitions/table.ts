@@ -27,7 +27,10 @@ export interface PartitionTable extends Partitions {
   readonly canary: { readonly first: number; readonly count: number }
 }
 
-/** Whether a row belongs to the canary's topic. No application depends on it, so it never counts as a loss. */
+/**
+ * Whether a row belongs to the canary's topic. No application depends on that topic, so it never counts as affected by
+ * a failure.
+ */
 export function isCanary({ canary }: Pick<PartitionTable, 'canary'>, row: number): boolean {
   return isRowOf(canary, row)
 }

@@ -17,8 +17,9 @@ export interface Throttles {
   /** Follower's broker id -> the rows in which its replica is out of sync and throttled. */
   readonly rowsByFollower: ReadonlyMap<number, ReadonlySet<number>>
   /**
-   * The same followers -> the rows in which their replica is in the ISR and listed as throttled. A follower does not know
-   * the ISR, and throttles every listed replica that lags. So while others use up the rate, these stall writes.
+   * For each follower in `rowsByFollower`: the rows in which its replica is in the ISR and listed as throttled. A
+   * follower does not know the ISR, and throttles every listed replica that lags. So these replicas stall writes while
+   * its out-of-sync replicas use up the rate.
    */
   readonly inSyncRows: ReadonlyMap<number, ReadonlySet<number>>
   /** Broker id -> the lower of its two rates in bytes a second, or undefined if Kafka hides them. */
@@ -86,7 +87,10 @@ const parseLists = memoize((lists: Readonly<Record<ThrottleSide, string>>) => {
   return { leader: entriesOf(lists.leader), follower: entriesOf(lists.follower) }
 })
 
-/** If the broker's configs cannot be read, the topic's list is the only evidence, and it counts. */
+/**
+ * Whether the broker may have a throttle rate. True if its configs cannot be read, because the topic's list of
+ * throttled replicas is then the only evidence.
+ */
 function mayHaveRate({ brokers, deniedBrokers }: Configs, id: number, side: ThrottleSide): boolean {
   const config = brokers.get(id)
   return config === undefined || deniedBrokers.has(id) || rateOf(config, side) !== undefined

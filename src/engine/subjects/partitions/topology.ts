@@ -52,7 +52,10 @@ export function compareTopology(last: Topology | undefined, now: Topology): Topo
   }
 }
 
-/** Whether a topology says nothing new. A KRaft broker reports a random broker as the controller. */
+/**
+ * Whether a topology is the same as the known one. In KRaft mode the controller id is ignored, because a broker reports
+ * a random broker as the controller.
+ */
 export function repeatsTopology(known: Topology, now: Topology, isKraft: boolean): boolean {
   const last = asReported(known)
   const { topology } = compareTopology(last, now)

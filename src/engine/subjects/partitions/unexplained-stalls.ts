@@ -26,7 +26,10 @@ export function unexplainedStalls({ stalls, health, canary, partitions }: StallV
 
 const noRows: ReadonlySet<number> = new Set()
 
-/** `Stalls` keeps its identity while the same partitions are stalled, and there may be tens of thousands of them. */
+/**
+ * Memoized, because there may be tens of thousands of stalled partitions. `Stalls` keeps its identity while they stay
+ * the same.
+ */
 const findUnexplainedStalls = memoize(
   (stalls: Stalls, { writes }: PartitionHealth, table: PartitionTable, isCanaryFailing: boolean): ReadonlySet<number> =>
     new Set(

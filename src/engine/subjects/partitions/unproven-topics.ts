@@ -1,4 +1,4 @@
-/** Finds the topics that are not known to take writes, although the ledger books no time against them. */
+/** Finds the topics that are not known to accept writes, although the ledger records no downtime for them. */
 import { writeStates, type PartitionHealth } from './health.ts'
 
 /** Topic -> the reason, as in `writeStates`. */

@@ -24,8 +24,8 @@ export type UnresponsiveFollowers = ReadonlyMap<number, Follower>
 export const noUnresponsiveFollowers: UnresponsiveFollowers = new Map()
 
 /**
- * A follower that stops fetching again shows as a stall, or on idle partitions by the loss of its session. While stalls
- * cannot be seen or sessions cannot expire, a proof lasts only this long.
+ * How long a proof lasts while stalls cannot be seen or sessions cannot expire. Otherwise it needs no limit, because a
+ * follower that stops fetching again shows as a stall, or on idle partitions by its expired session.
  */
 const firstResponseMs = 3_000
 
@@ -91,8 +91,9 @@ function isrChanges({ last, current, rowsBefore }: Inputs, down: ReadonlySet<num
 }
 
 /**
- * Which of the brokers that are down are in the ISR of a partition whose stall has ended, and which are the only silent
- * member of an ISR whose stall has begun. Only a poll of the offsets counts, because a stall also ends with its leader.
+ * Classifies the brokers that are down. `resumed`: in the ISR of a partition whose stall has ended. `blocking`: the
+ * only unresponsive member of an ISR whose stall has begun. Only changes from a poll of the offsets count, because a
+ * stall also ends when its leader fails or changes.
  */
 function stallChanges({ last, current, brokers, isKraft }: Inputs, down: ReadonlySet<number>) {
   const changes = { resumed: new Set<number>(), blocking: new Set<number>() }

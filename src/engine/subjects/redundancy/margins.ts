@@ -55,7 +55,7 @@ interface Redundancy {
   readonly leader: number
   /** The in-sync replicas that serve the partition now. They decide whether a margin is negative. */
   readonly responding: number
-  /** Those that can take over. They decide how many failures are tolerated. */
+  /** The in-sync replicas that can take over. They decide how many failures are tolerated. */
   readonly ready: number
   /** The in-sync replicas needed under the current leader. undefined: min.insync.replicas is unknown. */
   readonly needed: number | undefined
@@ -118,8 +118,9 @@ function computeMargins(
 }
 
 /**
- * The failure of a broker that is also a KRaft voter counts against the quorum, and without a quorum nothing fails
- * over. A quorum of one or two voters never tolerates a failure, so the scope `redundant` ignores it.
+ * Limits the margins to that of the KRaft quorum, if a broker is also a voter. Its failure counts against the quorum,
+ * and without a quorum nothing fails over. A quorum of one or two voters never tolerates a failure, so the scope
+ * `redundant` ignores such a quorum.
  */
 export function limitedByVoters(
   margins: Margins,

@@ -16,7 +16,7 @@ export const reliability = {
   none: 0,
   /** Its broker keeps its session, but does not answer the exporter. Kafka counts the replica as in sync. */
   alive: 1,
-  /** Its broker responds, but cannot be relied on to take over (see `Doubt`). */
+  /** Its broker responds, but cannot be relied on to take over (see `TakeoverObstacle`). */
   responding: 2,
   /** It can take over. */
   ready: 3,
@@ -33,7 +33,7 @@ export interface Replicas {
   readonly faultyBrokers: ReadonlySet<number>
   /** Follower -> the leaders from which it fetches nothing. */
   readonly brokenLinks: ReadonlyMap<number, ReadonlySet<number>>
-  /** The same, and the links that have failed and are not known to work again. */
+  /** `brokenLinks`, plus the links that have failed and are not known to work again. */
   readonly suspectLinks: ReadonlyMap<number, ReadonlySet<number>>
   /** Follower -> the rows of which it fetches nothing. */
   readonly stuckRows: ReadonlyMap<number, ReadonlySet<number>>
@@ -54,7 +54,8 @@ export function judgeReplicas(table: PartitionTable, { brokers, degradation }: B
     if (isFaultyBroker(broker)) faulty.add(id)
   }
   const { links = [], replicas = [], unprovenLinks = [] } = degradation ?? {}
-  // The symptoms of a broken link vanish when its leader stops responding, which is no repair.
+  // A link that has failed still counts as broken while its leader does not respond. Its symptoms vanish in that case,
+  // but nothing was repaired.
   const broken = [
     ...links.filter(({ isFlapping }) => isFlapping !== true),
     ...unprovenLinks.filter(({ leader }) => brokers.get(leader)?.state !== 'up' && !faulty.has(leader)),
