@@ -1,4 +1,7 @@
-/** Which cautions go with each alert. The facts narrow a caution or rule it out. Where they are unknown, it stays. */
+/**
+ * Which cautions go with each alert. Known facts can narrow a caution or rule it out. Where the facts are unknown, the
+ * caution stays.
+ */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { alertingKinds, type AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
@@ -14,21 +17,27 @@ import { keepDisks, possiblyRunning, withEachCautionOnce } from './shared-cautio
 import { restartsBroker } from './step-guards.ts'
 
 interface Row {
-  /** The caution without any facts. It must hold beside any step. */
+  /** The cautions to give if no facts are known. They must be right beside any step. */
   readonly fixed: readonly Caution[]
-  /** Returns undefined if the facts change nothing. */
+  /** The cautions that replace `fixed` in this situation. Returns undefined if the facts change nothing. */
   readonly given?: (situation: Situation) => readonly Caution[] | undefined
-  /** The user of a managed service has no server or disk, but has clients and topics. */
+  /** Set if the caution also applies on a managed service, whose user has clients and topics, but no server or disk. */
   readonly isForManaged?: true
 }
 
-/** The step that resumes or brings back a broker says itself when to restart it. */
+/**
+ * Whether any broker may be running that no step recovers. Only such a broker needs a caution: a step that resumes or
+ * brings back a broker says itself when to restart it.
+ */
 function hasBrokerToSpare(situation: Situation): boolean {
   const recovered = nextSteps(situation).filter(startsBrokers).flatMap(idsOf)
   return possiblyRunning(situation).some((id) => !recovered.includes(id))
 }
 
-/** Names no broker: when the alert is read, that broker may be down, and another alert may say to start it. */
+/**
+ * This caution names no broker. By the time the alert is read, that broker may be down, and another alert may say to
+ * start it.
+ */
 const unlessStep = caution('stop', 'Do not restart running brokers unless a step says so.', 'brokers_without_step')
 
 const noRestarts: Row = {
@@ -56,7 +65,10 @@ const askBeforeAnyStop: Row = {
   },
 }
 
-/** A warning has no outage whose steps would forbid the next restart. A step that stops a broker has its own cautions. */
+/**
+ * Forbids restarts while stopping a running broker would take partitions offline. An alert that is only a warning has
+ * no outage whose steps would say so. Left out if a step stops a broker, because that step has its own cautions.
+ */
 const spareLastLeaders: Row = {
   fixed: [],
   given: (situation) => {
@@ -64,7 +76,7 @@ const spareLastLeaders: Row = {
     const steps = nextSteps(situation)
     const hasLastLeader = possiblyRunning(situation).some((id) => (margins?.losses.get(id)?.leaderless ?? 0) > 0)
     if (!hasLastLeader || steps.some(restartsBroker) || controller?.up === false) return []
-    // A hung broker runs too, and its step says when to restart it.
+    // Allow for an exception: a hung broker is running too, and its step says when to restart it.
     if (steps.some(({ action }) => action === 'resume')) return [unlessStep]
     const reason = 'that can take partitions offline'
     return [cautionWithReason('stop', 'Do not restart running brokers', reason, 'brokers_without_step')]
@@ -108,7 +120,10 @@ const spareVoters: Row = {
     quorums.size === 1 ? [untilVoterIsBack(quorums.has('kraft') ? 'controller' : 'ZooKeeper server')] : undefined,
 }
 
-/** Of two cautions with the same scope, a text has the one of the earlier alert. */
+/**
+ * The cautions of each alert. The order matters: of two cautions with the same scope, a text keeps that of the earlier
+ * alert.
+ */
 const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   KafkaHaClusterUnreachable: [keepData],
   KafkaPartitionsLeaderless: [keepData, keepMinIsr],
@@ -137,7 +152,7 @@ function selected({ fixed, given, isForManaged }: Row, situation: Situation): re
   return known.size === 0 ? fixed : (given?.(situation) ?? fixed)
 }
 
-/** For a rule that has no text from the exporter. Empty if the alert has no caution. */
+/** The caution for a Prometheus rule that has no text from the exporter. Empty if the alert has no caution. */
 export function fixedCautionOf(name: AlertName): string {
   return textOf((rows[name] ?? []).flatMap(({ fixed }) => fixed))
 }

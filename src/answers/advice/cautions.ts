@@ -13,10 +13,13 @@ import { registryName } from './step-words.ts'
 
 export type Cautions = (situation: Situation, problem: Problem) => readonly Caution[]
 
-/** The cautions of the problem's steps are enough. */
+/** For a problem that needs no cautions beyond those of its steps. */
 export const none: Cautions = () => []
 
-/** Says why the steps for a stall lack the restart that a repaired directory needs. */
+/**
+ * If one offline log directory stalls writes and its broker's restart is deferred, says why the steps lack that
+ * restart.
+ */
 export const ofStall: Cautions = (situation) => {
   const [only, ...others] = stallingDirs(situation)
   return only === undefined || others.length > 0 ? [] : ofDeferral(only)

@@ -12,7 +12,10 @@ export function renewalSteps(situation: Situation): readonly Step[] {
   })
 }
 
-/** A server that only seems down because of its certificate needs no start, no network check and no failover. */
+/**
+ * Removes the servers that only seem down because of their certificate from all steps but the renewal. They need no
+ * start, no network check and no failover.
+ */
 export function withoutLockedOut(situation: Situation, steps: readonly Step[]): readonly Step[] {
   if (rejectedCertificates(situation).length === 0) return steps
   return steps.flatMap((step) => {

@@ -1,4 +1,4 @@
-/** The sentences about TLS certificates: which one ends when, what that does to clients, and how to renew it. */
+/** The sentences about TLS certificates: which one expires when, what that does to clients, and how to renew it. */
 import { validityText } from '../../model/facts/certificates.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, capitalize, list, truncate } from '../../model/text/text.ts'
@@ -63,7 +63,7 @@ function subjectsOf(verdicts: CertificateVerdicts) {
   )
 }
 
-/** Which certificates end when, and the effect. */
+/** Says which certificates expire when, and what the effect is. */
 export function certificateProblemText(verdicts: CertificateVerdicts): string {
   const statements = subjectsOf(verdicts).map(({ statement }) => `${capitalize(statement)}.`)
   return [...statements, effectText(verdicts)].join(' ')

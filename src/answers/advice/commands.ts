@@ -5,31 +5,34 @@ import { withoutControlCharacters } from '../../model/text/text.ts'
 import { zookeeperForTools } from '../../engine/questions/risks/fix-facts.ts'
 import type { Situation, Watched } from '../../engine/situation.ts'
 
-/** A client needs only one bootstrap server that responds. */
+/** The most bootstrap servers in a command. A client needs only one that responds. */
 const maxBootstrapServers = 3
 
 /** Kafka's own limit for a topic name. */
 const maxNameLength = 249
 const maxZookeeperConnectLength = 2_000
 
-/** Half of a gigabit link, in bytes a second. */
+/** The replication throttle for a reassignment, in bytes a second: about half of a gigabit link. */
 export const throttleRate = 50_000_000
 
 const verifyIntervalSeconds = 10
-/** About an hour. */
+/** How many times a command checks a reassignment before it gives up, which takes about an hour. */
 const maxVerifications = 360
 
-/** Quoting protects the shell, but not the terminal that shows the command. No real Kafka has such a name. */
+/**
+ * Whether a name may be printed in a command: it is not too long, and has no control characters. Quoting protects the
+ * shell, but not the terminal that shows the command. No name in a real Kafka cluster fails this check.
+ */
 export function isPrintable(name: string, maxLength = maxNameLength): boolean {
   return name.length <= maxLength && withoutControlCharacters(name) === name
 }
 
-/** Directed at the bootstrap servers, for commands that may be run much later. */
+/** Tools that connect to the bootstrap servers, for commands that may be run much later. */
 export function toolsFor(state: Watched): KafkaTools {
   return new KafkaTools(zookeeperForTools(state), state.bootstrapServers, state.clientFiles?.ofTools)
 }
 
-/** Directed at a broker that works, because during a fault the bootstrap servers may not. */
+/** Tools that connect to a broker that works, because during a fault the bootstrap servers may not. */
 export function toolsDuringFault(situation: Situation): KafkaTools {
   const address = [...situation.judgement.brokers.values()].find(({ canTakeOver }) => canTakeOver)?.address
   const servers = address === undefined ? [] : [addressText(address)]
@@ -101,7 +104,10 @@ export class KafkaTools {
     return `${this.command('kafka-configs.sh')} --alter --entity-type brokers --entity-default --delete-config ${keys}`
   }
 
-  /** --topic is a regular expression, in which a dot would also match the names of other topics. */
+  /**
+   * Escapes the dots in the name, because --topic is a regular expression, in which a dot would also match other
+   * topics.
+   */
   deleteTopic(topic: string): string {
     return `${this.command('kafka-topics.sh')} --delete --topic ${shellWord(topic.replaceAll('.', '[.]'))}`
   }
@@ -114,14 +120,17 @@ export class KafkaTools {
     return `${this.#reassign(file)} --execute --throttle ${throttleRate}`
   }
 
-  /** --verify does not wait. The loop ends when nothing is in progress or the time is up, and fails unless all is complete. */
+  /**
+   * A loop that waits for a reassignment, because --verify does not wait. The loop ends when nothing is in progress or
+   * the time is up, and fails unless all partitions are complete.
+   */
   awaitReassignment(file: string, partitions: number): string {
     const verify = `out=$(${this.#reassign(file)} --verify)`
     const loop = `for try in $(seq ${maxVerifications}); do ${verify}; echo "$out" | grep -q 'in progress' || break; sleep ${verifyIntervalSeconds}; done`
     return `${loop}; echo "$out"; ${this.#allComplete('echo "$out"', partitions)}`
   }
 
-  /** A condition for `onlyIf`. */
+  /** A condition for `onlyIf`: the reassignment in this file is complete. */
   isReassigned(file: string, partitions: number): string {
     return this.#allComplete(`${this.#reassign(file)} --verify`, partitions)
   }

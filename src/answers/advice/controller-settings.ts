@@ -33,12 +33,12 @@ function choose({ key, values }: BrokerSetting): { readonly value: string } | { 
   return value === '' ? { hint: 'not set on the brokers' } : { value }
 }
 
-/** For a sentence. */
+/** The setting and its value, for use in a sentence. */
 export function settingText(setting: BrokerSetting): string {
   const choice = choose(setting)
   return 'value' in choice ? `${setting.key}=${choice.value}` : `${setting.key} (${choice.hint})`
 }
 
-/** For controller.properties. A setting without a certain value is a comment. */
+/** The setting as a line of controller.properties. The line is commented out if the value is not certain. */
 export const propertyLine = (setting: BrokerSetting): string =>
   `${'value' in choose(setting) ? '' : '# '}${settingText(setting)}`

@@ -94,15 +94,16 @@ function deferralsOf(
 }
 
 /**
- * What a restart must not cost while other replicas can still come back. Waiting cannot help a partition that has no
- * other replicas, or whose other replicas are all in offline log directories. Its cost has another cause, and does not
- * defer the restart.
+ * The costs that defer a restart, because they go away when other replicas come back. Waiting cannot help a partition
+ * that has no other replicas, or whose other replicas are all in offline log directories. Its cost has another cause,
+ * and does not defer the restart.
  */
 const avoidableCosts: readonly ObjectionCause[] = ['leaderless', 'unwritable', 'faulty_replica']
 
 /**
- * A stall casts doubt on the other replicas, but only for as long as Kafka needs to remove a faulty one from the ISR. If
- * this broker's directory still stalls writes after that, the restart is the cure.
+ * The objections that defer a restart because another replica may not be working. A stall is such an objection only for
+ * as long as Kafka needs to remove a faulty replica from the ISR. If this broker's directory still stalls writes after
+ * that time, the restart is the cure.
  */
 function uncertainCausesOf(situation: Situation, broker: number): readonly ObjectionCause[] {
   const { logDirs, lastedMs } = stallCauses(situation)
@@ -120,7 +121,8 @@ function deferralOf(situation: Situation, broker: number): Deferral | undefined 
       : undefined
   const isDown = (id: number): boolean => situation.judgement.brokers.get(id)?.state === 'down'
   const down = new Set(costs.flatMap(({ missing = [] }) => missing.filter(isDown)))
-  // A partition with a faulty replica may be among those that lose their writes.
+  // Count the partitions with a faulty replica only if there are no others, because they may also be among those that
+  // lose their writes.
   const losses = costs.filter(({ cause }) => cause !== 'faulty_replica')
   const partitions = (losses.length > 0 ? losses : costs).reduce((sum, cost) => sum + (cost.partitions?.count ?? 0), 0)
   const faulty = costs.find(({ cause }) => cause === 'faulty_replica')?.brokers?.[0]

@@ -13,7 +13,10 @@ import { targetsText, type StepWords, type Words } from './step-words.ts'
 
 const ascending = (ids: Iterable<number>): readonly number[] => [...new Set(ids)].sort((a, b) => a - b)
 
-/** Waits only for an election that can happen and is not overdue. */
+/**
+ * The steps for leaderless partitions that need an election. They advise waiting only if it can happen and is not
+ * overdue.
+ */
 export function electionSteps(situation: Situation): readonly Step[] {
   const { electable, notElected, unlisted, withOfflineReplica, neededFirst, withoutCandidate } =
     offlinePartitions(situation)
@@ -31,16 +34,22 @@ export function electionSteps(situation: Situation): readonly Step[] {
   return steps.length + withoutCandidate > 0 ? steps : [brokerStep('wait', [], 'election')]
 }
 
-/** Limits the length of a command. Once these partitions are done, the advice names the next ones. */
+/** The most partitions in one command. Once these partitions are done, the advice names the next ones. */
 const maxReordered = 10
 const maxElected = { topics: 3, partitions: 50 }
 
-/** The replicas would have to be reordered, which the service refuses, or which would drop the topic's observers. */
+/**
+ * Whether no command can elect the best replica. The replicas would have to be reordered first, and the service refuses
+ * that, or it would drop the topic's observers.
+ */
 function needsManualElection({ judgement: { service } }: Situation, { topic, elected, best }: ForcedElection): boolean {
   return elected !== best && (service.placements.has(topic) || service.reassignments === 'no')
 }
 
-/** An election cannot be undone, so it is advised only once Kafka would elect the best replica of each partition. */
+/**
+ * The next partitions to reorder or, if `isReady`, to elect. An election cannot be undone, so it is advised only once
+ * Kafka would elect the best replica of each partition.
+ */
 function nextBatch(situation: Situation): { readonly isReady: boolean; readonly batch: readonly ForcedElection[] } {
   const forced = offlinePartitions(situation).forced.filter((each) => !needsManualElection(situation, each))
   const misordered = forced.filter(({ elected, best }) => elected !== best)

@@ -1,14 +1,20 @@
 /**
- * A step is only as bold as its evidence. An action that can do harm needs a reason that shows its cause, so a new
- * reason justifies none until it is listed here.
+ * Keeps risky actions out of steps whose evidence does not justify them. An action that can do damage needs a reason
+ * that shows the cause, so a new reason justifies no such action until it is listed here.
  */
 import type { Situation } from '../../engine/situation.ts'
 import type { Action, StepReason, Step } from './recovery.ts'
 
-/** Other brokers or the canary show these faults, so they never rest on the exporter's probe alone. */
+/**
+ * The reasons that justify stopping a broker. Other brokers or the canary show these faults, so they never rest on the
+ * exporter's probe alone.
+ */
 const brokenReplication: readonly StepReason[] = ['not_writing', 'not_replicating', 'not_fetched_from', 'isolated']
 
-/** What a stop or an election would cost is ruled out where the step is planned, because that decides what to do instead. */
+/**
+ * The reasons that justify each action. The cost of a stop or an election is not checked here, but where the step is
+ * planned, because the cost decides what to do instead.
+ */
 export const justifiedBy: Readonly<Record<Action, readonly StepReason[] | 'any'>> = {
   kill: brokenReplication,
   stop: brokenReplication,
@@ -45,6 +51,6 @@ export const justifiedBy: Readonly<Record<Action, readonly StepReason[] | 'any'>
 export function withinEvidence({ judgement }: Situation, step: Step): Step {
   const reasons = justifiedBy[step.action]
   if (reasons !== 'any' && !reasons.includes(step.reason)) return { ...step, action: 'check_broker' }
-  // Without the ISRs, any disk may hold the last copy of a partition.
+  // Never advise a new disk while the ISRs are unknown, because any disk may hold the last copy of a partition.
   return step.action === 'replace_disk' && judgement.partitions === undefined ? { ...step, action: 'repair' } : step
 }

@@ -14,7 +14,7 @@ export function loggedErrorText(step: Step): string | undefined {
   return error === undefined ? undefined : `The log of ${targetsText(step)} says${quote}.`
 }
 
-/** Beside a quoted error, guesses would only lead away from it. */
+/** The likely causes, for a step that quotes no error. Beside a quoted error, guesses would only lead away from it. */
 const withoutLoggedError = [
   'Search the log for LogDirFailureChannel.',
   'Likely causes: deleted files, wrong permissions, a lost mount, a full disk (see df) or a broken one (see dmesg).',

@@ -24,8 +24,9 @@ const isControllerSilent = (situation: Situation): boolean => shownFaults(situat
 const ifControllerWorks = 'only if the active controller works, but it does not respond: check the controller first.'
 
 /**
- * For the recovery of a broker while the quorum is lost or unproven. A broker cannot start without ZooKeeper,
- * but a KRaft broker may be a voter whose start restores the quorum.
+ * The words for recovering a broker while the quorum is lost or unproven. A suspect ZooKeeper quorum is checked first,
+ * because a broker cannot start without it. A KRaft broker is recovered first, because it may be a voter whose start
+ * restores the quorum.
  */
 export const noFailoverWords: Words = (step, situation) => {
   if (lostQuorum(situation) !== undefined)
@@ -83,7 +84,7 @@ export const sessionAliveWords: Words = (step, state) => {
     : hangs
       ? connectionLimitCheck(targetsText(step))
       : `check that advertised.listeners has the right address${advertisedText(step, state)}`
-  // Without a quorum, clients can fail whatever the state of this broker is.
+  // Suggest no fix for the broker while a quorum is lost, because clients can then fail whatever the broker's state is.
   const otherwise = state.judgement.lostQuorums.size > 0 ? '' : `; if not, ${cure}`
   return {
     instruction: `Check the network between the exporter and ${targetsText(step)}.`,
@@ -114,7 +115,10 @@ export const overdueWords: Words = (step, state) =>
         cautions: [],
       }
 
-/** What to do if the failover does not come. `check` exits long before it could see that for itself. */
+/**
+ * What to do if the failover does not come. It is said in advance, because the `check` command exits long before it
+ * could see that.
+ */
 function otherwiseText(step: Step, state: Judged): readonly string[] {
   if (step.hangs !== true) {
     if (step.notBefore !== undefined) return step.notBefore === 0 ? [noChangeText(state)] : []
@@ -125,14 +129,17 @@ function otherwiseText(step: Step, state: Judged): readonly string[] {
     ]
   }
   const hung = idsOf(step).filter((id) => downReasonOf(state.judgement, id) === 'hung')
-  // Brokers also hang while they wait for a quorum.
+  // If no quorum is watched, make the advice depend on it, because brokers also hang while they wait for a quorum.
   const premise = state.judgement.quorums.size > 0 ? '' : ` and ${hasQuorumText(state)}`
   return [
     `A broker that does not respond can keep its session: if clients still fail in 30 s${premise}, ${connectionLimitCheck(brokers(hung))}.`,
   ]
 }
 
-/** A broker that accepts no new connections looks to the exporter like one that hangs, but serves its other clients. */
+/**
+ * Advises a check of the connection limits as well as the disk. A broker that accepts no new connections looks hung to
+ * the exporter, but serves its other clients.
+ */
 function connectionLimitCheck(servers: string): string {
   return `look in the log of ${servers} for a connection or open file limit, and check whether the disk hangs`
 }

@@ -23,7 +23,10 @@ import { runningText } from './step-text.ts'
 import { withEachCautionOnce } from './shared-cautions.ts'
 import { cautionsOfAlerts } from './alert-cautions.ts'
 
-/** Leaves room for the problem in the 1,024 characters of a PagerDuty summary. */
+/**
+ * The default length limit of brief advice. It leaves room for the problem in the 1,024 characters of a PagerDuty
+ * summary.
+ */
 const maxNotificationAdvice = 600
 const maxBriefSteps = 6
 const maxBrokerCautions = 5
@@ -48,7 +51,10 @@ export function cautionsBeside(
   return bounded(withEachCautionOnce(all, ofSteps(shown)))
 }
 
-/** Each of a hundred brokers can have a caution of its own, so the later ones share a sentence. */
+/**
+ * Merges the cautions about single brokers beyond the first few into one sentence, because each of a hundred brokers
+ * can have one.
+ */
 function bounded(cautions: readonly Caution[]): readonly Caution[] {
   const merged = cautions.filter(({ broker }) => broker !== undefined).slice(maxBrokerCautions)
   if (merged.length === 0) return cautions
@@ -75,7 +81,10 @@ interface Brevity {
   readonly pointer?: string
 }
 
-/** Without access, the exporter cannot know whether the brokers need anything. */
+/**
+ * Whether there is advice for the cluster. While the exporter is denied access, it cannot know whether the brokers need
+ * anything.
+ */
 export function hasClusterAdvice(situation: Watched): boolean {
   return (
     problemsOf(situation).length > 0 &&
@@ -83,7 +92,10 @@ export function hasClusterAdvice(situation: Watched): boolean {
   )
 }
 
-/** Exceeds `maxLength` only if the first step and the cautions do. Empty if there is nothing to do. */
+/**
+ * The first steps and the cautions as one text. It exceeds `maxLength` only if the first step and the cautions do.
+ * Empty if there is nothing to do.
+ */
 export function briefAdviceOf(
   situation: Watched,
   {
@@ -113,7 +125,7 @@ export function briefAdviceOf(
 /** A wait is rounded up to a multiple of this, which covers ZooKeeper's default session timeout. */
 const steadyWaitSeconds = 25
 
-/** The same without countdowns, for a label: each new text is a new series. */
+/** `briefAdviceOf` without countdowns, for a metric label, where each new text is a new series. */
 export function steadyAdviceOf(situation: Watched, brevity: Omit<Brevity, 'steps'> = {}): string {
   const steps = nextSteps(situation).map(({ notBefore, ...step }): Step => {
     if (notBefore === undefined || step.action === 'wait') return step
@@ -122,7 +134,10 @@ export function steadyAdviceOf(situation: Watched, brevity: Omit<Brevity, 'steps
   return briefAdviceOf(situation, { ...brevity, steps })
 }
 
-/** Leaving out such a step would save nothing. */
+/**
+ * Whether a step's text consists only of cautions. Cautions are always shown, so leaving out the step would save
+ * nothing.
+ */
 function isOnlyCaution(step: Step, situation: Situation): boolean {
   const words = wordsOf(step, situation)
   if ('clause' in words || words.details !== undefined) return false

@@ -19,14 +19,17 @@ export function withHosts(situation: Situation, step: Step, all: readonly Step[]
 
 export const ownHostAloneText = "Only the exporter's host responds. It may be the one that is cut off."
 
-/** A look from another host comes before any step that sends the operator to a host which may be healthy. */
+/**
+ * If only the exporter's host responds, puts a check from another host first. The other hosts may be healthy, so the
+ * check must precede any step that brings them back.
+ */
 export function withLookFromOutside(situation: Situation, steps: readonly Step[]): readonly Step[] {
   if (!steps.some(({ action }) => action === 'bring_back') || !isOwnHostAlone(situation)) return steps
   const look = brokerStep('check_network', downBrokerIds(situation), 'own_host')
   return [look, ...steps.filter(({ reason }) => reason !== 'host_silent')]
 }
 
-/** Empty unless the step brings back nothing but whole hosts. */
+/** The hosts that a step brings back. Empty unless all of its targets are whole hosts. */
 export function hostsOf({ action, targets }: Step): readonly string[] {
   const hosts = targets.flatMap(({ host }) => host ?? [])
   return action === 'bring_back' && hosts.length === targets.length ? [...new Set(hosts)] : []
@@ -54,7 +57,10 @@ export function hostCondition(step: Step, earlier: readonly Step[]): string {
 
 const isChoice = (step: Step): boolean => step.needed === 1 && hostsOf(step).length > 1
 
-/** Not if a partition needs this very broker, or if one of the hosts has no broker that the other steps need. */
+/**
+ * Whether bringing back any one host of `choice` makes `step` needless. It does not if a partition needs the very
+ * broker of `step`, or if one of the hosts has no broker that the other steps need.
+ */
 function isAnyHostEnough(choice: Step, step: Step, all: readonly Step[]): boolean {
   if (step.reason === 'awaited' || step.reason === 'only_copy') return false
   const needed = all.filter((other) => other !== choice).flatMap(hostsOf)

@@ -26,7 +26,10 @@ export function unloggedStartAdvice(server: ServerName): string {
   return `If ${serverText(server)} was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
 }
 
-/** For the first of these servers that has shown no start for a minute. The text changes, so it is not for alerts. */
+/**
+ * The text and advice for the first of these servers that has been down for a minute without a start. The text changes
+ * over time, so it is not for alerts.
+ */
 export function missingStartText(situation: Situation, servers: readonly ServerName[]) {
   for (const server of servers) {
     const minutes = Math.floor((withoutStartMs(situation, server) ?? 0) / 60_000)

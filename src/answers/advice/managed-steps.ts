@@ -15,7 +15,10 @@ const onlyFor =
   ({ reason }) =>
     reasons.includes(reason)
 
-/** The user has Kafka's admin API, the provider's console and the exporter, but no process, host or file of a server. */
+/**
+ * For each action, whether the user of a managed service can carry it out. The user has Kafka's admin API, the
+ * provider's console and the exporter, but no process, host or file of a server.
+ */
 export const isForUser: Readonly<Record<Action, IsForUser>> = {
   start: never,
   resume: never,
@@ -31,7 +34,7 @@ export const isForUser: Readonly<Record<Action, IsForUser>> = {
   // An unclean election cannot be undone, and the provider may be about to restore a complete replica.
   elect_leader: never,
   reorder_replicas: never,
-  // The other waits end with what to do to the server if nothing happens.
+  // The other waits are not for the user, because their text ends with what to do to the server if nothing happens.
   wait: (step, service) => step.reason === 'maintenance' || ifReassignable(step, service),
   check_network: onlyFor('lives', 'cannot_connect', 'host_silent', 'overdue'),
   check_settings: onlyFor('refused', 'certificate', 'min_isr_raised'),
@@ -42,7 +45,10 @@ export const isForUser: Readonly<Record<Action, IsForUser>> = {
   escalate: never,
 }
 
-/** The user's own steps come first. The provider chooses the order of its work, so its steps merge by kind of target. */
+/**
+ * Adapts the steps to a managed service. The user's own steps come first. The provider chooses the order of its work,
+ * so its steps are merged into one for each kind of target.
+ */
 export function forService(service: ServiceTraits, steps: readonly Step[]): readonly Step[] {
   if (!service.isManaged) return steps
   const own = steps.filter((step) => isForUser[step.action](step, service))
@@ -74,7 +80,7 @@ export const providerWords: Words = (step, { judgement }) => {
     : []
   const names =
     step.kind === 'topic' ? list(step.targets.map(({ name }) => `topic ${truncate(name, 60)}`)) : targetsText(step)
-  // The console of a serverless service shows no brokers.
+  // There may be no targets to name: the console of a serverless service shows no brokers.
   const about = step.targets.length === 0 ? '' : ` (${names})`
   return step.action === 'wait'
     ? {

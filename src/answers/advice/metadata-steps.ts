@@ -26,7 +26,11 @@ const effects: readonly StepReason[] = [
 const needsMetadata = ({ kind, action, reason }: Step): boolean =>
   kind === 'broker' && (changes.includes(action) || effects.includes(reason))
 
-/** Puts the metadata before the steps that need it. If only the exporter may be wrong, those stay, but promise nothing. */
+/**
+ * If the quorum lacks the cluster's metadata, puts the step for that first, and drops the steps that need the metadata.
+ * If the exporter may merely be looking in the wrong place, those steps stay, except for the waits that predict a
+ * failover or an election.
+ */
 export function withMetadataFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const missing = steps.some(needsMetadata) ? missingMetadata(situation) : undefined
   if (missing === undefined) return steps
@@ -91,7 +95,10 @@ export const wrongIdsWords: Words = (step, situation) => {
   return clusterId === undefined ? keptDiskWords(step, situation) : emptiedDiskWords(step, situation, clusterId)
 }
 
-/** Only a look at the disk distinguishes a volume that was formatted with the wrong id from a wrong mount or address. */
+/**
+ * The words for a cluster id mismatch on a disk that may be emptied. They give each case, because only a look at the
+ * disk distinguishes a volume that was formatted with the wrong id from a wrong mount or address.
+ */
 function emptiedDiskWords(step: Step, situation: Situation, clusterId: string): StepWords {
   return {
     clause: `fix the cluster id mismatch of ${targetsText(step)}`,
@@ -106,7 +113,10 @@ function emptiedDiskWords(step: Step, situation: Situation, clusterId: string): 
   }
 }
 
-/** The server logs the same error whichever side has changed. */
+/**
+ * The words for an id mismatch on a disk that must be kept. They give both cases, because the server logs the same
+ * error whether the disk or the quorum has changed.
+ */
 const keptDiskWords: Words = (step, { judgement }) => ({
   clause: `find and fix the cause of the id mismatch in the log of ${targetsText(step)}`,
   details: [

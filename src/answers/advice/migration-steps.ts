@@ -21,7 +21,7 @@ interface Phrases {
   readonly situation: Situation
   /** The servers that the problem is about. */
   readonly names: string
-  /** Empty for a single server. */
+  /** ", one at a time", or empty for a single server. */
   readonly inTurn: string
   readonly actual: string
   readonly expected: string
@@ -30,7 +30,7 @@ interface Phrases {
 interface Row {
   readonly action: Action
   readonly kind: Step['kind']
-  /** For a dashboard, which knows only the name of the problem. */
+  /** A fixed explanation for a dashboard, which knows only the name of the problem. */
   readonly why: string
   /** The problem, as a clause. */
   readonly clause: (phrases: Phrases) => string
@@ -42,7 +42,10 @@ interface Row {
 const noBrokerRestart = caution('stop', 'Do not restart brokers until this is fixed.', 'brokers_until_fixed')
 const noRestart = caution('stop', 'Do not restart any broker or controller.', 'all_servers')
 
-/** A broker with the flag follows the controllers' metadata log, and exits if a new log replaces it. */
+/**
+ * How to start newly formatted controllers. The brokers must drop the migration flag first: a broker with the flag
+ * follows the controllers' metadata log, and exits if a new log replaces it.
+ */
 function formatLines(situation: Situation, options = ''): readonly string[] {
   const flagged = migrationOf(situation)?.brokers.migration ?? []
   if (flagged.length === 0)
@@ -281,7 +284,10 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
   },
 }
 
-/** The first step of a rollback stops the controllers, which looks like their loss. */
+/**
+ * What to do if the controllers are down on purpose. The first step of a rollback stops them, which looks like a
+ * failure.
+ */
 export function rollbackLines(situation: Situation): readonly AdviceLine[] {
   const { phase, brokers: modes, controllers = [] } = migrationOf(situation) ?? {}
   const areAllOnZookeeper = modes?.kraft.length === 0 && modes.unknown.length === 0

@@ -19,7 +19,9 @@ export function newDiskText(steps: readonly Step[], situation: Situation): reado
   return [look, ...ofVoter, ...formatText(situation, 'If the disk is new, format it before the broker starts:')]
 }
 
-/** A KRaft server exits at startup if one of its log directories is not formatted. */
+/**
+ * The command that formats a new disk. A KRaft server exits at startup if one of its log directories is not formatted.
+ */
 export function formatText(situation: Situation, lead: string): readonly AdviceLine[] {
   const format = storageFormat(situation)
   if (format === undefined) return []

@@ -155,7 +155,7 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
     ),
     cautions: ofTotalOutage,
   },
-  // Before the outages that it causes, whose usual steps rely on a failover.
+  // This comes before the outages that an unsafe migration causes, because their usual steps rely on a failover.
   migration_unsafe: { plan: ofMigration, cautions: none },
   leaderless: {
     plan: together((situation) => [
@@ -442,7 +442,11 @@ function unreachableLeader(situation: Situation): readonly Step[] {
   return [...cures, ...steps, ...addresses, ...stepsIfRefusing(situation, refusing), ...checkNetworkTo(alive)]
 }
 
-/** A lost quorum leaves the brokers with different metadata, and an offline log directory has its own repair. */
+/**
+ * The steps for leaders that refuse requests for their partitions. A lost quorum comes first, because it leaves the
+ * brokers with different metadata. A broker with an offline log directory gets that directory's repair instead of a
+ * check.
+ */
 function stepsIfRefusing(situation: Situation, ids: BrokerIds): readonly Step[] {
   if (ids.length === 0) return []
   const dirs = offlineDirs(situation).filter(({ disk }) => ids.includes(disk.broker))
@@ -491,7 +495,8 @@ const failOverOrStart: Rule<Leaders> = (situation, leaders) => {
 
 function failoverOf(situation: Situation, ids: readonly number[], reason: StepReason = 'failover'): Step {
   const waits = ids.flatMap((id) => sessionStateOf(situation, id).expiresInSeconds ?? [])
-  // A paused broker loses its session. One whose disk or request threads hang looks the same at first, and keeps it.
+  // A hung broker may never fail over. A paused broker loses its session, but one whose disk or request threads hang
+  // looks the same at first, and keeps it.
   const hangs = ids.some((id) => downReasonOf(situation.judgement, id) === 'hung' && !isSessionEnding(situation, id))
   // If the sessions of these brokers have already expired, the wait is 0: Kafka should fail over at any moment.
   const notBefore =
@@ -507,7 +512,8 @@ function restoreElections(situation: Situation, stalled: StalledElectionsDetail)
   // controller may have resigned already. Restarting it would then fix nothing and take its partitions offline.
   if (judgement.coordinator !== 'kraft') return [brokerStep('replace_controller', [id], 'not_electing')]
   const downReason = downReasonOf(judgement, id)
-  // A node that leads the quorum out of the exporter's reach points to the network, which may hide the others too.
+  // If the exporter cannot reach the node that leads the quorum, suspect the network, which may hide the other nodes
+  // too.
   if (isControllerABroker && downReason !== undefined && downReason !== 'hung')
     return [brokerStep('check_network', [id], 'lives')]
   if (isControllerABroker) return [brokerStep('restart', [id], 'not_electing')]
@@ -614,7 +620,9 @@ function readyToStart(situation: Situation): readonly number[] {
 
 // Brokers respond, but writes or replication do not work.
 
-/** A lost quorum comes first and counts as a cause, because no ISR can shrink without it. */
+/**
+ * The steps for stalled writes. A lost quorum comes first and counts as a cause, because no ISR can shrink without it.
+ */
 function writesStalled(situation: Situation, leaders: BrokerIds): readonly Step[] {
   const { isThrottled, isComplete } = stallCauses(situation)
   const cures = causeSteps(situation)
@@ -653,7 +661,10 @@ function waitForMaintenance(situation: Situation): readonly Step[] {
   ]
 }
 
-/** No problem of its own if other problems have the steps for all of its brokers. */
+/**
+ * The problem of brokers that are catching up. There is none if other problems already have the steps for all of these
+ * brokers.
+ */
 function catchingUp(
   situation: Situation,
   { brokers, detail: { unlisted } }: ShownFault<'catching_up'>,
@@ -686,7 +697,10 @@ function quorumFirst(situation: Situation): readonly Step[] {
   return kind === undefined ? [] : recoverQuorum(situation, kind)
 }
 
-/** A broker that hangs or is degraded may only be waiting for the lost quorum. */
+/**
+ * Puts the recovery of a lost quorum first if a step is about a hung or degraded broker, which may only be waiting for
+ * the quorum.
+ */
 function withQuorumFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const lost = lostQuorum(situation)
   const mayWait = (id: number): boolean => isDegraded(situation, id) || downReasonOf(situation.judgement, id) === 'hung'

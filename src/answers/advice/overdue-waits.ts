@@ -1,6 +1,7 @@
 /**
- * Ends a wait whose evidence keeps being renewed. A supervisor can begin one start after another, and each election in
- * the quorum restarts the timeout of a dead broker's session.
+ * Adds a check of the servers when the advice has been to wait for too long. A wait could otherwise last forever: a
+ * supervisor can begin one start after another, and each election in the quorum restarts the timeout of a dead broker's
+ * session.
  */
 import { quorumBackAt } from '../../engine/questions/quorum/proof.ts'
 import { lifecycleOf } from '../../engine/questions/servers/exits.ts'
@@ -11,7 +12,10 @@ import { quorumName } from './failover-text.ts'
 import { brokerStep, type Step } from './recovery.ts'
 import { targetsText, type Words } from './step-words.ts'
 
-/** A session's expiry, an election and a shrinking ISR each take less than a minute. Log recovery takes longer. */
+/**
+ * How long a wait may last. A session's expiry, an election and a shrinking ISR each take less than a minute. A start
+ * gets longer, for its log recovery.
+ */
 const maxWaitMs = ({ reason }: Step): number => (reason === 'starting' ? slowStartMs : 120_000)
 
 const outages = [
@@ -26,11 +30,14 @@ const outages = [
 
 const isWait = ({ action, notBefore }: Step): boolean => action === 'wait' || notBefore !== undefined
 
-/** A turn expires, and a lag that stops shrinking gets another step. */
+/** Whether a wait needs no time limit here: a turn expires, and a lag that stops shrinking gets another step. */
 const endsByItself = ({ reason, kind }: Step): boolean =>
   reason === 'maintenance' || (reason === 'catching_up' && kind === 'broker')
 
-/** If an outage has had nothing but waits for too long: the first of them, and a look at its servers. */
+/**
+ * If the only steps of an outage have been waits for too long, returns the first wait, and a step that checks its
+ * servers.
+ */
 export function overdueWait(
   situation: Situation,
   steps: readonly Step[],

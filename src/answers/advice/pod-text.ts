@@ -27,14 +27,17 @@ function podSentence({ namespace, name, isBackingOff }: PodState, reports: reado
   }
 }
 
-/** No one can start a server in a pod by hand. A running pod that does not respond may be on a lost node. */
+/**
+ * Whether Kubernetes has to carry out this start, because a server in a pod cannot be started by hand. A running pod
+ * that does not respond is an exception: it may be on a failed node.
+ */
 export function isStartedByKubernetes({ action, targets }: Step, situation: Situation): boolean {
   if (!startActions.includes(action) || targets.length === 0) return false
   const pods = targets.map(({ id }) => podOfServer(situation, id))
   return pods.every((pod) => pod !== undefined && (action === 'start' || !pod.isRunning))
 }
 
-/** For the steps that bring back a server that is down, or repair it. */
+/** What Kubernetes reports about the targets' pods, for the steps that bring back or repair a server that is down. */
 export function podSentences(
   { action, kind, targets, hasStartFailed }: Step,
   situation: Situation,
@@ -47,7 +50,7 @@ export function podSentences(
   })
 }
 
-/** For a broker that has kept failing since this time. */
+/** What Kubernetes reports about the pod of a broker that has kept failing since `since`. */
 export function crashLoopPodText(situation: Situation, broker: number, since: number): string | undefined {
   const pod = podOfServer(situation, String(broker))
   return pod && podSentence(pod, [terminationSince(pod, since) ?? []].flat()).text

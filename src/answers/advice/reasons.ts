@@ -49,7 +49,10 @@ import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withRepeatedError } from './repeated-error-text.ts'
 
 interface Row {
-  /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
+  /**
+   * The explanation of the reason. It has to fit every action and any targets, because a dashboard knows only the
+   * labels of `kafka_ha_next_step`.
+   */
   readonly why: string
   readonly words: Words
 }
@@ -151,7 +154,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
     why: 'A running replica has not been elected for a minute.',
     words: (step, { judgement }) => ({
       instruction: `Look in the active controller's log for why it does not elect ${targetsText(step)}.`,
-      // With ZooKeeper, the last replica never leaves the ISR.
+      // An empty ISR is possible only with KRaft. With ZooKeeper, the last replica never leaves the ISR.
       details:
         judgement.coordinator === 'zookeeper'
           ? []

@@ -194,7 +194,7 @@ export interface Step {
   readonly error?: string | undefined
   /** Replaces the action's usual verb in a sentence. */
   readonly verb?: string
-  /** Set for an exit cause: whether it is why the target's last start failed. */
+  /** Set if the reason is an exit cause: whether that cause made the target's last start fail. */
   readonly hasStartFailed?: boolean
   /** The broker must keep its disk, because it holds records that no running broker has. */
   readonly needsDisk?: boolean
@@ -282,21 +282,30 @@ function attemptMs(situation: Situation, kind: Server['kind'], id: string | numb
   return situation.at.mono - (currentAttempt(situation, kind, id)?.since ?? situation.at.mono)
 }
 
-/** A supervisor's attempts fail every few seconds, and the steps must not change with each of them. */
+/**
+ * After a failed start, how long the next attempt must last before the start step is dropped. A supervisor's attempts
+ * fail every few seconds, and the steps must not change with each of them.
+ */
 const minAttemptMs = 60_000
 
-/** During a shorter attempt after a failed start, the step has a condition (`startCondition`). */
+/**
+ * Whether a start of the server is in progress. After a failed start, an attempt counts only from `minAttemptMs` on.
+ * Until then the start step stays, with a condition (`startCondition`).
+ */
 export function needsNoStart(situation: Situation, kind: Server['kind'], id: string | number): boolean {
   return lifecycleOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
 }
 
-/** What accepts connections for a broker that cannot start is its next attempt, or the process that took its port. */
+/**
+ * The failure reason that decides a broker's steps. A broker that cannot start counts as `refused` even if its port
+ * accepts connections, because the listener is its next attempt, or the process that took its port.
+ */
 function reasonForSteps(situation: Situation, id: number): FailureReason | undefined {
   const reason = downReasonOf(situation.judgement, id)
   return cannotStart(situation, id) && (reason === 'hung' || reason === 'protocol') ? 'refused' : reason
 }
 
-/** The certificates of a cluster usually end together. */
+/** Merges the renewals into one step, because the certificates of a cluster usually expire together. */
 function withOneRenewal(repairs: readonly Step[]): readonly Step[] {
   const renewals = repairs.filter(({ action }) => action === 'renew_certificate')
   if (renewals.length === 0) return repairs
@@ -380,7 +389,7 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   const fault = degradation?.stopped?.get(id)
   // An exit code names no repair, so it must not displace one.
   const isVaguer = exit?.cause === 'container_exit' && (disk ?? fault) !== undefined
-  // The start lacked only what the steps provide anyway: a quorum, or the end of the old session.
+  // The start needs no repair if it lacked only what the steps provide anyway: a quorum, or the end of the old session.
   const wasEarly = exit?.failedStartAt !== undefined && failedStart?.isEarly === true
   if (exit !== undefined && !isVaguer && !wasEarly) {
     const action = exit.cause === 'disk_failed' ? failedDirAction(situation, id, exit.error) : repairOf(exit.cause)
@@ -429,7 +438,7 @@ function waitForStart(situation: Situation, ids: readonly number[]): readonly St
 
 /**
  * The seconds for which a start is blocked, or 0. When ZooKeeper regains its quorum, it restarts the timeout of every
- * session, so a killed broker then has all of it left.
+ * session, so a killed broker then has to wait for the whole timeout.
  */
 function startBlockedSeconds(situation: Situation, id: number): number {
   const { judgement } = situation
@@ -444,7 +453,10 @@ function startBlockedSeconds(situation: Situation, id: number): number {
   return sessionStateOf(situation, id).startBlockedSeconds ?? 0
 }
 
-/** A process that accepts connections is running, so it is never started. */
+/**
+ * The action for a server whose probes fail for this reason. A process that accepts connections is running, so it is
+ * never started.
+ */
 function recoveryAction(reason: FailureReason | undefined): Action {
   if (reason === 'hung') return 'resume'
   if (rejections.has(reason)) return 'check_settings'
@@ -465,8 +477,9 @@ export function quorumToStart(situation: Situation): QuorumKind | undefined {
 }
 
 /**
- * An exporter that starts after a power cut has never heard from ZooKeeper, so it cannot call the quorum lost. A broker
- * would not start all the same.
+ * Whether no broker responds and every ZooKeeper server refuses connections. An exporter that starts after a power cut
+ * has never heard from ZooKeeper, so it cannot call the quorum lost. But ZooKeeper still has to start before any broker
+ * can.
  */
 function isEverythingRefusing(situation: Situation): boolean {
   const { reachable, mode, quorums } = situation.judgement
@@ -502,7 +515,7 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
   ]
 }
 
-/** A voter loads only the cluster's metadata. */
+/** How long to wait for a starting voter before starting another. A voter loads only the cluster's metadata. */
 const maxVoterStartMs = 120_000
 
 const serverKinds = { kraft: 'controller', zookeeper: 'zookeeper' } as const
@@ -564,7 +577,7 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
   const causes = quorumServers(situation, quorum).flatMap((server) => {
     const { cause, ownCause, failedStart } = outageOf(situation, kind, server.id) ?? {}
     const exit = cause ?? ownCause?.exit
-    // The starts themselves restore the quorum that this server waited for.
+    // A server that started too early needs no repair: the start steps restore the quorum that it waited for.
     return exit === undefined || failedStart?.isEarly === true ? [] : { server, exit, isCertain: cause !== undefined }
   })
   const alike = groupBy(causes, ({ exit, isCertain }) => `${isCertain} ${exit.detail} ${exit.error}`)
@@ -585,7 +598,10 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
   return [...repairs, { action: 'check_broker', kind, targets, needed: targets.length, reason: 'start_failed' }]
 }
 
-/** It comes before any start, because a server that is down may have the same zoo.cfg. */
+/**
+ * The step that repairs the server list of standalone ZooKeeper servers. It comes before any start, because a server
+ * that is down may have the same zoo.cfg.
+ */
 export function restoreServerList(situation: Situation): readonly Step[] {
   const { strays = [] } = situation.judgement.quorums.get('zookeeper') ?? {}
   const servers = quorumServers(situation, 'zookeeper').filter(({ id }) => strays.includes(id))
@@ -594,14 +610,20 @@ export function restoreServerList(situation: Situation): readonly Step[] {
   return [{ action: 'repair', kind: 'zookeeper', targets, needed: targets.length, reason: 'standalone' }]
 }
 
-/** A separate controller with another cluster id keeps running, but never joins the quorum. */
+/**
+ * The repair of separate controllers with another cluster id. Such a controller keeps running, but never joins the
+ * quorum.
+ */
 function repairForeignControllers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const targets = quorum === 'kraft' ? targetsOf(situation, quorum, foreignControllers(situation)) : []
   if (targets.length === 0) return []
   return [{ action: 'repair', kind: 'controller', targets, needed: targets.length, reason: 'wrong_disk' }]
 }
 
-/** Kafka changes one voter at a time. */
+/**
+ * The step for the first controller with a new disk. The others follow later, because Kafka changes one voter at a
+ * time.
+ */
 function replaceVoter({ judgement }: Situation, quorum: QuorumKind): readonly Step[] {
   return (judgement.quorums.get(quorum)?.newDisks ?? []).slice(0, 1).map(({ id }) => {
     const targets = [{ id: String(id), name: `controller ${id}` }]

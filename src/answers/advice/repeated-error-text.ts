@@ -9,7 +9,10 @@ import type { StepWords } from './step-words.ts'
 
 type ServerKey = Pick<ServerLifecycle, 'kind' | 'id'>
 
-/** One quote is enough to begin with, and servers that fail together mostly log the same. */
+/**
+ * The repeated error of the first server that has one. One quote is enough to begin with, and servers that fail
+ * together mostly log the same error.
+ */
 function firstRepeatedError(situation: Situation, servers: readonly ServerKey[]) {
   for (const server of servers) {
     const { line, leader } = situation.repeatedErrors?.get(lifecycleKey(server)) ?? {}
@@ -21,13 +24,16 @@ function firstRepeatedError(situation: Situation, servers: readonly ServerKey[])
   return undefined
 }
 
-/** For advice that is no step. */
+/** Appends the quote to advice that is not a step. */
 export function withQuote(advice: string, situation: Situation, servers: readonly ServerKey[]): string {
   const repeatedError = firstRepeatedError(situation, servers)
   return repeatedError === undefined ? advice : `${advice} ${repeatedError.sentence}`
 }
 
-/** These reasons are symptoms. The others name a cause, or say nothing about what is wrong with the server. */
+/**
+ * The reasons that are only symptoms, so that a quote helps. The others name a cause, or do not say that anything is
+ * wrong with the server.
+ */
 const symptoms: ReadonlySet<StepReason> = new Set([
   'not_writing',
   'not_replicating',
@@ -62,12 +68,12 @@ export function repeatedErrorOfStep(step: Step, situation: Situation) {
     isRecovery(step) && servers.every(({ state, outage }) => state !== 'cannot_start' && outage?.cause === undefined)
   const isSymptom = symptoms.has(reason) || isUnexplained || (kind === 'controller' && reason === 'catching_up')
   const hasOwnError = error !== undefined && reason !== 'quorum_timeout'
-  // These follow a check of the same server, which has the quote.
+  // These steps need no quote, because they follow a check of the same server, which has it.
   const isFollowUp = action === 'restart' || (action === 'check_settings' && reason !== 'start_interrupted')
   return isSymptom && !isFollowUp && !hasOwnError ? firstRepeatedError(situation, servers) : undefined
 }
 
-/** undefined if there is nothing to quote. */
+/** Adds the quote to a step's words. undefined if there is nothing to quote. */
 export function withRepeatedError(words: StepWords, step: Step, situation: Situation): StepWords | undefined {
   const sentence = repeatedErrorOfStep(step, situation)?.sentence
   if (sentence === undefined) return undefined

@@ -3,7 +3,8 @@
  * and forgotten throttles. Kafka resolves none of these by itself. It only shrinks ISRs.
  *
  * The main decision is whether to stop a degraded broker. A stop ends the outage if other replicas are in sync. It
- * prolongs the outage if the broker has the only complete copy, and a leader that its followers cannot reach soon has.
+ * prolongs the outage if the broker has the only complete copy. A leader that its followers cannot reach will soon have
+ * the only one.
  */
 import { listHas, listLength } from '../../model/helpers/int-lists.ts'
 import type { SlowResponses } from '../../model/facts/response-times.ts'
@@ -101,8 +102,9 @@ export function stopsBroker({ action }: Step): boolean {
 }
 
 /**
- * A broker whose request threads are all blocked no longer responds to probes, but keeps its session. In KRaft mode it
- * also stops fetching metadata, so `presenceOf` would take it for dead.
+ * Whether a degraded broker's process runs, judged only by its port. `presenceOf` would take it for dead: a broker
+ * whose request threads are all blocked keeps its session, but no longer responds to probes, and in KRaft mode also
+ * stops fetching metadata.
  */
 function isRunning({ judgement }: Situation, id: number): boolean {
   return !isPortClosed(downReasonOf(judgement, id))
@@ -117,7 +119,8 @@ function adviseOn(
   const { reason, since, asLeader = false } = degraded
   const roles = rolesOf(situation, broker, degraded)
   const { hangs, leaderWrites } = roles
-  // A broker without metadata is out of the controller's reach, which uses the same listener as followers do.
+  // Check the inter-broker listener of a broker without metadata: the controller cannot reach it, and uses the same
+  // listener as followers do.
   const checks = checksFor(broker, degraded.hasNoMetadata === true ? 'not_fetched_from' : reason, hangs)
   const advice = {
     broker,
@@ -136,7 +139,8 @@ function adviseOn(
     return { ...advice, steps: [{ ...brokerStep('wait', [broker], 'failover'), mayBePartial: true }] }
   }
 
-  // An isolated broker may first be named only as a follower. Its own stalled partitions show the other direction.
+  // An isolated broker may at first be diagnosed only as a follower. If the partitions that it leads stall, its
+  // followers cannot fetch from it either.
   if ((isCutOffFromFollowers(reason) || roles.leadsStalled) && !hangs && roles.leads > 0) {
     const lastCopies = impactOfStop(situation, broker, harmsIfHanging)
     if (lastCopies !== undefined) return { ...advice, obstacle: lastCopies }

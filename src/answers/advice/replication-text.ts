@@ -54,7 +54,10 @@ export const degradedWords =
     }
   }
 
-/** A fetcher that waits for a hung disk logs no error, so a stuck request in one of the step's brokers is the better lead. */
+/**
+ * Replaces `words` with a check of the disks if one of the step's brokers has a stuck request. That is the better lead,
+ * because a fetcher that waits for a hung disk logs no error.
+ */
 export const unlessRequestIsStuck =
   (words: Words): Words =>
   (step, situation, ...rest) => {
@@ -72,7 +75,10 @@ export function isrRecoveryWords(step: Step): StepWords {
   return { instruction: noRestart, cautions: [noRestart] }
 }
 
-/** A follower that is behind the leader's local log first downloads the leader epochs and the producer snapshot. */
+/**
+ * Points to the remote storage if the cluster has tiered topics. A follower that is behind the leader's local log first
+ * downloads the leader epochs and the producer snapshot from there.
+ */
 export function remoteStorageText({ judgement }: Situation): readonly string[] {
   if (judgement.service.tieredTopics.size === 0) return []
   return ['A replica of a tiered topic that is empty or far behind also needs the remote storage to catch up.']
@@ -112,7 +118,10 @@ const maxTopicsInCommand = 10
 /** Kafka's rule for topic names. Any other name stays out of a shell command. */
 const legalTopicName = /^[\w.-]{1,249}$/
 
-/** Deleting either the brokers' rates or the topics' lists lifts a throttle. The rates are fewer, if they are known. */
+/**
+ * The commands that remove a throttle. Deleting either the brokers' rates or the topics' replica lists lifts it. The
+ * rates are preferred if they are known, because there are fewer.
+ */
 function removalCommands(tools: KafkaTools, keys: ThrottleKeys | undefined): string {
   const topics = [...(keys?.topics ?? [])].filter(([name]) => legalTopicName.test(name)).slice(0, maxTopicsInCommand)
   const rates = [...(keys?.brokers ?? [])].sort(([a], [b]) => a - b)

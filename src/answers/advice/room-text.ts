@@ -5,7 +5,7 @@ import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
 
-/** One text covers only the most urgent disks. Each step of the numbered list has its own. */
+/** The most disks that one text covers, the most urgent first. In the numbered list, each step has its own text. */
 const maxDisks = 3
 
 const nameOf = ({ topic }: { readonly topic: string }): string => truncate(topic, 80)
@@ -31,13 +31,16 @@ const ofBacklog =
   (topics, isManaged, leaders) =>
     `Uploads of ${topics} to remote storage are ${state}, and local retention deletes only uploaded segments: ${uploadCheck(isManaged, leaders)}.`
 
-/** Older brokers do not report uploads, and a backlog below `segment.bytes` looks like the active segment. */
+/**
+ * The remedy for a tiered topic without a known backlog. It still mentions stuck uploads: older brokers do not report
+ * uploads, and a backlog below `segment.bytes` looks like the active segment.
+ */
 const ofTiered =
   (keys: string): DiskSpaceRemedy =>
   (topics, isManaged) =>
     `To shrink ${topics} (tiered), lower ${keys}: that loses no records. If no space is freed, uploads may be stuck: ${uploadCheck(isManaged)}.`
 
-/** What loses no records comes first. */
+/** The remedy for each kind of storage. Those that lose no records come first. */
 const remedies: Readonly<Record<Storage, DiskSpaceRemedy>> = {
   uploads_stuck: ofBacklog('stuck'),
   uploads_behind: ofBacklog('behind'),
@@ -58,7 +61,10 @@ const remedies: Readonly<Record<Storage, DiskSpaceRemedy>> = {
     `Check the configs of ${topics} before lowering any retention: a tiered topic needs a lower local retention, and a compacted one does not shrink.`,
 }
 
-/** Has no sizes, and sorts topics by name, because each new text is a new series of kafka_ha_advice_info. */
+/**
+ * Says how to make room on the disks of these steps. The text has no sizes, and sorts topics by name, because each new
+ * text is a new series of kafka_ha_advice_info.
+ */
 export function roomSentences(steps: readonly Step[], situation: Situation): readonly string[] {
   const { isManaged, reassignments } = situation.judgement.service
   const disks = steps.filter(({ action }) => action === 'make_room').slice(0, maxDisks)

@@ -1,4 +1,4 @@
-/** The typed parts of advice. Outputs select among them, so that none has to read a text. */
+/** The typed parts of advice. Outputs select among them, so that no output has to parse a text. */
 
 export interface Sentence {
   readonly text: string
@@ -46,7 +46,10 @@ export const caution = (against: Caution['against'], text: string, scope?: Cauti
   scope,
 })
 
-/** `order` has to be safe to follow without `reason`, so it includes any condition. */
+/**
+ * A caution whose reason a page may leave out. `order` has to be safe to follow without `reason`, so it includes any
+ * condition.
+ */
 export function cautionWithReason(
   against: Caution['against'],
   order: string,

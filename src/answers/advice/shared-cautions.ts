@@ -6,7 +6,7 @@ import type { Step } from './recovery.ts'
 import { cautionWithReason, isCaution, type Caution, type CautionScope, type Sentence } from './sentences.ts'
 import { currentAttempt } from '../../engine/questions/servers/exits.ts'
 
-/** The narrower cautions that each one makes needless, together with those that they replace in turn. */
+/** For each scope, the narrower scopes whose cautions it makes needless. The relation is transitive. */
 const replaces: Readonly<Record<CautionScope, readonly CautionScope[]>> = {
   all_servers: ['running_brokers', 'voters'],
   broker_starts: ['brokers_without_metadata'],
@@ -58,7 +58,10 @@ export const noRestartWithoutQuorum = (names: string, isLost = true): Caution =>
     isLost ? 'no broker can start without the quorum' : 'brokers need a moment to recover after the quorum',
   )
 
-/** A broker that hangs, starts or is cut off still has a process that a restart would end. */
+/**
+ * The brokers that may have a process that a restart would end. That includes those that hang, are starting or are cut
+ * off.
+ */
 export function possiblyRunning(situation: Situation): readonly number[] {
   const { judgement } = situation
   return [...judgement.brokers].flatMap(([id, { session }]) =>

@@ -32,7 +32,10 @@ export function copyFirstText(starts: readonly Step[], state: Situation): readon
   ]
 }
 
-/** A broker that starts with an empty disk and without a configured id registers as a new one. */
+/**
+ * Warns that a running broker without replicas may be the replacement of a missing one. A broker that starts with an
+ * empty disk and without a configured id registers under a new id.
+ */
 export function newIdText(
   starts: readonly Step[],
   { judgement: { brokers: all, replication, awaited } }: Situation,
@@ -48,7 +51,10 @@ export function newIdText(
   return [`If ${brokers(empty)} replaced ${brokers(missing)}, ${remedy}.`]
 }
 
-/** If a majority runs without a leader, the server that is down is not the whole cause. */
+/**
+ * Advice for a majority of ZooKeeper servers that runs without a leader. The server that is down is then not the whole
+ * cause.
+ */
 export function failedElectionText(situation: Situation): readonly string[] {
   const { majority = Infinity, weighted } = situation.judgement.quorums.get('zookeeper') ?? {}
   const waiting = quorumServers(situation, 'zookeeper').filter(({ role }) => role === 'not_serving')
@@ -88,13 +94,16 @@ export function stillRunsText(step: Step, situation: Situation): readonly Advice
 const serversOf = ({ kind, targets }: Step): readonly ServerName[] =>
   kind === 'topic' ? [] : targets.map(({ id }) => ({ kind, id }))
 
-/** Ends the clause of a start, because a second process can corrupt the metadata log of the first. */
+/**
+ * The condition that ends the clause of a start if the server may already be starting. A second process can corrupt the
+ * metadata log of the first.
+ */
 export function startCondition({ action, kind, targets }: Step, situation: Situation): string {
   if (action !== 'start' || kind === 'topic' || !targets.some(({ id }) => mayBeStarting(situation, kind, id))) return ''
   return targets.length === 1 ? ' unless its process is running' : ' unless their processes are running'
 }
 
-/** The operator may have started the server already. */
+/** Advice about a start that is in progress or has failed, because the operator may have started the server already. */
 export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
   const repaired = steps
     .filter(({ hasStartFailed, reason }) => hasStartFailed === true || reason === 'start_failed')

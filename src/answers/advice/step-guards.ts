@@ -82,8 +82,9 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
 }
 
 /**
- * A broker whose request threads wait for a lost quorum recovers soon after it, and could not start again before. Only a
- * combined node is still resumed, because the quorum may be waiting for its vote.
+ * Replaces the resumption of a hung broker with a wait, while the quorum is lost or has only just returned. A broker
+ * whose request threads wait for the quorum recovers soon after the quorum does, and could not start again before. Only
+ * a combined node is still resumed, because the quorum may be waiting for its vote.
  */
 export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const isSettling = timeToReactMs(situation) < settlingMs
@@ -96,13 +97,14 @@ export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]
 }
 
 /**
- * Replaces the wait for a failover or a smaller ISR with the recovery of the broker, which helps with or without a
- * quorum. The user of a managed service cannot start a broker, and the words of that wait promise nothing.
+ * While the quorum is unproven, replaces the wait for a failover or a smaller ISR with the recovery of the broker,
+ * which helps with or without a quorum. On a managed service the wait stays: the user cannot start a broker, and the
+ * wait's text there promises nothing.
  */
 export function withoutForecasts(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const waits = steps.filter(({ reason }) => reason === 'failover' || reason === 'leaves_isr')
   if (waits.length === 0 || situation.judgement.service.isManaged || !isQuorumUnproven(situation)) return steps
-  // The words of `no_failover` put the look at a suspect quorum before the start.
+  // The words of `no_failover` advise checking a suspect quorum before the start.
   const others = steps
     .filter((step) => !waits.includes(step))
     .map((step): Step =>
@@ -117,7 +119,10 @@ export function restartsBroker({ action, kind }: Step): boolean {
   return ['restart', 'stop', 'kill'].includes(action) && kind === 'broker'
 }
 
-/** A step that stops a hung broker rests on its diagnosis, and one that resumes it only on its silence. */
+/**
+ * Does not resume or bring back a broker that another step stops. The stop rests on a diagnosis, and the other step
+ * only on the broker being unresponsive.
+ */
 function withoutResumesOfStopped(all: readonly Step[], steps: readonly Step[]): readonly Step[] {
   const stopped = all
     .filter(restartsBroker)

@@ -172,7 +172,7 @@ function sessionWaitText(step: Step, seconds: number, opensSentence: boolean): s
   const whose = opensSentence
     ? `${byNumber(step, 'its', 'their')} ${session}`
     : `the ${session} of ${brokers(idsOf(step))}`
-  // The last second lasts for as long as the session does.
+  // Leave out "1 s", because the countdown stays at 1 for as long as the session lasts.
   return `wait ${seconds > 1 ? `${seconds} s ` : ''}for ${whose} to expire`
 }
 

@@ -16,7 +16,7 @@ interface StepParts {
 /** An action that running text joins to its neighbours: "Make room on broker 2, then start it." */
 export interface ClauseWords extends StepParts, Pick<Step, 'verb'> {
   readonly clause: string
-  /** Follows a colon, if the clause ends its sentence. */
+  /** The reason. It is appended after a colon if the clause ends its sentence. */
   readonly because?: string | undefined
   /** When the clause says "first", if it opens its sentence. */
   readonly isFirst?: 'always' | 'if_followed'
@@ -119,7 +119,7 @@ export function registryName({ judgement: { mode, coordinator } }: Situation): s
   return mode === 'kraft' ? 'the controllers' : 'ZooKeeper'
 }
 
-/** Names the broker of a cluster that has only one. */
+/** "the brokers", or the broker's name if the cluster has only one. */
 export function allBrokersText({ judgement }: Situation): string {
   return judgement.brokers.size === 1 ? brokers([...judgement.brokers.keys()]) : 'the brokers'
 }

@@ -10,7 +10,10 @@ const jaasVariable = 'KAFKA_OPTS=-Djava.security.auth.login.config=BROKER_JAAS_F
 const hasTls = (situation: Situation): boolean =>
   brokerValues(situation, 'zookeeper.ssl.client.enable').includes('true')
 
-/** Follows the command. No config shows whether brokers use SASL on top of TLS, and without it they have no JAAS file. */
+/**
+ * A hint about SASL that follows the command if the brokers use TLS. No config shows whether they use SASL on top of
+ * TLS, and without SASL they have no JAAS file.
+ */
 export function saslHint(situation: Situation): string {
   return hasTls(situation) ? ` (if the brokers also use SASL for ZooKeeper, put ${jaasVariable} before it)` : ''
 }
