@@ -1,4 +1,6 @@
-/** What has to be remembered of a migration, because the servers and znodes that showed it go away. */
+/**
+ * Remembers the progress of a migration from ZooKeeper to KRaft, because the servers and znodes that show it go away.
+ */
 import { probeResponsesOf, respondingAddresses, type BrokerView } from '../../../model/facts/liveness.ts'
 import type { ControllerMigration } from '../../../model/facts/migration.ts'
 import type { FactName, View } from '../../../model/view.ts'
@@ -18,21 +20,31 @@ export interface MigrationMemory {
   /** When a server's mode or the kind of controller last changed, or a server came or went. */
   readonly changedAt: number
   readonly signature: string
-  /** The last sign of a migration in progress. */
+  /** When there was last evidence of a migration in progress. */
   readonly seenAt?: number | undefined
   /** The highest epoch in which a KRaft controller was active. -1 if it is not known, and absent if none was. */
   readonly kraftEpoch?: number | undefined
   /**
    * - `taken_over`: a KRaft controller is active.
-   * - `finalized`: a controller without the migration flag has led. That stays so if one with the flag leads again.
+   * - `finalized`: a controller without the migration flag has been the leader. The stage stays even if a controller
+   *   with the flag leads again.
    * - `rolled_back`: a broker is the controller again, and some brokers still have the flag.
    */
   readonly stage?: (typeof stages)[number] | undefined
-  /** When a broker was last seen as the controller, ZooKeeper had topics and the `/migration` of an earlier attempt. */
+  /**
+   * ZooKeeper had topics, and the `/migration` znode of an earlier attempt, when a broker was last seen as the
+   * controller.
+   */
   readonly hadLeftover?: boolean | undefined
-  /** The number of those topics. It is kept until the KRaft controller's first write, which may delete them. */
+  /**
+   * The number of topics that ZooKeeper had beside such a leftover `/migration`. It is kept until the KRaft
+   * controller's first write, which may delete them.
+   */
   readonly topicsAtRisk?: number | undefined
-  /** That write has deleted topics. Clients may create others, so only a return to ZooKeeper's controller ends this. */
+  /**
+   * The KRaft controller's first write has deleted topics from ZooKeeper. This is cleared only when a broker is the
+   * controller again, and not by a rising topic count, because clients may create other topics.
+   */
   readonly hasLostTopics?: boolean | undefined
   /** The last change of a broker's mode has enabled the migration, so this is no rollback. */
   readonly isEnabling?: boolean | undefined
@@ -56,14 +68,18 @@ export const noMigration: MigrationMemory = {
   signature: '',
 }
 
-/** The controller appends a record twice a second even if idle, and then updates `/migration`. */
+/**
+ * How long the offset in `/migration` may stay unchanged before it counts as frozen. Even an idle controller appends a
+ * record twice a second, and then updates `/migration`.
+ */
 export const frozenAfterMs = 30_000
-/** Time in which ZooKeeper was not read does not count. */
+/** The most that one read adds to `unchangedMs`, so that time in which ZooKeeper was not read does not count. */
 const maxReadGapMs = 6_000
 
 /**
- * Whether a KRaft controller has taken over from ZooKeeper's. `/controller` decides. Without it, the brokers in ZooKeeper
- * mode show that. The previous value stays while neither does.
+ * Whether a KRaft controller has taken over from the ZooKeeper-mode controller. The `/controller` znode decides.
+ * Without that znode, the responses of the brokers in ZooKeeper mode do. If neither is available, the previous value
+ * stays.
  */
 export function hasKraftController({ hasKraftTakenOver: before, znodes, liveness }: View): boolean {
   const registered = znodes?.value.controller
@@ -137,7 +153,7 @@ function nextControllerFlags(
   return controllers
 }
 
-/** Differs whenever `changedAt` has to be renewed. */
+/** A key for detecting a change: it differs whenever `changedAt` has to be updated. */
 function signatureOf(view: View, brokers: MigrationMemory['brokers'], responding: ReadonlyMap<number, string>): string {
   return JSON.stringify([
     view.hasKraftTakenOver,
@@ -195,7 +211,8 @@ function outcomeUnderKraft(before: MigrationMemory, view: View): Outcome {
   // Only epochs that reached ZooKeeper matter, so the quorum's own epoch is used only if ZooKeeper is not read.
   const kraftEpoch = Math.max(before.kraftEpoch ?? -1, epochInZnode(view) ?? described?.leaderEpoch ?? -1)
   const leadsWithoutFlag = controllers.some(({ isLeader, isReady }) => isLeader === true && isReady === false)
-  // Where ACLs hide the leader, the flags are still visible. --kafka.controller may name only some voters.
+  // The migration is also finalized if no voter has the flag, which is visible even where ACLs hide the leader. All
+  // voters must have been probed, and --kafka.controller may name only some.
   const hasNoFlag =
     controllers.length >= Math.max(1, described?.voters.length ?? 0) &&
     controllers.every(({ isReady }) => isReady === false)

@@ -100,7 +100,8 @@ export function nextKraft(
 ): KraftMemory {
   const before: Partial<KraftMemory> = previous ?? {}
   const described = descriptions(quorum)
-  // Nothing can depose the only voter, so its lower epoch is that of a new log.
+  // Accept a lower epoch from a quorum with a single voter. That voter cannot be deposed, so a lower epoch means a new
+  // log.
   const best = bestOf(described, before.voters?.length === 1 ? undefined : before.newest, now)
   const { describedAt = now } = quorum
   const leadership = best && { leader: String(best.leaderId), epoch: best.leaderEpoch, at: describedAt }
@@ -359,7 +360,8 @@ function isLostWithoutLeader(
     if (tooFewLive(memory, quorum, majority, now)) return true
     if (hasLasted(leaderlessSince, electionMs(quorum), now)) return true
   }
-  // Brokers take a moment to find a new leader.
+  // Failures through a broker do not count while a controller with an unknown role may be the leader, because brokers
+  // take a moment to find a new leader.
   const mayBeLed = [...quorum.controllers.values()].some(({ kind }) => kind === 'unknown_role')
   return isReachable && !mayBeLed && isBrokerWaitingTooLong(memory, quorum, now)
 }

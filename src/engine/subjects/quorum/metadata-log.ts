@@ -4,24 +4,33 @@
  */
 import type { QuorumDescription } from '../../../model/facts/kraft.ts'
 
-/** Written to the state file as it is. */
+/** A position in the metadata log. It is written to the state file as it is. */
 export type LogPosition = Pick<QuorumDescription, 'leaderEpoch' | 'highWatermark'>
 
 export interface MetadataLog {
   /** How far the log that the quorum uses now is known to be committed. */
   readonly committed: LogPosition
-  /** The first of the responses below `committed` that may still be merely stale. `at` is in `mono` ms. */
+  /**
+   * The first response whose high watermark was below `committed`. It may merely be stale, so it is no proof yet that
+   * the log was lost. `at` is in `mono` ms.
+   */
   readonly suspect?: LogPosition & { readonly at: number }
   /** How far the lost log was committed. */
   readonly lost?: LogPosition | undefined
-  /** When (`mono` ms) every broker had gone over from a lost log to this one. */
+  /** When (`mono` ms) every broker had switched from a lost log to this one. */
   readonly replacedAt?: number | undefined
 }
 
-/** Responses that were delayed on their way can also show a rising high watermark, but only briefly. */
+/**
+ * How long a high watermark below `committed` must be watched before its rise proves a new log. Delayed responses can
+ * also show a rising high watermark, but only briefly.
+ */
 const confirmMs = 2_000
 
-/** A quorum without brokers appends two records a second, so a larger step between two responses is another log. */
+/**
+ * The most records by which an idle log grows between two responses. A quorum without brokers appends two records a
+ * second, so a larger step means a different log.
+ */
 const maxIdleGrowth = 1_000
 
 export function nextMetadataLog(
@@ -36,7 +45,8 @@ export function nextMetadataLog(
   const seen = { leaderEpoch: newest.leaderEpoch, highWatermark: newest.highWatermark }
   if (before === undefined || isRestored(before, seen)) return { committed: seen }
   const next = withPosition(before, seen, now)
-  // Once every broker uses the new log, as in a cluster that was rebuilt on purpose, no start is left to warn against.
+  // Forget the lost log once every broker uses the new one, as in a cluster that was rebuilt on purpose. There is no
+  // broker left whose start needs a warning.
   if (next.lost !== undefined && isFetchedByAll(newest, brokers)) return { committed: seen, replacedAt: now }
   return { ...next, replacedAt: before.replacedAt }
 }
@@ -45,13 +55,17 @@ function withPosition(before: MetadataLog, seen: LogPosition, now: number): Meta
   const { committed, lost } = before
   if (seen.highWatermark >= committed.highWatermark) return { committed: seen, lost }
   const suspect = before.suspect?.leaderEpoch === seen.leaderEpoch ? before.suspect : { ...seen, at: now }
-  // A deposed leader also reports an old high watermark, but cannot advance it.
+  // The lower high watermark belongs to a new log only if it advances, or has a newer epoch. A deposed leader also
+  // reports an old high watermark, but cannot advance it.
   const isCommitting = seen.highWatermark > suspect.highWatermark && now - suspect.at >= confirmMs
   const isLive = isCommitting || seen.leaderEpoch > committed.leaderEpoch
   return isLive ? { committed: seen, lost: lost ?? committed } : { committed, lost, suspect }
 }
 
-/** The new log also reaches the old offset in time, so only a break in its growth shows that the old log is back. */
+/**
+ * Whether the lost log has been restored. Reaching the lost log's offset is not enough, because the new log does that
+ * too in time. Only a break in the growth of the high watermark shows that the old log is back.
+ */
 function isRestored({ committed, lost }: MetadataLog, seen: LogPosition): boolean {
   if (lost === undefined || seen.highWatermark < lost.highWatermark || seen.leaderEpoch <= lost.leaderEpoch)
     return false

@@ -131,7 +131,10 @@ function cutHostsOf({ knownBrokers }: View, brokers: BrokerVerdicts = new Map())
   return new Map(cut.filter(([host]) => !responding.has(host)))
 }
 
-/** A loss outlasts its facts: DescribeQuorum goes stale when the last broker that could forward it is down. */
+/**
+ * A lost quorum stays lost while its state is unknown. This matters because DescribeQuorum goes stale when the last
+ * broker that could forward it is down.
+ */
 function nextLost(before: Quorums['lost'], verdicts: QuorumVerdicts, kraft: KraftMemory | undefined): Quorums['lost'] {
   const lost = [...verdicts].filter(([kind, verdict]) => {
     if (kind === 'kraft' && kraft?.isBeforeMigration === true) return false
@@ -141,7 +144,7 @@ function nextLost(before: Quorums['lost'], verdicts: QuorumVerdicts, kraft: Kraf
   return new Set(lost.map(([kind]) => kind))
 }
 
-/** Also called without a new fact, because some verdicts change with time alone. */
+/** Judges both quorums. This is also called without a new fact, because some verdicts change with time alone. */
 export function judgeQuorums(
   { zookeeper, kraft, exited, cutHosts = noHosts }: Quorums,
   view: View,
@@ -174,7 +177,7 @@ function nextExitedVoters(
     const address = knownBrokers.get(id)?.address
     const target = address && addressText(address) === lastAddress ? liveness?.targets.get(lastAddress) : undefined
     if (target?.up !== false) return false
-    // A host that falls silent after the exit has not brought the voter back.
+    // A voter that has exited stays exited if its host later stops responding altogether.
     const { reason } = target.failure
     return exitedOrHung.has(reason) || (before.has(id) && !isRejection(target.failure))
   }
@@ -238,14 +241,16 @@ function kraftOf(
   // Also assume that Kafka needs this quorum if no broker has ever responded. The mode is then unknown, and the brokers
   // may be down precisely because this quorum is lost.
   const isNeeded = coordinator === 'kraft' || (coordinator === undefined && liveness !== undefined)
-  // After a rollback the controllers are gone for good. Those of the next attempt begin with new epochs.
+  // Forget the controllers after a rollback of a migration. They are gone for good, and those of the next attempt begin
+  // with new epochs.
   const isGone =
     coordinator === 'zookeeper' &&
     before?.log !== undefined &&
     [...controllers.values()].every(({ kind }) => kind === 'silent')
   if (!isWatched && (before === undefined || isGone)) return undefined
   const memory = nextKraft(isGone ? undefined : before, quorum.value, isNeeded, now)
-  // Controllers may be formatted again before a migration, or after its rollback.
+  // Do not track the metadata log while ZooKeeper is in charge, because controllers may be formatted again before a
+  // migration, or after its rollback.
   if (coordinator === 'zookeeper') return memory
   return { ...memory, log: nextMetadataLog(before?.log, descriptions(quorum.value), [...knownBrokers.keys()], now) }
 }

@@ -11,7 +11,10 @@ export interface NewDisk {
   readonly oldVoter: { readonly directoryId: string | undefined } | undefined
 }
 
-/** Once the old voter is removed, only `before` distinguishes the controller from any other observer. */
+/**
+ * The controllers that fetch only as observers because they have a new disk. `before` is needed because, once the old
+ * voter is removed, nothing else distinguishes such a controller from any other observer.
+ */
 export function nextNewDisks(before: readonly NewDisk[], quorum: QuorumDescription): readonly NewDisk[] {
   const ids = new Set([...before, ...quorum.voters].map(({ id }) => id))
   return [...ids].flatMap((id) => {

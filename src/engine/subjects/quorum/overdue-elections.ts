@@ -74,7 +74,8 @@ export function nextOverdueElections(before: OverdueElections, inputs: ElectionI
   const waitingSince = restartsWait(before, waiting.value, electedBy, alive, brokers) ? now : (before.since ?? now)
   const since = waiting.value === 0 ? undefined : waitingSince
   const allowedMs = electionTimeoutMs + partitions.leader.length * electionTimeoutPerPartitionMs
-  // A KRaft quorum that returns gives every broker a new session, including those that fetch nothing.
+  // After a quorum loss, a KRaft controller cannot replace a dead leader for a whole session timeout. A quorum that
+  // returns gives every broker a new session, including those that fetch nothing.
   const possibleSince = quorumLostAt + (coordinator === 'kraft' ? kraftTimeoutMs(view.configs?.value) : 0)
   // Measure up to the last topology rather than `now`, because leaders may have been elected since.
   const isStalled = since !== undefined && partitionsAt - Math.max(since, possibleSince) >= allowedMs

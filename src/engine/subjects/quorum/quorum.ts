@@ -39,7 +39,10 @@ export interface QuorumVerdict {
    * unknown.
    */
   readonly absent: readonly string[]
-  /** ZooKeeper: the servers (`host:port`) that do not respond to the exporter, which the other servers contradict. */
+  /**
+   * ZooKeeper: the servers (`host:port`) that do not respond to the exporter, although other servers show that they
+   * run.
+   */
   readonly runningUnreachable?: readonly string[]
   /** ZooKeeper: the servers (`host:port`) that run standalone beside others. */
   readonly strays?: readonly string[]
@@ -141,11 +144,12 @@ export function isOlderEpoch(epoch: number | undefined, newest: QuorumLeadership
 
 /** The elections since the exporter started. */
 export interface ElectionCount {
-  /** By epochs, so it includes the elections that had no winner. */
+  /** The number of elections. It is counted from the epochs, so it includes elections that had no winner. */
   readonly total: number
   /**
-   * When (`mono` ms) each new leadership of the last five minutes was seen. Epochs say nothing about stability: a voter
-   * that is cut off keeps raising its own, and its return then causes one election that skips dozens.
+   * When (`mono` ms) each new leadership of the last five minutes was seen. This does not count epochs, because they
+   * say nothing about stability: a voter that is cut off keeps raising its own epoch, and its return causes one
+   * election that skips dozens.
    */
   readonly recent: readonly { readonly at: number }[]
 }

@@ -7,18 +7,24 @@ import type { Ensemble, EnsembleServer } from '../../../model/facts/zookeeper.ts
 export interface Standalone {
   /** The listed servers are one server in standalone mode. */
   readonly isEnsemble: boolean
-  /** The `host:port` of each stray. One that stops stays a stray until it has rejoined, because it keeps its data. */
+  /**
+   * The `host:port` of each stray. A stray that stops remains listed until it has rejoined the ensemble, because it
+   * keeps its data.
+   */
   readonly strays: readonly string[]
   /** The listed addresses have reported different roles at once, so they lead to different servers. */
   readonly haveDifferedInRole: boolean
-  /** What the last comparisons of their counters suggest, the newest last. */
+  /** The last results of `compareCounters`, the newest last. true: the addresses seem to lead to different servers. */
   readonly comparisons: readonly boolean[]
-  /** The last verdict on which these comparisons agreed. */
+  /** Whether the addresses lead to different servers, as of the last time that all `comparisons` agreed. */
   readonly haveOwnCounters: boolean | undefined
   readonly last: Ensemble
 }
 
-/** A late reply makes one server's counters look like those of two, but not in several polls in a row. */
+/**
+ * How many comparisons in a row must agree. A late response can make one server's counters look like those of two
+ * servers, but not in several polls in a row.
+ */
 const agreeingComparisons = 3
 
 export function nextStandalone(before: Standalone | undefined, ensemble: Ensemble): Standalone {
@@ -46,15 +52,21 @@ export function nextStandalone(before: Standalone | undefined, ensemble: Ensembl
   }
 }
 
-/** A standalone server does not serve while it starts, so that state proves nothing. */
+/**
+ * Whether the servers report different roles. `not_serving` is ignored, because a standalone server also reports that
+ * while it starts.
+ */
 function differInRole(servers: readonly EnsembleServer[]): boolean {
   return new Set(servers.map(({ state }) => state).filter((state) => state !== 'not_serving')).size > 1
 }
 
 /**
- * One server has received more packets in each poll than in the last, under whichever name. So a count below another
- * name's last one comes from another server. undefined if there is nothing to compare, or a count has not grown:
- * it was reset, or the poll repeats an old reply.
+ * Whether the packet counters show that the addresses lead to different servers. A single server's count grows from
+ * poll to poll, whichever address is asked. So a count below another address's previous count comes from a different
+ * server.
+ *
+ * Returns undefined if there is nothing to compare, or if a count has not grown: it was reset, or the poll repeats an
+ * old response.
  */
 function compareCounters(servers: readonly (readonly [string, EnsembleServer])[], last: Ensemble | undefined) {
   const counts = servers.flatMap(([address, server]) => {
@@ -65,7 +77,10 @@ function compareCounters(servers: readonly (readonly [string, EnsembleServer])[]
   return counts.some(({ current }) => counts.some(({ previous }) => current < previous))
 }
 
-/** A server that has missed a poll keeps its last report. Its zxid never falls either, but is not read in each poll. */
+/**
+ * The counter to compare for a standalone server. Returns undefined if the server has missed a poll, because it then
+ * keeps its last report. The zxid is only the fallback: it never falls either, but is not read in every poll.
+ */
 function countOf(server: EnsembleServer | undefined): number | bigint | undefined {
   if (server?.state !== 'standalone' || server.silentSince !== undefined) return undefined
   return server.metrics.get('packets_received') ?? server.zxid

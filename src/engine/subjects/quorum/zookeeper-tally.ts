@@ -90,7 +90,7 @@ export function tallyOf(
   const all = votersOf(voters, addresses, stateOf)
   const followers = all.filter(({ state }) => state === 'follows').length
   const reported = leader && syncedVoters(leader.server)
-  // A slow leader's count may be older than the exit of a follower.
+  // Cap a slow leader's count of followers, because it may be from before a follower exited.
   const exited = all.filter(
     ({ state, address = '' }) => state === 'dead' && ensemble.servers.get(address)?.failure?.reason === 'refused',
   )

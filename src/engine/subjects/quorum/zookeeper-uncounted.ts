@@ -10,20 +10,22 @@ import type { VoterTally, VoterState } from './zookeeper-tally.ts'
 export function judgeUncounted(tally: VoterTally, count: number | undefined, { servers }: Ensemble): Uncounted {
   const listedIn = (...states: readonly VoterState[]): readonly string[] =>
     tally.voters.flatMap(({ state, address }) => (address !== undefined && states.includes(state) ? [address] : []))
-  // Followers prove a leader, also one that the exporter does not reach.
+  // If there are followers, there is also a leader, even if the exporter does not reach it.
   const minServing = tally.led ?? listedIn('follows').length + 1
   if (minServing === count) return { missing: [], mayLackMargin: false }
 
-  // While no leader is seen, an idle server may be one with `leaderServes=no`.
+  // An idle server counts as missing only if a leader is seen. Otherwise it may itself be a leader with
+  // `leaderServes=no`.
   const lost = tally.leader === undefined ? listedIn('dead', 'silent') : listedIn('dead', 'silent', 'idle')
-  // These were down before the exporter started, or their port is wrong. That is worth a warning, but no alert.
+  // Servers that refuse connections and have never responded were down before the exporter started, or their port is
+  // wrong. That is worth a warning, but no alert.
   const refusing = listedIn('mute').filter((address) => servers.get(address)?.failure?.reason === 'refused')
   const missing = [...lost, ...refusing].sort()
   if (tally.weighted !== undefined) return { missing, mayLackMargin: undefined }
   if (count !== undefined && minServing > majorityOf(count)) return { missing, mayLackMargin: false }
 
-  // The listed voters stand for the ensemble only if each has a known state, and together they are a majority. Otherwise
-  // their health could end an alert about a voter that is still down.
+  // The listed voters represent the ensemble only if each has a known state, and together they are a majority.
+  // Otherwise their health could resolve an alert about a voter that is still down.
   const listed = tally.voters.filter(({ address }) => address !== undefined).length
   const areAllJudged = listedIn('leads', 'follows').length + lost.length === listed
   const areMajority = listed >= majorityOf(count ?? listed + 1)

@@ -1,11 +1,17 @@
-/** Finds the ZooKeeper servers whose silence the other servers contradict. The margin does not rely on them. */
+/**
+ * Finds the ZooKeeper servers that do not respond to the exporter, although other servers show that they run. The
+ * margin does not rely on them.
+ */
 import type { Ensemble } from '../../../model/facts/zookeeper.ts'
 import { zookeeperReadAt, type Configs } from '../../../model/facts/configs.ts'
 import { parseAddressText } from '../../../model/helpers/address.ts'
 import type { FailureReason } from '../../../model/helpers/result.ts'
 import type { VoterTally } from './zookeeper-tally.ts'
 
-/** Host -> how the exporter's connections fail to a broker on it that is known to run. No broker there responds. */
+/**
+ * The hosts that the exporter cannot reach: host -> why connections fail to a broker there that is known to run. A host
+ * is listed only if none of its brokers responds.
+ */
 export type CutHosts = ReadonlyMap<string, FailureReason>
 
 export interface IndependentEvidence {
@@ -13,10 +19,16 @@ export interface IndependentEvidence {
   readonly cutHosts?: CutHosts
 }
 
-/** Two reads at the pace of the source `configs`, and the deadline of the second. */
+/**
+ * How long a broker's read from ZooKeeper counts as evidence: two reads at the pace of the source `configs`, plus the
+ * deadline of the second.
+ */
 const maxReadAgeMs = 40_000
 
-/** Whether a broker has read from ZooKeeper since all its servers fell silent. That needs a quorum. */
+/**
+ * Whether a broker has read from ZooKeeper since all ZooKeeper servers stopped responding to the exporter. Such a read
+ * proves that there is a quorum.
+ */
 export function isServingBrokers(
   { configs }: IndependentEvidence,
   unheardSince: number | undefined,
@@ -28,8 +40,10 @@ export function isServingBrokers(
 }
 
 /**
- * The failing voters, if the leader counts all voters, or if all others follow a leader. Without the leader's count,
- * those that fail like the broker on their host, because the way to that host is the common cause.
+ * The voters that fail the exporter's probes, but are shown to run. If the leader reports its followers, that count
+ * decides: it must include all voters. Without the count, there are two cases:
+ * - All other voters are followers, so the failing one must be their leader.
+ * - The voter fails in the same way as a running broker on its host, so the network path to that host is the cause.
  */
 export function runningUnreachableVoters(
   tally: VoterTally,

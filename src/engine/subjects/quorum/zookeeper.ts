@@ -195,7 +195,10 @@ function isAvailable(tally: VoterTally, memory: ZookeeperMemory, ensemble: Ensem
   return isServing && !tooFewFollow && hasRunningUnreachable ? true : undefined
 }
 
-/** A slow server reports late that it has begun or stopped serving, so a state must last longer to prove anything. */
+/**
+ * Stretches a wait by the slowest server's response time. A slow server reports late that it has begun or stopped
+ * serving, so a state must last longer to prove anything.
+ */
 function stretchedFor({ servers }: Ensemble, usualMs: number): number {
   return stretchedNoticeMs(usualMs, Math.max(0, ...[...servers.values()].map(({ slowMs = 0 }) => slowMs)))
 }
