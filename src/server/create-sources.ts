@@ -15,6 +15,7 @@ import { unblockedNow } from '../collect/net/deadline.ts'
 import { Gates } from '../collect/kafka/gate/gates.ts'
 import { CatchUp } from '../collect/kafka/gate/catch-up.ts'
 import { isUnlisted, symptomsOf } from '../collect/kafka/gate/symptoms.ts'
+import { optionNamesIn } from '../model/text/option-names.ts'
 import type { View } from '../model/view.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
 import { Logins } from '../collect/kafka/logins.ts'
@@ -324,6 +325,7 @@ export function creators(config: Config, access: ClusterAccess, deps: SourceDeps
         controllers,
         controllerConnection,
         renewals: () => access.controllers.renewals,
+        option: optionNamesIn(config.name),
         counters,
       }),
     elr: (counters) => new ElrSource({ ...brokerSetup, ...scheduling('elr'), counters }),

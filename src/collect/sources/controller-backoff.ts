@@ -6,6 +6,7 @@
 import type { QuorumAnswer } from '../../model/facts/kraft.ts'
 import { isThrottled } from '../../model/facts/throttling.ts'
 import { isOutOfValidity, type Failure } from '../../model/helpers/result.ts'
+import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import type { Clock } from '../../model/time/instant.ts'
 
 /** The first pause. It grows only while the settings do not fit, because other rejections can end by themselves. */
@@ -21,8 +22,10 @@ interface BackoffSetup {
   /** Probes the controller, and resolves with the failure if there is one. */
   readonly probe: () => Promise<Failure | undefined>
   /** See `isListening`. Resolves with undefined if the controller's state is not reported, and so need not be watched. */
-  readonly isListening: () => Promise<boolean | undefined>
+  readonly isListening: (closedAfterMs?: number) => Promise<boolean | undefined>
   readonly hasAnswered: () => boolean
+  /** Spells the option that the message names. Default: as a flag. */
+  readonly option?: OptionName | undefined
 }
 
 export class ControllerBackoff {
@@ -59,7 +62,7 @@ export class ControllerBackoff {
     const isMisfit = mayBeMisfit(failure) && (reason !== 'closed' || this.#wasListening !== false)
     return {
       kind: 'refused',
-      detail: isMisfit ? misfitText(failure) : detail,
+      detail: isMisfit ? misfitText(failure, this.#setup.option ?? asFlag) : detail,
       ...(reason !== 'auth' && !isOutOfValidity(failure) && { rejectsHandshakes: true }),
     }
   }
@@ -67,6 +70,7 @@ export class ControllerBackoff {
   async #probeIfDue(): Promise<void> {
     const { clock, probe, isListening, hasAnswered } = this.#setup
     if (clock().mono < this.#retryAt && (this.#wasListening !== true || (await isListening()) !== false)) return
+    const probedAt = clock().mono
     const failure = await probe()
     if (failure === undefined || !isRejected(failure)) {
       this.reset()
@@ -76,7 +80,7 @@ export class ControllerBackoff {
     if (pauses < 0) return
     const pauseMs = mayBeMisfit(failure) ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs
     this.#retryAt = clock().mono + pauseMs
-    this.#wasListening = await isListening()
+    this.#wasListening = await isListening(failure.reason === 'closed' ? clock().mono - probedAt : 0)
     // A proxy without servers is probed in every poll, so that the return of its controller shows at once.
     if (failure.reason === 'closed' && this.#wasListening === false) {
       this.#rejections--
@@ -95,7 +99,7 @@ function mayBeMisfit(failure: Failure): boolean {
   return failure.reason !== 'protocol' && failure.isExporterSide !== true && !isOutOfValidity(failure)
 }
 
-function misfitText({ detail }: Failure): string {
+function misfitText({ detail }: Failure, option: OptionName): string {
   const cause = /:SSL routines:[^:]*:([^:]+)/.exec(detail)?.[1] ?? detail
-  return `the exporter's TLS and SASL settings do not fit this listener (${cause}). Give the controllers' settings in --controller-command-config`
+  return `the exporter's TLS and SASL settings do not fit this listener (${cause}). Give the controllers' settings in ${option('controller-command-config')}`
 }

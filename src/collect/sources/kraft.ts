@@ -16,6 +16,7 @@ import { addressText, parseAddressText, type Address } from '../../model/helpers
 import type { KraftQuorum, QuorumAnswer, QuorumDescription } from '../../model/facts/kraft.ts'
 import { responseDeadlineMs, slowResponseMs, stretchedNoticeMs } from '../../model/facts/response-times.ts'
 import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
+import type { OptionName } from '../../model/text/option-names.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
 import { isListening } from '../net/listening.ts'
@@ -52,6 +53,8 @@ interface QuorumSetup extends TimedBrokerSetup, Triggers {
   readonly controllerConnection?: ConnectionOptions | undefined
   /** How often the credentials for the controllers have been renewed. A controller that rejected the old ones is probed at once. */
   readonly renewals?: () => number
+  /** Spells an option as a flag, or as a key of the cluster's entry in a fleet. */
+  readonly option?: OptionName
 }
 
 /**
@@ -423,14 +426,15 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const backoff = new ControllerBackoff({
       clock: this.setup.clock,
       probe: () => this.#probeOne(prober),
-      isListening: async () => {
+      isListening: async (closedAfterMs) => {
         if (!this.#counted.has(text)) return undefined
-        const listens = await isListening(address, this.#waitMs)
+        const listens = await isListening(address, this.#waitMs, closedAfterMs)
         // A later failure of the controller must not be dated from its first rejection.
         if (listens) prober.unansweredSince = undefined
         return listens
       },
       hasAnswered: () => this.#haveAnswered.has(text),
+      option: this.setup.option,
     })
     this.#probers.set(text, prober)
     this.#backoffs.set(text, backoff)

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { isListening } from '../../../src/collect/net/listening.ts'
 import { ControllerBackoff } from '../../../src/collect/sources/controller-backoff.ts'
 import type { Failure } from '../../../src/model/helpers/result.ts'
+import { optionNamesIn } from '../../../src/model/text/option-names.ts'
 
 const closed: Failure = { reason: 'closed', detail: 'closed during the TLS handshake' }
 
@@ -99,4 +100,37 @@ it.each<[string, (socket: Socket) => unknown, boolean]>([
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   expect(await isListening({ host: '127.0.0.1', port: (server.address() as AddressInfo).port }, 1_000)).toBe(expected)
+})
+
+it.each<[string, (socket: Socket) => unknown, boolean]>([
+  ['a proxy that gives up on its server', (socket) => setTimeout(() => socket.resume().end(), 400), false],
+  ['a running server', (socket) => socket.resume().on('end', () => socket.end()), true],
+])('a probe that is closed after 400 ms by %s', async (_, accept, isRejection) => {
+  const server = createServer({ allowHalfOpen: true }, accept).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  let mono = 0
+  const backoff = new ControllerBackoff({
+    clock: () => ({ mono, wall: 0 }),
+    probe: () => {
+      mono += 400
+      return Promise.resolve(closed)
+    },
+    isListening: (closedAfterMs) => isListening(address, 2_000, closedAfterMs),
+    hasAnswered: () => true,
+  })
+  for (let poll = 0; poll < 3; poll++) await backoff.probeIfDue()
+  expect(backoff.answerOf(closed)?.kind === 'refused').toBe(isRejection)
+})
+
+it("in a fleet, the message names the key in the cluster's entry", () => {
+  const backoff = new ControllerBackoff({
+    clock: () => ({ mono: 0, wall: 0 }),
+    probe: () => Promise.resolve(closed),
+    isListening: () => Promise.resolve(true),
+    hasAnswered: () => false,
+    option: optionNamesIn('eu'),
+  })
+  expect(JSON.stringify(backoff.answerOf(closed))).toContain('settings in clusters.eu.controller-command-config')
 })
