@@ -26,6 +26,7 @@ import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { unexplainedStalls } from '../../engine/subjects/partitions/unexplained-stalls.ts'
 import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quorum.ts'
+import { isQuorumUnproven } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { Finding, TypedFinding } from './finding.ts'
 import { marginSuffix } from './margin-text.ts'
@@ -186,7 +187,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const refusing = soonUnderMinIsr(situation)
     const partitions = situation.judgement.health
     const soon =
-      partitions && refusing.size > 0
+      partitions && refusing.size > 0 && !isQuorumUnproven(situation)
         ? [
             `Once ${brokers(ids)} ${ids.length === 1 ? 'leaves' : 'leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`,
           ]

@@ -12,13 +12,13 @@ import { TestStore } from '../../../testbed/scenes/state.ts'
 import { onlyAnswering, rf3, running, settingsOf, statusIn, stepsIn } from '../../support/outages.ts'
 
 /** KRaft broker 1 has died, and Kafka still lists it. */
-function withDeadBroker(t: readonly PartitionSpec[], hasQuorum: boolean): TestStore {
+function withDeadBroker(t: readonly PartitionSpec[], hasQuorum: boolean, settings = settingsOf({})): TestStore {
   const live = up({ kraft: true, controllerId: 2 })
   const voters = [3_000, 3_001, 3_002].map((id) => replica(id, 5_000, 100))
   const store = new TestStore()
     .receives('liveness', liveness({ 1: live, 2: live, 3: live }))
     .receives('topology', topology({ topics: { t } }))
-    .receives('configs', settingsOf({}))
+    .receives('configs', settings)
   if (hasQuorum) store.receives('quorum', kraftQuorum([notLeader, described(voters, 7), notLeader]))
   return store
     .pass(750)
@@ -28,6 +28,17 @@ function withDeadBroker(t: readonly PartitionSpec[], hasQuorum: boolean): TestSt
 }
 
 describe('a forecast', () => {
+  it.each([true, false])('of partitions under min ISR needs a proven quorum: %s', (hasQuorum) => {
+    const store = withDeadBroker(
+      [{ leader: 2, replicas: [1, 2, 3], isr: [1, 2] }],
+      hasQuorum,
+      settingsOf({ minIsr: 2 }),
+    )
+    const texts = JSON.stringify(statusIn(store))
+    expect(texts).toContain('are stalled')
+    expect(texts.includes('will be under min ISR')).toBe(hasQuorum)
+  })
+
   it.each([
     ['failover', 1],
     ['leaves_isr', 2],
