@@ -10,6 +10,7 @@ import {
   degradedLabels,
   failureTitle,
   failureVerbOf,
+  overdueTitle,
   serversByKindText,
   serversWere,
   unresponsiveVerb,
@@ -20,6 +21,7 @@ import {
 import { inBrackets, originKinds } from './origins.ts'
 import {
   briefMs,
+  hasOutlastedTurn,
   isPlanned,
   type DegradedPeriod,
   type FaultPeriod,
@@ -163,7 +165,9 @@ export function howItFailed(
 function ofFailure(failure: ServerFailure, record: RecordFacts): Seen {
   const { reason, lostAt, backAt, overAt } = failure
   const { cause, verb } = howItFailed(failure, record)
-  const textFor: CandidateCause['textFor'] = (servers, times) => failureTitle(failure, servers, times, verb)
+  const isOverdue = isPlanned(failure) && hasOutlastedTurn(failure, record, record.seenUntil ?? lostAt)
+  const textFor: CandidateCause['textFor'] = (servers, times) =>
+    isOverdue ? overdueTitle(servers, times) : failureTitle(failure, servers, times, verb)
   const kind = reason === 'disk_failed' || reason === 'disk_full' ? reason : cause === 'unknown' ? 'down' : cause
   return {
     kind,

@@ -66,6 +66,11 @@ export function failureTitle(
   return `${how} and${isFound || hasNeverServed === true ? '' : ' later'} could not start (${why})`
 }
 
+/** The title of a restart that took longer than its turn allowed. */
+export function overdueTitle(servers: readonly ServerIdentity[], times = 1): string {
+  return `${serversWere(servers)} stopped${times > 1 ? ` ${times} times` : ''} and did not recover in time`
+}
+
 /** The exit cause, as a clause that follows the verb of a failure. Empty if no exit cause is known. */
 export function exitClauseOf(member: FailedServer): string {
   const { reason, startError } = member

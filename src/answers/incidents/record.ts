@@ -33,6 +33,20 @@ export function isPlanned({ isInTurn, cause, reason }: ServerFailure): boolean {
   return reason === undefined && (isInTurn === true || cause === 'clean_stop')
 }
 
+/**
+ * Whether a server was still down or out of sync when its turn expired. That is not known if the exporter did not watch
+ * then, and a decommissioned server is not expected back.
+ */
+export function hasOutlastedTurn(
+  failure: ServerFailure,
+  { until, gaps }: Pick<IncidentRecord, 'until' | 'gaps'>,
+  now: number,
+): boolean {
+  const { turnUntil = Infinity, overAt = until ?? now, isRemoved } = failure
+  const isUnobserved = gaps.some((gap) => gap.from <= turnUntil && overAt <= gap.until + briefMs)
+  return overAt > turnUntil && isRemoved !== true && !isUnobserved
+}
+
 /** Whether anything but the exporter's failed connections shows that the server failed. */
 export function isConfirmed(failure: ServerFailure): boolean {
   return failure.hasEnded || failure.givenUpAt !== undefined || failure.cause !== 'unknown' || failure.isInTurn === true

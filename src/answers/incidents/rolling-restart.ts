@@ -14,8 +14,8 @@ import { isDataAtRisk } from './draft.ts'
 import type { ServerIdentity } from './failure-text.ts'
 import {
   bounded,
-  briefMs,
   byImpact,
+  hasOutlastedTurn,
   isPlanned,
   keepEnds,
   lengthOf,
@@ -168,19 +168,6 @@ function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolea
   )
 }
 
-/**
- * Whether a server was still down or out of sync when its turn expired. That is not known if the exporter did not watch
- * then, and a decommissioned server is not expected back.
- */
-function hasOutlastedTurn({ losses, until, gaps }: Record, now: number): boolean {
-  return losses.some(
-    ({ turnUntil = Infinity, overAt = until ?? now, isRemoved }) =>
-      overAt > turnUntil &&
-      isRemoved !== true &&
-      !gaps.some((gap) => gap.from <= turnUntil && overAt <= gap.until + briefMs),
-  )
-}
-
 export function isMaintenance(record: Record, now: number): boolean {
   const { losses, aliases, isDisruptive } = record
   if (isHarmlessTest(record, now)) return true
@@ -188,7 +175,7 @@ export function isMaintenance(record: Record, now: number): boolean {
     hasOnlyRestarts(record, now) &&
     !isDisruptive &&
     !hasAlertingStop(record, now) &&
-    !hasOutlastedTurn(record, now) &&
+    !losses.some((failure) => hasOutlastedTurn(failure, record, now)) &&
     showsIntent(losses) &&
     (losses.some(isPlanned) || aliases.length > 0)
   )

@@ -477,3 +477,11 @@ it.each([28, 90])('a link that fails from just after a restart until %i s is no 
   const facts = { faults, losses: [stop(1, 0, 12, { isInTurn: true })], isDisruptive: false }
   expect(told([noWrites(15, 28)], facts).kind).toBe('outage')
 })
+
+it.each([
+  [20, 'Restart of broker 3'],
+  [90, 'Broker 3 was stopped and did not recover in time'],
+])('the title of a restart of %i s in a turn of 60 s', (seconds, title) => {
+  const losses = [stop(3, 0, seconds, { isInTurn: true, turnUntil: 60_000 })]
+  expect(told([], { losses, until: 300_000 }).title).toBe(title)
+})
