@@ -32,6 +32,8 @@ export interface FailoverStatus {
   readonly text: string
   /** The servers only did not respond to the exporter, and the others showed no failure. No impact is counted. */
   readonly isUnconfirmed?: boolean | undefined
+  /** A part of the failover was not observed, so it may have ended before `until`. */
+  readonly hasGap?: boolean | undefined
   readonly steps: readonly FailoverStep[]
   /** The impact on clients as a sentence. Empty if the impact was negligible. */
   readonly costText: string
@@ -97,6 +99,7 @@ export function failoversOf(failovers: readonly Failover[], situation?: State): 
       until: isoOf(record.until),
       text: titleOf(record),
       ...(isUnconfirmedFailover(record) && { isUnconfirmed: true }),
+      ...(record.hasGap === true && { hasGap: true }),
       steps: stepsOf(record),
       costText: costText(record, record.until === undefined && (situation?.ledger.unwritable.count ?? 0) > 0),
       cost: record.cost,
@@ -205,14 +208,16 @@ function costText(failover: Failover, mayLast: boolean): string {
 
 /** A failover in one line: `Broker 1 crashed. Writes were affected for 18 s (1 partition). Recovered after 35 s.` */
 export function failoverLine(failover: FailoverStatus): string {
-  const { from, until, text, costText: cost, members, dataLoss, isUnconfirmed } = failover
+  const { from, until, text, costText: cost, members, dataLoss, isUnconfirmed, hasGap } = failover
   const back = dataLoss === undefined ? 'Recovered' : 'Serving again'
   const ending = members.some(({ isRemoved }) => isRemoved) ? 'Ended with a removal from the cluster' : back
   // The exporter's own connection may fail for longer than such a failover lasts.
   const over =
     isUnconfirmed !== true &&
     until &&
-    `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`
+    (hasGap === true
+      ? ending
+      : `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`)
   return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')
 }
 

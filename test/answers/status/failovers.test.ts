@@ -55,3 +55,11 @@ it('gives a lower bound for a failover during which the exporter restarted', () 
   ])
   expect(failover?.costText).toBe('Writes were affected for at least 9 s (1 partition)')
 })
+
+it.each([
+  [false, 'Broker 2 crashed. Recovered after 46 s.'],
+  [true, 'Broker 2 crashed. Recovered.'],
+])('gives the time of a recovery only if all of it was observed (gap: %s)', (hasGap, line) => {
+  const record = { from: lostAt, until: lostAt + 46_000, quorumLostMs: 0, members: [broker('2', 'crash')], cost: none }
+  expect(failoversOf([{ ...record, hasGap }]).map(failoverLine)).toEqual([line])
+})
