@@ -1,6 +1,7 @@
 /**
- * Chooses a faulty server's complaint: the line that it keeps logging since its fault began. Advice quotes that beside
- * its check. It is no proven cause, and decides nothing. Shared by the exporter and `analyze`.
+ * Chooses a faulty server's repeated error: the line that it has kept logging since its fault began. The advice quotes
+ * that line beside the check that it suggests. The line is not a proven cause, and no verdict depends on it. Shared by
+ * the exporter and `analyze`.
  */
 import { isLostConnection, quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../model/facts/log-event.ts'
@@ -8,7 +9,10 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { quoteOf } from './brokers/exit-quotes.ts'
 
 export interface ErrorCandidate extends LoggedError {
-  /** A rule knows it as a warning about the server's own disk or JVM, so neither a peer nor a client has caused it. */
+  /**
+   * A log rule identifies the line as a warning about the server's own disk or JVM, so neither a peer nor a client has
+   * caused it.
+   */
   readonly isAboutHost?: boolean
 }
 
@@ -18,9 +22,12 @@ export interface RepeatedError {
   readonly since: number
   readonly lastFaultyAt: number
   readonly line: ErrorCandidate | undefined
-  /** Set if `line` is from the log of this broker, from which the faulty one fails to replicate. */
+  /** The broker from which the faulty one fails to replicate. Set only if `line` is from that leader's log. */
   readonly leader?: number | undefined
-  /** The kind of the last `line`. It outlasts the fault, because a mistake in a setting may be made again. */
+  /**
+   * The kind of the last `line`. It is kept after the fault has ended, because the same configuration mistake may be
+   * made again.
+   */
   readonly quotedKind: string | undefined
 }
 
@@ -30,28 +37,51 @@ export interface ServerFaultPeriod {
   readonly until: number
   /** The other servers that are down, by node id, address or host. */
   readonly downPeers: readonly (number | string)[]
-  /** The earlier lines of this kind were logged during a fault. */
+  /**
+   * The kind of line that was quoted for an earlier fault. It may be chosen although it is not new, because its earlier
+   * lines were logged during that fault.
+   */
   readonly quotedKind?: string | undefined
-  /** A replica's fetcher gives a partition up after one error. */
+  /**
+   * A single error line counts as repeated. This is for replica fetchers, which give up on a partition after one error.
+   */
   readonly isOnceEnough?: boolean
 }
 
-/** One failure is often logged many times at once, so the lines must also span some time. */
+/**
+ * A line counts as repeated once it was logged `minCount` times over at least `minSpanMs`. The span is needed because
+ * one failure is often logged many times at once.
+ */
 const minCount = 3
 const minSpanMs = 5_000
-/** Longer than Kafka's request timeout, after which a server tries again. */
+/**
+ * The longest gap between two lines of an error that is still repeating. It is longer than Kafka's request timeout,
+ * after which a server retries.
+ */
 export const maxRepeatGapMs = 60_000
-/** A disk or a JVM slows down for a while before anything fails. */
+/**
+ * How long before a fault the warnings about a disk or the JVM may begin. Both slow down for a while before anything
+ * fails.
+ */
 const hostLeadMs = 300_000
-/** Covers a daily job. */
+/**
+ * A line that was also logged within this time before the fault is habitual, and so does not explain the fault. The
+ * time covers a daily job.
+ */
 export const habitMs = 25 * 3_600_000
-/** Kafka removes a follower from the ISR up to 1.5 times replica.lag.time.max.ms after its last fetch. */
+/**
+ * How long a follower's fault can precede its removal from the ISR. Kafka removes it up to 1.5 times
+ * replica.lag.time.max.ms after its last fetch.
+ */
 export const isrDetectionMs = 45_000
 
 export const isRepeated = ({ count, firstAt, lastAt }: ErrorCandidate, until = Infinity): boolean =>
   count >= minCount && Math.min(lastAt, until) - firstAt >= minSpanMs
 
-/** `lines` are those of one server. Among equals the earliest wins, because later ones are often its consequences. */
+/**
+ * Chooses the repeated error among the lines of one server. Among lines of equal rank the earliest wins, because later
+ * ones are often its consequences.
+ */
 export function repeatedErrorIn(
   lines: readonly ErrorCandidate[],
   period: ServerFaultPeriod,
@@ -60,7 +90,8 @@ export function repeatedErrorIn(
   const fitting = lines.filter(mayExplainFault).filter((line) => {
     const isNew = line.firstAt >= from - (line.isAboutHost === true ? hostLeadMs : 0)
     const isFrequent = isRepeated(line, until) || (isOnceEnough && line.level === 'error' && !line.isRoutine)
-    // Such as a scanner's bursts. Routine lines return with every failover, for different reasons.
+    // A line that also appeared before the fault, such as those from a scanner's bursts, is habitual. Routine lines are
+    // exempt, because they return with every failover, for different reasons.
     const isHabitual = !line.isRoutine && from - (line.earlierAt ?? -Infinity) < habitMs
     const isOfFault = line.lastAt >= from && ((isNew && !isHabitual) || line.kind === quotedKind)
     return isOfFault && isFrequent && !downPeers.some((peer) => isAbout(line, peer))
@@ -74,7 +105,10 @@ function rankOf({ isAboutHost, isRoutine, level }: ErrorCandidate): number {
   return level === 'error' ? 1 : 2
 }
 
-/** A fatal line is an exit cause. A routine one only restates a failover, unless it says what fails with a peer. */
+/**
+ * Whether a line may be quoted for a fault. A fatal line may not, because it is reported as an exit cause. A routine
+ * line only restates a failover, unless its exception says what fails with a peer.
+ */
 export function mayExplainFault(line: ErrorCandidate): boolean {
   if (line.level === 'fatal') return false
   const thrown = line.rootCause ?? line.exception
@@ -101,11 +135,15 @@ function isHostWarning({ level, class: kind, fields }: LogEvent): boolean {
   return level === 'warn' && (kind === 'disk' || isPause)
 }
 
-/** These warnings have no exception, so they arrive only as events, which a sidecar of any release serves. */
+/**
+ * The warnings about a server's disk or JVM, as candidates. They have no exception, so they arrive only as log events,
+ * which a sidecar of any release serves.
+ */
 export function hostWarningsIn(events: readonly LogEvent[]): readonly ErrorCandidate[] {
   const kinds = groupBy(events.filter(isHostWarning), ({ file, fields, event }) => `${file} ${fields.self} ${event}`)
   return [...kinds.values()].flatMap((all) => {
-    // A single slow sync of yesterday must not make today's look old.
+    // Use only the last unbroken run of warnings, so that a single slow fsync from yesterday does not make today's
+    // warnings look old.
     const followsPause = ({ at = 0 }: LogEvent, i: number): boolean => at - (all[i - 1]?.at ?? -Infinity) > hostLeadMs
     const run = all.slice(all.findLastIndex(followsPause))
     const [first, last] = [run[0], run.at(-1)]
@@ -117,10 +155,13 @@ export function hostWarningsIn(events: readonly LogEvent[]): readonly ErrorCandi
   })
 }
 
-/** Leaves room for the rest of an alert's problem. */
+/** The maximum length of the quote. It leaves room for the rest of an alert's problem text. */
 const maxQuoteLength = 170
 
-/** Without a prefix such as `[ReplicaFetcher replicaId=3, leaderId=1, fetcherId=0]`, which would take a third of it. */
+/**
+ * Quotes a repeated error. A prefix such as `[ReplicaFetcher replicaId=3, leaderId=1, fetcherId=0]` is removed, because
+ * it would take a third of the quote.
+ */
 export function repeatedErrorQuote({ message, exception, rootCause }: ErrorCandidate): string {
   const chain = [message.replace(/^\[[^\]]*\]:? (?=\S)/, ''), rootCause ?? exception ?? []].flat()
   return `"${quoteOf(chain, maxQuoteLength)}"`

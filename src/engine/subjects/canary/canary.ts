@@ -48,29 +48,38 @@ export interface CanaryVerdict {
   readonly verified: readonly number[]
   /** Leader's broker id -> why writes through it fail, for longer than an ordinary leader change takes. */
   readonly failing: ReadonlyMap<number, CanaryFailure>
-  /** The brokers that would be failing, but one lost request would explain it, or no write may be sent. Never empty. */
+  /**
+   * The brokers whose failure is unconfirmed: one lost request would explain it, or the next write is withheld. Absent
+   * instead of empty.
+   */
   readonly unconfirmed?: readonly number[]
   /** Broker id -> Unix ms since which it has been much slower than its peers, for a minute or more. */
   readonly slow: ReadonlyMap<number, number>
   /** The brokers that are up and lead no partition of the topic. */
   readonly uncovered: readonly number[]
-  /** A problem of the exporter, never an outage. */
+  /** Why the canary cannot write, if the cause is its own setup. This is never an outage. */
   readonly setupProblem: 'topic_missing' | SetupError | undefined
 }
 
 /**
- * Writes fail for less than this during a leader change or a pause of the garbage collector. With a write every second,
- * a failure is still shown within five seconds.
+ * How long writes must fail before that is reported. During a leader change or a GC pause they fail for less. With a
+ * write every second, a failure is still shown within five seconds.
  */
 const minFailureMs = 3_000
 
-/** An outcome is outdated if the next one is this late: more than a write and its read take to reach their deadlines. */
+/**
+ * A write's outcome is outdated once the next outcome is this late. That is longer than a write and its read take to
+ * reach their deadlines.
+ */
 const maxOutcomeDelayMs = 10_000
 
-/** A leader change rejects a write or two, so metadata counts as current only if it was requested this much later. */
+/**
+ * A `no_leader` failure counts only with metadata that was requested at least this long after the failure began,
+ * because an ordinary leader change also rejects a write or two.
+ */
 const metadataDelayMs = 1_000
 
-/** undefined: the canary is off, or its fact is stale. */
+/** Judges the canary's writes. Returns undefined if the canary is off, or its fact is stale. */
 export function judgeCanary(
   history: CanaryHistory,
   view: View,
@@ -84,7 +93,8 @@ export function judgeCanary(
   const unconfirmed: number[] = []
   for (const [id, writes] of history.writes) {
     const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, cluster, now) : undefined
-    // Only a write that succeeds ends a failure.
+    // A broker whose writes failed and are now withheld stays unconfirmed, because only a successful write ends a
+    // failure.
     if (writes.failures !== undefined && canary.byBroker.get(id)?.isWithheld === true && !outcomes.has(id))
       unconfirmed.push(id)
     if (failure === undefined) continue
@@ -104,9 +114,9 @@ export function judgeCanary(
 }
 
 /**
- * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it leads no
- * partition of the topic any more, if its outcome is outdated or in doubt, or if a setup problem or the gate prevented
- * the write.
+ * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it no longer
+ * leads a partition of the topic, if its outcome is outdated or unconfirmed, or if a setup problem or the gate
+ * prevented the write.
  */
 export function lastOutcomes(
   history: CanaryHistory,
@@ -156,7 +166,8 @@ function lastingFailure(
   const error = last?.error ?? 'no_response'
   if (isSetupError(error)) return undefined
   const hasTimedOut = error === 'no_response' || error === 'not_replicated' || error === 'not_read_back'
-  // With a long interval, a single rejected write would otherwise stand for the whole interval.
+  // Ignore a single rejected write. With a long interval between writes, it would otherwise count as a failure for the
+  // whole interval.
   if (!hasTimedOut && failures?.count === 1 && unansweredSince === undefined) return undefined
   // The leader may have moved since the last topology, which leaves the canary writing to a former leader.
   if (error === 'no_leader' && (cluster.topologyAt?.last ?? -Infinity) < since.mono + metadataDelayMs) return undefined
@@ -188,14 +199,15 @@ function isOwnFailure(
   const { layout, replicas, isr } = topology.partitions
   const row = findRow(layout, topic, last?.partition ?? -1)
   if (cause === 'under_min_isr') {
-    // If the metadata lags or the min ISR of other topics is unknown, the rejection is the only sign of an outage.
+    // Treat the rejection as a possible outage if the metadata lags or the min ISR of other topics is unknown, because
+    // it is then the only symptom.
     if (row < 0 || known?.minIsr.complete !== true) return false
     const needed = neededInSync(known.minIsr, topology.partitions, row)
     return listLength(isr, row) < needed || listLength(replicas, row) <= needed
   }
   if (cause === 'waiting_for_follower') {
     if (followers.length > 0) return followers.some(isAway)
-    // The follower may have left the ISR since the last attempt.
+    // Check all replicas and not only the ISR, because the follower may have left the ISR since the last attempt.
     return row >= 0 && listOf(replicas, row).some((broker) => brokers.get(broker)?.state === 'down')
   }
   if (cause !== 'no_leader' && cause !== 'leader_unreachable') return false
@@ -214,7 +226,7 @@ export function uncoveredBrokers({ canary, topology }: View, brokers: BrokerVerd
   return topology.value.brokers.map(({ id }) => id).filter((id) => brokers.get(id)?.state === 'up' && !leaders.has(id))
 }
 
-/** In the order in which an operator has to fix them. */
+/** The setup errors, in the order in which an operator has to fix them. */
 const setupErrors: readonly SetupError[] = ['denied', 'rejected', 'throttled']
 
 function setupProblemOf(

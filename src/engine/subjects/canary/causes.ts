@@ -35,10 +35,10 @@ export interface CanaryPartition {
   readonly followers: readonly number[]
 }
 
-/** Cached, because every judgement reads it. */
+/** The results of `canaryPartitions`, which every judgement calls. */
 const listed = new WeakMap<Topology['partitions'], { topic: string; partitions: readonly CanaryPartition[] }>()
 
-/** Empty if the topology lacks the topic. */
+/** The partitions of the canary's topic. Empty if the topology lacks the topic. */
 export function canaryPartitions(topology: Topology | undefined, topic: string): readonly CanaryPartition[] {
   if (topology === undefined) return []
   const known = listed.get(topology.partitions)
@@ -102,10 +102,16 @@ export function causeOf(id: number, error: OutageError, inputs: CauseInputs): Ca
   }
 }
 
-/** After a pause or a network fault, a probe may get its response shortly before a delayed write does. */
+/**
+ * How long a broker must have been back before its probes count in `respondsToProbes`. After a pause or a network
+ * fault, a probe may get its response shortly before a delayed write does.
+ */
 const minResponsiveMs = 3_000
 
-/** Only a broker that responds to other requests is to blame for a missing response. Otherwise the network may be. */
+/**
+ * Whether the broker has been responding to probes. Only then is a missing response blamed on the broker, and not on
+ * the network.
+ */
 function respondsToProbes(id: number, { view, cluster, now }: CauseInputs): boolean {
   const address = view.knownBrokers.get(id)?.address
   if (cluster.brokers.get(id)?.state !== 'up' || view.liveness === undefined) return false
@@ -139,8 +145,9 @@ export function laggingFollowers(
 }
 
 /**
- * Compares with the high watermark rather than with the leader's log end offset, because the replicas are read at
- * slightly different times, and a healthy follower may lack the very newest record.
+ * The in-sync followers that have none of the leader's uncommitted records. Their offsets are compared with the high
+ * watermark rather than the leader's log end offset, because the replicas are read at slightly different times, and a
+ * healthy follower may lack the very newest record.
  */
 function followersAtHighWatermark({ row, leader, followers }: CanaryPartition, ends: ReplicaEnds): readonly number[] {
   const offsetOf = (id: number, column: 'logEndOffset' | 'highWatermark'): number => {

@@ -10,7 +10,8 @@ export function isFaultConfirmed(id: number, view: View, { brokers, liveness, to
   const address = view.knownBrokers.get(id)?.address
   const requests = address && liveness?.unanswered?.get(addressText(address))
   if (requests?.some(({ isConfirmed }) => isConfirmed) === true) return true
-  // A broker whose disk hangs also holds up the writes that it follows, within seconds.
+  // The fault is also confirmed if a write to a partition that this broker follows was not replicated. A hung disk
+  // holds up such writes within seconds.
   return canaryPartitions(topology, canary?.topic ?? '').some(
     ({ leader, followers }) =>
       followers.includes(id) && canary?.byBroker.get(leader)?.attempts.at(-1)?.error === 'not_replicated',

@@ -27,15 +27,23 @@ interface WriteFailureRun {
   readonly since: Instant
   readonly count: number
   readonly cause: CanaryCause
-  /** Since when the leader may have appended nothing. One that reports a lagging follower, for example, still works. */
+  /**
+   * Since when the leader may have appended nothing. Not set while it is known to work, as when it reports a lagging
+   * follower.
+   */
   readonly notWritingSince?: Instant | undefined
   /** The broker has responded to probes but not to the write for so long that a pause is ruled out. */
   readonly isHanging: boolean
   /** `mono` ms until which a slow round trip explains that the last write has no response. */
   readonly delayedUntil: number
-  /** Set while one lost request would explain the whole run. Its skipped intervals count only once that is ruled out. */
+  /**
+   * Set while one lost request would explain all failures of the run. `skipped` counts the writes that were not sent
+   * meanwhile. They count as failed only once a lost request is ruled out.
+   */
   readonly uncertainty: { readonly skipped: number } | undefined
-  /** `mono` ms at which the first attempt with this cause was sent, if the run was in doubt then. */
+  /**
+   * `mono` ms at which the first attempt with this cause was sent. Set only if the run was unconfirmed at that time.
+   */
   readonly unconfirmedSince: number | undefined
 }
 
@@ -171,12 +179,15 @@ function withAttempts(
   }
 }
 
-/** The probes of a paused or disconnected broker fail well within this time. */
+/**
+ * How long writes must fail before the broker counts as hanging. The probes of a paused or disconnected broker fail
+ * well within this time.
+ */
 const minHangMs = 10_000
 
 /**
- * A leader that waits for a follower says so one second before the write's deadline. With a round trip of this length,
- * that response comes too late, although the leader writes.
+ * A round trip of at least this length explains a write without a response. A leader that waits for a follower reports
+ * that one second before the write's deadline, so its response would come too late although the leader works.
  */
 const slowPingMs = 1_000
 
@@ -194,7 +205,8 @@ function nextFailures(
   const cause = causeOf(id, error, { ...inputs, wasHanging, isDelayed: sentAt.mono < delayedUntil })
   const isHanging = cause === 'leader_not_writing' && sentAt.mono - since.mono >= minHangMs
   const mayNotWrite = cause === 'leader_not_writing' || error === 'no_response'
-  // This write may have waited for the follower too, before the leader failed.
+  // If the previous write waited for a follower, this one may have done so too before the leader failed. So the leader
+  // counts as not writing only from now.
   const earliest = before?.cause === 'waiting_for_follower' ? inputs.now : sentAt
   const notWritingSince = mayNotWrite ? (before?.notWritingSince ?? earliest) : undefined
   const uncertainty = nextUncertainty(before, attempt)
@@ -202,7 +214,10 @@ function nextFailures(
   return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil, uncertainty, unconfirmedSince }
 }
 
-/** An error that Kafka reports ends the doubt, and so does a second attempt that is sent and fails. */
+/**
+ * Whether one lost request still explains the run of failures. It no longer does once Kafka reports an error, or a
+ * second attempt is sent and fails.
+ */
 function nextUncertainty(
   before: WriteFailureRun | undefined,
   { mayBeLost, isSkipped }: CanaryAttempt,

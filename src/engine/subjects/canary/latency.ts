@@ -20,14 +20,23 @@ export interface LatencySample {
  */
 const sampleCount = 16
 
-/** "Much slower" is this many times the peers' latency, so that a cluster that is slow as a whole names no broker. */
+/**
+ * A latency is "much slower" if it is at least this many times that of the peers. The limit is relative, so that no
+ * broker is named in a cluster that is slow as a whole.
+ */
 const slowFactor = 5
-/** It is also this much more, which exceeds the round trip between the regions of a stretched cluster. */
+/**
+ * A "much slower" latency must also exceed that of the peers by this much, which is more than the round trip between
+ * the regions of a stretch cluster.
+ */
 const minExcessMs = 200
 
 /** A broker is slow once it has been a suspect for this long without a break. */
 const minSlowMs = 60_000
-/** It stays slow for this long afterwards, so that a latency near the threshold does not flap. */
+/**
+ * A slow broker stays slow for this long after it was last a suspect, so that a latency near the threshold does not
+ * flap.
+ */
 const slowHoldMs = 10_000
 
 export function withSamples(
@@ -77,7 +86,10 @@ interface Latency {
   readonly commitMs: number
 }
 
-/** Leaves out leaders whose writes fail, because their samples date from before the failure. */
+/**
+ * The latency through each leader. Leaders whose writes fail are left out, because their samples date from before the
+ * failure.
+ */
 function latenciesOf(writes: Writes, partitions: readonly CanaryPartition[]): readonly Latency[] {
   const byNumber = new Map(partitions.map((each) => [each.partition, each]))
   return [...writes].flatMap(([leader, { samples, failures }]) => {
@@ -143,7 +155,9 @@ function upperQuartile(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length * 0.75)] ?? Number.NaN
 }
 
-/** The lower one of two middle values, so that the slower of two brokers is compared with the faster. */
+/**
+ * The median. Of two middle values it takes the lower, so that the slower of two brokers is compared with the faster.
+ */
 function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? Number.NaN
 }

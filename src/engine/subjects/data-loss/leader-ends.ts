@@ -1,4 +1,6 @@
-/** Remembers the last offsets of each partition's leader. The loss of an unclean election is measured against them. */
+/**
+ * Remembers the last offsets of each partition's leader. The data loss of an unclean election is measured against them.
+ */
 import type { View, FactName, Observed } from '../../../model/view.ts'
 import { noLeader, type BrokerEnds, type Offsets } from '../../../model/facts/topology.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'

@@ -24,7 +24,10 @@ export function isReplaced({ topology: last, topologyAt, quorums }: FormerCluste
   return last.clusterId !== now.clusterId || (quorums.kraft?.log?.replacedAt ?? -Infinity) > topologyAt.last
 }
 
-/** Whether the replacement looks like the same servers on empty disks. An empty cluster at their addresses does too. */
+/**
+ * Whether the cluster was replaced by what looks like the same servers on empty disks. A different, empty cluster at
+ * the same addresses looks the same.
+ */
 export function isRebuilt(former: FormerCluster, now: Topology, canaryTopic: string | undefined): boolean {
   const { topology: last, recognition } = former
   if (last?.clusterId === undefined || now.clusterId === undefined || !isReplaced(former, now)) return false
@@ -32,7 +35,7 @@ export function isRebuilt(former: FormerCluster, now: Topology, canaryTopic: str
   if (service.isManaged || service.isStateless || !hasRealIsr(service) || isProxied(last) || isProxied(now))
     return false
   if (last.clusterId === now.clusterId) return true
-  // A standby cluster has topics, or brokers with other addresses.
+  // Rule out a switch to a standby cluster, which has topics, or brokers with other addresses.
   const isEmpty = now.partitions.layout.topics.every(({ name, internal }) => internal || name === canaryTopic)
   return (
     isEmpty && now.brokers.some(({ host, port }) => last.brokers.some((old) => old.host === host && old.port === port))
@@ -51,7 +54,7 @@ export function lostInRebuild(ends: StoredEnds, now: Topology, isOtherCluster: b
     // Before Kafka 2.8 a topic has no id, so a new topic of the same name looks like the old one.
     if (rowNow >= 0 && !isOtherCluster) return []
     if (survivingIds.has(placement.layout.topics[placement.layout.topicOf[row] ?? -1]?.id ?? '')) return []
-    // The new topic's offsets may have replaced the old high watermark already.
+    // Prefer the unchecked high watermark, because the new topic's offsets may already have replaced the current one.
     const { epoch, logStart: from, highWatermark: to } = watermarks.unchecked.get(row) ?? watermarkAt(watermarks, row)
     if (epoch === noEpoch || from >= to) return []
     return [{ row, partition: placement.layout.partition[row] ?? -1, leader: placement.leader[row] ?? -1, from, to }]

@@ -87,7 +87,7 @@ export function isChecked({ epoch, unchecked }: Watermarks, row: number, current
   return (epoch[row] === currentEpoch || epoch[row] === noEpoch) && !unchecked.has(row)
 }
 
-/** Topic ids were introduced in Kafka 2.8. */
+/** Whether the partition's topic has an id. Topic ids were introduced in Kafka 2.8. */
 export function hasTopicId({ layout }: Pick<Partitions, 'layout'>, row: number): boolean {
   return layout.topics[layout.topicOf[row] ?? -1]?.id !== undefined
 }

@@ -29,7 +29,10 @@ export interface Setups {
   }
   readonly broker: {
     readonly values: ReadonlyMap<string, string>
-    /** The quorums from which a failure that they tolerate can cut the broker off. */
+    /**
+     * The quorums of which the broker's config lists too few servers: a failure that the quorum tolerates can cut the
+     * broker off.
+     */
     readonly knowsTooFewOf: readonly QuorumKind[]
   }
   readonly cluster: {
@@ -65,7 +68,10 @@ const isSet =
   ({ values }: Setups['broker']): boolean =>
     values.get(key) === value
 
-/** With dedicated controllers, a broker's default replication factor applies only to auto-created topics. */
+/**
+ * Whether the broker's default replication factor applies to any topic. With dedicated controllers, it applies only to
+ * auto-created topics.
+ */
 function createsTopics({ values }: Setups['broker']): boolean {
   return values.get('process.roles') !== 'broker' || values.get('auto.create.topics.enable') !== 'false'
 }

@@ -1,4 +1,4 @@
-/** Decides whether a start of a silent server is in progress. lifecycle.ts keeps the result in the server's record. */
+/** Decides whether an unresponsive server is starting. lifecycle.ts keeps the result in the server's record. */
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
 import type { ServerOutage, UnresponsiveServer } from './lifecycle.ts'
 
@@ -6,11 +6,17 @@ import type { ServerOutage, UnresponsiveServer } from './lifecycle.ts'
 export interface StartAttempt {
   /** `mono` ms. */
   readonly since: number
-  /** `nothing`: the log's lines are too old to show that the process still runs, or the log cannot be read. */
+  /**
+   * The evidence that the start is still in progress. `nothing`: the log's lines are too old to show that the process
+   * still runs, or the log cannot be read.
+   */
   readonly shownBy: 'process' | 'log' | 'nothing'
 }
 
-/** A killed process logs nothing, so the last line of a start shows it only for this long. Only brokers recover logs. */
+/**
+ * How long the last logged line of a start counts as evidence that the start is in progress. The time is limited
+ * because a killed process logs nothing. It is longest for brokers, because only they recover logs.
+ */
 const loggedForMs = { broker: 900_000, controller: 120_000, zookeeper: 120_000, started: 20_000 } as const
 
 /** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
@@ -34,7 +40,10 @@ export function nextAttempt(
   return { since: logged?.since ?? unresponsive.listensSince ?? seenSince, shownBy: 'process' }
 }
 
-/** Newer brokers open no port while they load their logs. */
+/**
+ * The start attempt that the server's log shows. The log is needed because newer brokers open no port while they load
+ * their partitions.
+ */
 function loggedAttempt(
   { closedAgainAt = -Infinity }: ServerOutage,
   unresponsive: UnresponsiveServer,

@@ -1,8 +1,9 @@
 /**
- * The life of a server: one record for each broker, separate controller and ZooKeeper server. The status, the steps, the
- * alerts, the turns, may-stop and the failovers read it. tracking/server-lifecycle/ gathers the evidence.
+ * The lifecycle of a server: one record for each broker, dedicated controller and ZooKeeper server. The status, the
+ * next steps, the alerts, the turns, may-stop and the failovers read it. tracking/server-lifecycle/ gathers the
+ * evidence.
  *
- * The first row that matches gives the next state:
+ * The first row that matches gives the next state ("is silent": the server is unresponsive):
  *
  * | the server  | evidence                                         | state        | the rest of the record           |
  * | ----------- | ------------------------------------------------ | ------------ | -------------------------------- |
@@ -32,11 +33,14 @@ export interface ServerLifecycle extends Pick<Server, 'kind' | 'id'> {
   readonly hasResponded: boolean
   /** `mono` ms at which the server first responded after its last exit. */
   readonly returnedAt?: number | undefined
-  /** The errors that have taken log directories offline since then. */
+  /** The errors that have taken log directories offline since `returnedAt`. */
   readonly dirErrors: readonly ServerExit[]
-  /** `mono` ms at which the server's last silence ended, whether or not it had exited. */
+  /** `mono` ms at which the server last stopped being unresponsive, whether or not it had exited. */
   readonly unresponsiveUntil?: number | undefined
-  /** `mono` ms of the last two returns from an exit or a long silence that was no maintenance. */
+  /**
+   * `mono` ms of the server's last two returns, from an exit or from being unresponsive for `minDowntimeMs`. Returns
+   * from maintenance do not count.
+   */
   readonly unplannedReturns?: readonly number[] | undefined
   /** Since when (`mono` ms) the state has been `starting`, through any number of attempts. */
   readonly startingSince?: number | undefined
@@ -45,32 +49,39 @@ export interface ServerLifecycle extends Pick<Server, 'kind' | 'id'> {
 
 /** What has happened since the server's last response. */
 export interface ServerOutage {
-  /** `mono` ms. The outage is older than this unless `isDated`. */
+  /** When the outage began (`mono` ms). If `isDated` is false, the real start is earlier and unknown. */
   readonly since: number
   readonly isDated: boolean
-  /** The port was closed. A process that only hung still has its earlier lines when it responds again. */
+  /**
+   * The server's port was closed, so its process has exited. If it only hung, its earlier log lines still apply when it
+   * responds again.
+   */
   readonly hasExited?: boolean
   /**
-   * How the process went down (tracking/server-lifecycle/stop.ts). `presumed_clean`: its shutdown has not completed yet, or nothing
-   * can witness it. That is enough for maintenance, but not for the cause of a failover.
+   * How the process went down (tracking/server-lifecycle/stop.ts). `presumed_clean`: its shutdown has not completed
+   * yet, or nothing can confirm it. That is enough to count as maintenance, but not to be reported as the cause of a
+   * failover.
    */
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
-  /** No proof of a clean stop can follow. */
+  /** It is too late for any proof of a clean stop to arrive. */
   readonly isStopSettled?: boolean | undefined
   readonly attempt?: StartAttempt | undefined
-  /** A start has followed one that failed, so a supervisor may begin the next at any time. */
+  /** A new start has followed a failed one, so a supervisor may start the server again at any time. */
   readonly isRetried?: boolean
-  /** Something has failed, so this is no maintenance, however cleanly the server stopped. */
+  /** Something has failed, so the outage is not maintenance, however cleanly the server stopped. */
   readonly hasFailed?: boolean
   /** Why the server exited or cannot start: the better one of `ownCause` and what Kubernetes reports. */
   readonly cause?: ServerExit | undefined
   readonly ownCause?: OwnCause | undefined
-  /** The last start that failed. `id` is a time, possibly of the log's clock. */
+  /**
+   * The last start that failed. `id` is a time, possibly on the log's clock, and identifies the attempt. `isEarly`: the
+   * start came without a quorum, or before the old session had expired.
+   */
   readonly failedStart?: { readonly id: number; readonly isEarly: boolean } | undefined
   /** What the log last showed. */
   readonly phase?: ExitEvidence['phase']
   readonly retriedAt?: number | undefined
-  /** `reopened` after `closed` is a new process. */
+  /** The state of the server's port. A port that is `reopened` after it was `closed` belongs to a new process. */
   readonly port?: 'closed' | 'reopened' | undefined
   /** `mono` ms at which a reopened port last closed. */
   readonly closedAgainAt?: number | undefined
@@ -83,7 +94,7 @@ export interface OwnCause {
   readonly exit: ServerExit
   /** The log names no server, and was matched by elimination. */
   readonly isInferred?: boolean
-  /** Another server that is down may have written that log instead. */
+  /** The log may have been written by another server that is down. */
   readonly isUncertain?: boolean
 }
 
@@ -102,7 +113,7 @@ export type LifecycleEvidence = Pick<ServerLifecycle, 'kind' | 'id' | 'nodeId' |
 export interface UnresponsiveServer extends Pick<ServerLifecycle, 'kind'> {
   /** The outage so far, or a new one. */
   readonly outage: ServerOutage
-  /** From the lines that no response has disproved. */
+  /** The evidence from the server's log, without the lines that a later response of the server has disproved. */
   readonly log: LogEvidence
   readonly isLogReadable: boolean
   readonly ownCause: OwnCause | undefined
@@ -115,7 +126,7 @@ export interface UnresponsiveServer extends Pick<ServerLifecycle, 'kind'> {
   readonly process?: 'old' | 'new' | undefined
   /** Since when (`mono` ms) the new process has accepted connections. */
   readonly listensSince?: number | undefined
-  /** A port that a start opens long before the server responds. */
+  /** The state of a port that a starting server opens long before it responds. */
   readonly port?: 'open' | 'closed' | undefined
   readonly isReregistered?: boolean
   /** Kafka does not list the broker, or writes wait for it. */
@@ -157,7 +168,10 @@ export function nextLifecycle(
     : { state, ...same }
 }
 
-/** A shorter absence proves nothing: a new leader briefly reports every voter as missing, and a probe may be lost. */
+/**
+ * A server that has not exited counts as failed only after it was unresponsive for this long. A shorter time proves
+ * nothing: a new leader briefly reports every voter as missing, and a probe may be lost.
+ */
 export const minDowntimeMs = 5_000
 
 function nextUnplannedReturns(
@@ -193,7 +207,7 @@ function nextOutage(unresponsive: UnresponsiveServer, now: Instant): ServerOutag
   const cause = betterCause(podReport, certainCause ?? signal)
   const failedStart = newFailedStart(before, cause, unresponsive, now) ?? before.failedStart
   const wasReregistered = before.wasReregistered === true || unresponsive.isReregistered === true
-  // A pod that waits for a node does not turn a drain into a failure.
+  // `pod_waiting` is not a failure, because a pod also waits for a node during a planned drain.
   const hasCause = ownCause !== undefined || (cause !== undefined && cause.cause !== 'pod_waiting')
   const hasFailedAgain = wasReregistered && unresponsive.isMissed === true
   const outage: ServerOutage = {
@@ -221,12 +235,16 @@ function nextOutage(unresponsive: UnresponsiveServer, now: Instant): ServerOutag
 const hasClosedAgain = ({ outage, port }: UnresponsiveServer): boolean =>
   outage.port === 'reopened' && port === 'closed'
 
-/** A cause outlasts its lines, which go with a replaced pod, unless there is evidence against it. */
+/**
+ * Removes the outage's cause if there is evidence against it. Otherwise the cause is kept even after its log lines are
+ * gone, as happens when a pod is replaced.
+ */
 function withoutRefutedCause({ outage, log, isAlive }: UnresponsiveServer): ServerOutage {
-  // The exporter may be unable to reach a server that has started.
+  // A server that has started no longer has a cause, even if the exporter cannot reach it.
   const hasStarted = isAlive === true || (log.phase === 'started' && outage.phase !== 'started')
   const hasLaunched = log.phase === 'starting' && outage.ownCause?.exit.isLaunchError === true
-  // The signal that closed a start's port can be read after the probe has failed.
+  // A start whose port closed was interrupted rather than failed, if the log then shows a signal. That line can be read
+  // after the probe has failed.
   const isOnlyInterrupted = log.phase === 'interrupted' && outage.phase === 'starting' && outage.cause === undefined
   if (hasStarted || hasLaunched || isOnlyInterrupted) return { ...outage, ownCause: undefined, failedStart: undefined }
   const wasAskedToStop = log.phase === 'stopping' && outage.failedStart === undefined
@@ -238,7 +256,10 @@ function nextPort(before: ServerOutage['port'], seen: UnresponsiveServer['port']
   return before === undefined ? undefined : 'reopened'
 }
 
-/** Without a fatal line, a start has failed if its port closes again, or if the next start follows it. */
+/**
+ * The failed start that the current evidence shows, if any. Without a fatal line, a start has failed if its port closes
+ * again, or if another start follows it.
+ */
 function newFailedStart(
   before: ServerOutage,
   cause: ServerExit | undefined,
@@ -251,7 +272,7 @@ function newFailedStart(
     const hasDied = hasClosedAgain(unresponsive) && unresponsive.log.phase !== 'interrupted'
     const { retriedAt = before.retriedAt } = unresponsive.log
     const isFollowedByStart = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
-    // A voter waits for its quorum without exiting.
+    // Only a broker's start can fail by coming too early, because a voter waits for its quorum without exiting.
     const isEarly = unresponsive.kind === 'broker' && (isQuorumLost || mayHaveOldSession)
     return hasDied || isFollowedByStart ? { id: now.wall, isEarly } : undefined
   }
@@ -260,10 +281,13 @@ function newFailedStart(
   return { id, isEarly: wasEarly || isEarly }
 }
 
-/** A log says more than an exit code, but it shows neither a kill nor a pod that cannot start. */
+/**
+ * Chooses between the cause that Kubernetes reports and the logged one. The log is preferred to a mere exit code, but
+ * it shows neither a kill nor a pod that cannot start.
+ */
 function betterCause(reported: PodReport | undefined, logged: ServerExit | undefined): ServerExit | undefined {
   if (reported?.cause !== 'container_exit' || logged === undefined) return reported ?? logged
-  // The error of an earlier container's start may have been repaired since.
+  // Ignore the logged error of an earlier container's start, because it may have been repaired since.
   const isOfEarlierStart =
     isFailedStart(logged.cause, logged) && (logged.failedStartAt ?? logged.at) < (reported.startedAt ?? -Infinity)
   return isOfEarlierStart ? reported : logged

@@ -1,6 +1,6 @@
 /**
- * Sorts the log lines that can explain an exit by their writer, and dates them on the exporter's clock. A line can then
- * be compared with its server's last response, which ends all older evidence.
+ * Groups the log lines that can explain an exit by the server that wrote them, and timestamps them on the exporter's
+ * clock. A line can then be compared with its server's last response, which invalidates older evidence.
  */
 import { mayBeFatalEvent, uncaughtException } from '../../../model/facts/exit-lines.ts'
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
@@ -26,12 +26,18 @@ export interface ServerLog {
 }
 
 export interface LogEvidence extends ExitEvidence {
-  /** When the last start was logged, and when its success or its interruption was, if any, in `mono` ms. */
+  /**
+   * The last start, in `mono` ms. `from` is when it was logged. `lastLineAt` is when its success or its interruption
+   * was logged, or else equals `from`.
+   */
   readonly start?: { readonly from: number; readonly lastLineAt: number }
 }
 
 const lineKey = ({ file, line, event, at }: LogEvent): string => `${file} ${line} ${event} ${at}`
-/** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
+/**
+ * Identifies a file together with its component, because Kafka and ZooKeeper may share a file, and their ids are
+ * unrelated.
+ */
 const fileKey = ({ component, file }: LogEvent): string => `${component === 'zookeeper'} ${file}`
 
 /** `startedAt` is the start of the exporter, in `mono` ms. */
@@ -63,14 +69,15 @@ export function nextServerLogs(
   })
 }
 
-/** What local files already hold is read within this time after the exporter's start. */
+/** The lines that local files already hold at the exporter's start are read within this time. */
 const backlogMs = 5_000
 /** Time zones are at most this far apart. */
 const maxZoneGapMs = 26 * 3_600_000
 
 /**
- * A remote line may arrive days late, but it is dated by the exporter's clock. A new line of a local file is read at
- * once, and only seems old if the file has another time zone.
+ * The age of a line when it is first seen. A remote line may arrive days late, but its time is on the exporter's clock
+ * and can be trusted. A new line in a local file is read at once, so its age is 0, even if the file's time zone makes
+ * it seem old.
  */
 function ageOf({ at, host }: ServerLogLine['event'], now: Instant, startedAt: number): number {
   const ageMs = Math.max(0, now.wall - at)
@@ -90,7 +97,10 @@ function ownersOf(events: readonly LogEvent[]): ReadonlyMap<string, number | und
   return owners
 }
 
-/** A backlog is read file by file, so controller.log may bring an exit that precedes the last start in server.log. */
+/**
+ * Drops the lines that are older than a completed start which was read before them from another file. A backlog is read
+ * file by file, so controller.log may bring an exit that precedes the last start in server.log.
+ */
 function inOrder(lines: readonly ServerLogLine[]): readonly ServerLogLine[] {
   let start: ServerLogLine['event'] | undefined
   return lines.filter(({ event }) => {
@@ -102,7 +112,10 @@ function inOrder(lines: readonly ServerLogLine[]): readonly ServerLogLine[] {
 
 /** A process may still respond for this long after its fatal line. */
 const afterFatalLineMs = 10_000
-/** It may hand over its partitions for this long after a signal, or write a heap dump after an OutOfMemoryError. */
+/**
+ * A process may still respond for this long after any other line: it may hand over its partitions after a signal, or
+ * write a heap dump after an OutOfMemoryError.
+ */
 const afterOtherLineMs = 120_000
 
 function isOutlived({ event, writtenAt }: ServerLogLine, respondedAt: number): boolean {
@@ -112,7 +125,10 @@ function isOutlived({ event, writtenAt }: ServerLogLine, respondedAt: number): b
   return ranOnMs > afterFatalLineMs && mayBeFatalEvent(event)
 }
 
-/** A process that is failing its start may give its first response just after the fatal line. */
+/**
+ * Lines from this long before a server's return still count, because a process whose start fails may give its first
+ * response just after the fatal line.
+ */
 const beforeReturnMs = 1_000
 
 const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly ServerLogLine[] =>
@@ -137,14 +153,20 @@ export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respon
   return { ...evidence, start: { from: begun.writtenAt, lastLineAt: last.writtenAt } }
 })
 
-/** A start script may tolerate a tool's exception. One that was logged after `until` (`mono` ms) does not count yet. */
+/**
+ * Removes the uncaught exceptions that were logged after `until` (`mono` ms). They do not count yet, because a start
+ * script may tolerate a tool's exception and go on.
+ */
 export function withoutNewLaunchErrors(log: ServerLog, until: number): ServerLog {
   const isNew = ({ event, writtenAt }: ServerLogLine): boolean =>
     writtenAt > until && event.text.startsWith(uncaughtException)
   return log.lines.some(isNew) ? { ...log, lines: log.lines.filter((line) => !isNew(line)) } : log
 }
 
-/** A broker runs on with an offline log directory, so only a restart ends these errors. */
+/**
+ * The errors that have taken log directories offline since the broker's return. A broker keeps running with an offline
+ * log directory, so only a restart clears them.
+ */
 export const dirErrorsSince = memoize(
   (log: ServerLog, returnedAt: number) =>
     exitEvidenceIn(linesSince(log, returnedAt).map(({ event }) => event)).dirErrors,

@@ -23,10 +23,16 @@ import { downReasonOf, isPortClosed, type BrokerVerdicts } from '../brokers/brok
 import type { Racks } from '../brokers/racks.ts'
 import { majorityOf } from '../quorum/quorum.ts'
 
-/** A refusal triggers a poll of the metadata, so one that outlasts this is no leader transfer. */
+/**
+ * How long the named leaders must refuse a partition before it counts as leaderless. A refusal triggers a poll of the
+ * metadata, so a longer refusal is not a leader transfer.
+ */
 const minRefusedMs = 3_000
 
-/** A Raft leader without a majority steps down within this time. Offsets that are read later decide by themselves. */
+/**
+ * A Raft leader without a majority steps down within this time. Offsets that are read later show that by themselves, so
+ * the majority is no longer inferred from the probes.
+ */
 const stepDownMs = 5_000
 
 interface ServiceEvidence {
@@ -64,7 +70,10 @@ const refusedRows = memoize(({ value, at }: Observed<Offsets>, layout: Layout, m
   return new Set(rows.map(([row]) => rowsNow[row] ?? -1))
 })
 
-/** The exporter may be the one that is cut off. So only closed ports count, and only beside a leader that responds. */
+/**
+ * The partitions whose Raft majority is down. Only closed ports count, and only if the leader responds, because the
+ * exporter itself may be cut off.
+ */
 const rowsWithoutMajority = memoize(
   ({ leader, replicas }: Partitions, brokers: BrokerVerdicts): ReadonlySet<number> => {
     const isDown = (id: number): boolean => isPortClosed(downReasonOf({ brokers }, id))

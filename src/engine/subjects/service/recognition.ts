@@ -142,7 +142,10 @@ function hasMovedWithoutElection(before: Partitions | undefined, now: Partitions
   })
 }
 
-/** A topic whose configs have gone stale stays what it was. */
+/**
+ * Finds the diskless topics, the tiered topics and the topics with an observer placement. A topic whose configs have
+ * gone stale keeps its last classification.
+ */
 function specialTopics(
   { configs, layout }: { readonly configs: Configs | undefined; readonly layout: Layout | undefined },
   before: SpecialTopics,
@@ -152,7 +155,8 @@ function specialTopics(
     tieredTopics: new Set<string>(),
     placements: new Map<string, ObserverPlacement>(),
   }
-  // A new topic probably has the observers of the others. That counts only if its replicas and their racks match.
+  // Until a new topic's configs are read, assume that it has the observer placement of the other topics. The placement
+  // takes effect only if the topic's replicas and their racks match it.
   const usual = configs && [...before.placements.values()].find(({ observers }) => observers > 0)
   for (const { name } of layout?.topics ?? []) {
     const config = configs?.topics.get(name)
@@ -186,7 +190,7 @@ function serviceOf(evidence: RecognitionInputs, before: Service): Service {
 
 const eventHubsHost = /\.servicebus\.(windows\.net|chinacloudapi\.cn|usgovcloudapi\.net)\.?$/i
 
-/** Nothing distinguishes MSK's Express brokers from its standard brokers. */
+/** The host names that identify a service. Nothing distinguishes MSK's Express brokers from its standard brokers. */
 const hostPatterns: readonly (readonly [ServiceName, RegExp])[] = [
   ['msk-serverless', /\.kafka-serverless\.[a-z]{2}(-[a-z]+){1,2}-\d\.amazonaws\.com(\.cn)?\.?$/i],
   ['msk', /\.kafka\.[a-z]{2}(-[a-z]+){1,2}-\d\.amazonaws\.com(\.cn)?\.?$/i],
@@ -198,7 +202,9 @@ const hostPatterns: readonly (readonly [ServiceName, RegExp])[] = [
   ['warpstream', /\.warpstream\.com\.?$/i],
 ]
 
-/** None of these matches an id that Kafka generates, which has 22 characters of base64. */
+/**
+ * The cluster ids that identify a service. None matches an id that Kafka generates, which has 22 characters of base64.
+ */
 const clusterIdPatterns: readonly (readonly [ServiceName, RegExp])[] = [
   ['redpanda', /^redpanda\./],
   ['confluent-cloud', /^lkc-[a-z\d]{1,12}$/],
@@ -216,13 +222,14 @@ function nameOf({ signs, bootstrapServers = [], brokers = [], clusterId = '' }: 
   )
 }
 
-/** What the responses take away from a service's row. */
+/** The traits in which the brokers' responses override the service's row in `serviceTraits`. */
 function observedTraits(
   name: ServiceName,
   { signs, isReplicated, isUnreplicated }: RecognitionInputs,
 ): Partial<ServiceTraits> {
   const row: ServiceTraits = serviceTraits[name]
-  // A wrong declaration must not hide the faults of Kafka's own replicas.
+  // If --kafka.service declares shared storage but the cluster is Kafka with real replicas, use Kafka's traits. A wrong
+  // declaration must not hide the faults of those replicas.
   const isKafka = signs.hidesMode !== true && signs.product !== name
   if (isKafka && isReplicated && row.replication === 'shared') return serviceTraits.kafka
   if (signs.hidesMode !== true || name === 'kafka') return {}
