@@ -92,7 +92,10 @@ export interface Snapshot extends Pick<View, 'knownBrokers'> {
   readonly applyTo: (history: History) => History
 }
 
-/** How often a cluster that is not steady is judged at least, because verdicts change with time alone. */
+/**
+ * The longest interval between two judgements of a cluster that is not steady. Verdicts change with time alone, also
+ * without a new fact.
+ */
 export const tickMs = 1_000
 
 /** The sources that return the same object while they have nothing new to report. */
@@ -107,7 +110,9 @@ const repeatingSources: ReadonlySet<FactName> = new Set([
   'certificates',
 ])
 
-/** The history keeps no record of when these sources repeat themselves. */
+/**
+ * The sources whose repeated facts do not change the history, so that a postponed repeat only needs to update the view.
+ */
 const inertSources: ReadonlySet<FactName> = new Set(['logs', 'coordinators', 'epochs', 'elr', 'certificates'])
 
 /** These sources poll several times a second. Their repeats are dropped if they are closer together than this. */
@@ -116,7 +121,10 @@ const minRepeatIntervalMs = 900
 
 /** If the two clocks drift apart by more than this between two judgements, the system clock was set. */
 const maxClockDriftMs = 100
-/** Every follower reads the steps within seconds. */
+/**
+ * How many clock steps the state keeps. This is enough, because every consumer of the list reads new steps within
+ * seconds.
+ */
 const maxClockSteps = 100
 
 /**
@@ -226,7 +234,7 @@ export class Store {
   /** Call after the failovers are restored from a file that was written at this time (Unix ms). */
   continueFrom(writtenAt: number): void {
     const step = this.#clockSteps.sinceWriting(writtenAt, this.#now())
-    // Earlier steps do not apply to what is restored now.
+    // Forget earlier clock steps, because they do not apply to the restored state.
     this.#restore({ clockSteps: [] })
     if (step !== undefined) this.#publish(step)
   }
@@ -348,7 +356,8 @@ export class Store {
   /** Judges now, without a new fact, because facts go stale as time passes. Call this before answering a request. */
   tick(): void {
     this.#change(({ view, history }, now) => {
-      // Partitions are judged only with a fact, and a crash must not stay unknown until the next one arrives.
+      // Apply the last probes again once the wait for an undecided broker is over. Partitions are judged only with a
+      // fact, and a crash must not stay unknown until the next fact arrives.
       const isDue = view.liveness !== undefined && isAnyWaitOver(history.undecidedBrokers, now.mono)
       return isDue ? applyNewFact(history, view, 'liveness', now, this.#options) : { view, history }
     })
@@ -362,7 +371,10 @@ export class Store {
     else this.tick()
   }
 
-  /** Catches up first if that extends the time for which the cluster is known to be steady. */
+  /**
+   * Whether the next judgement may be postponed. Catches up first if the time for which the cluster is known to be
+   * steady has run out, which may extend that time.
+   */
   #mayPostpone(now: Instant): boolean {
     if (this.#options.judgesAlways === true || this.mode === 'alert') return false
     if (now.mono >= this.#steadyUntil) this.catchUp()
@@ -406,7 +418,7 @@ export class Store {
   }
 
   #apply({ view, history }: ViewAndHistory, { name, observed, at }: Arrival): ViewAndHistory {
-    // If the fact cannot be applied, the state no longer proves anything.
+    // Reset this first, so that the cluster no longer counts as steady if applying the fact throws.
     this.#steadyUntil = -Infinity
     const isFromBrokers = name === 'liveness' || name === 'topology'
     const known = (isFromBrokers ? this.#snapshot?.applyTo(history) : undefined) ?? history
@@ -462,7 +474,10 @@ export class Store {
   }
 }
 
-/** The servers' records need the verdicts, and an exit cause in turn proves that a broker is down. */
+/**
+ * Judges, advances the server lifecycles, and judges again if they have changed. The lifecycles need the verdicts, and
+ * an exit cause in a lifecycle in turn proves that a broker is down.
+ */
 function judgeWithLifecycles(before: State, view: View, known: History, at: Instant) {
   const { conditions, turns, podRestarts, failovers, repeatedErrors } = before
   const judgement = judge(view, known, at)

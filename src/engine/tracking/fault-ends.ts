@@ -11,12 +11,18 @@ import { rolesOf } from '../questions/brokers/degraded-roles.ts'
 import type { Situation } from '../situation.ts'
 import { isMetadataCurrent } from '../history.ts'
 
-/** A broker that responds again may no longer lead what the metadata from before its return says. */
+/**
+ * Whether an outage would be visible now. The metadata must be newer than the last change of the probes, because a
+ * broker that responds again may no longer lead what older metadata says.
+ */
 export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>[0]): boolean {
   return situation.judgement.hasMetadata && isMetadataCurrent(situation) && !isOutageOutOfSight(situation)
 }
 
-/** The partitions of a leader whose disk hangs look idle, although every write fails. */
+/**
+ * Whether stalled writes would be visible now. They would not while the writes on a degraded leader are unknown: the
+ * partitions of a leader whose disk hangs look idle, although every write fails.
+ */
 export function wouldShowStalls(situation: Parameters<typeof wouldShowOutage>[0]): boolean {
   const roles = [...(situation.judgement.degradation?.brokers ?? [])].map(([id, how]) => rolesOf(situation, id, how))
   return (
@@ -36,11 +42,14 @@ export function wouldShowDegradation(situation: Situation, reason: DegradedReaso
   if (!isKnown && !(reason === 'slow' && judgement.hasMetadata)) return false
   if (reason === 'isr_flapping') return true
   const source = reason === 'slow' || reason === 'not_writing' ? 'canary' : 'replicas'
-  // No fact would ever follow from a source that a reload has disabled.
+  // Do not wait for a source that a reload has disabled, because it will never report again.
   return view[source] !== undefined || sources?.has(source) === false
 }
 
-/** Servers that have stopped responding no longer contradict each other, but they do not agree either. */
+/**
+ * Whether the quorum's servers agree again. The quorum must also be available, because servers that have stopped
+ * responding no longer contradict each other, but do not agree either.
+ */
 export function doQuorumServersAgree(situation: Situation): boolean {
   if (situation.history.disagreements.quorum?.count !== 0) return false
   return [...situation.judgement.quorums].every(
@@ -48,13 +57,19 @@ export function doQuorumServersAgree(situation: Situation): boolean {
   )
 }
 
-/** A controller that has just gone down still counts as serving, until the leader misses its fetches. */
+/**
+ * Whether the quorum's report would show a failed voter by now. A controller that has just gone down still counts as
+ * serving, until the leader misses its fetches.
+ */
 export function wouldShowLostVoter({ view, at }: Situation, kind: QuorumKind): boolean {
   const polledAt = (view.quorum?.at ?? at).mono
   return !serversOf(view, kind).some(({ state, since = -Infinity }) => state === 'down' && polledAt - since < recentMs)
 }
 
-/** Elections are also no longer overdue when the brokers' sessions become unknown, or the last candidate fails. */
+/**
+ * Whether the partitions have leaders again. It is not enough that elections are no longer overdue, because that also
+ * happens when the brokers' sessions become unknown, or the last candidate fails.
+ */
 export function haveElectionsResumed({ history, judgement }: Situation): boolean {
   return judgement.hasMetadata && history.elections.waiting?.value === 0 && judgement.health?.unreachableLeader === 0
 }

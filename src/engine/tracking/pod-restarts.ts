@@ -1,7 +1,7 @@
 /**
  * Follows the servers whose pod is deleted without a turn, as in an operator's rolling update. A clean stop is then
  * maintenance for as long as a default turn lasts. Unlike a turn, a restart is no lock, and no caller has accepted any
- * impact: it excuses nothing while clients are affected.
+ * impact, so it exempts nothing from alerts while clients are affected.
  */
 import type { Pod, PodRestart } from '../../model/facts/pods.ts'
 import { defaultTurnMs, isComplete, isSameServer, stopOf, type ServerName } from '../../model/records/turns.ts'
@@ -10,7 +10,7 @@ import { stoppedSmallQuorums } from './faults/redundancy.ts'
 import type { Situation } from '../situation.ts'
 import { followServers, isUpAndInSync } from './turn-phases.ts'
 
-/** `situation.conditions` must be as measured, before maintenance excuses any. */
+/** `situation.conditions` must be as measured, before maintenance exempts any. */
 export function nextPodRestarts(before: readonly PodRestart[], situation: Situation): readonly PodRestart[] {
   const leaving = leavingPods(situation)
   if (before.length === 0 && leaving.size === 0) return before
@@ -27,7 +27,7 @@ export function nextPodRestarts(before: readonly PodRestart[], situation: Situat
     }))
   const areServed = areClientsServed(situation)
   return [...before, ...begun].flatMap(({ pod, until, servers }) => {
-    // The turn decides, because it may be forced, shorter, or released early.
+    // If the server also has a turn, only the turn counts, because it may be forced, shorter, or released early.
     const isInTurn = servers.some((server) => server.phase === 'running' && hasTurn(server, situation))
     // A pod can stay terminating for hours. Its entry stays too, so that its time does not begin again.
     if (isInTurn || now >= until || isComplete({ servers }))
@@ -37,7 +37,10 @@ export function nextPodRestarts(before: readonly PodRestart[], situation: Situat
   })
 }
 
-/** By UID. An address that matches several pods does not show that the server's own pod is being deleted. */
+/**
+ * The terminating pods and their servers, by pod UID. A server whose address matches several pods is left out, because
+ * its own pod may not be the one that is being deleted.
+ */
 function leavingPods({ pods: known }: Situation): ReadonlyMap<string, { pod: Pod; servers: readonly ServerName[] }> {
   const leaving = new Map<string, { pod: Pod; servers: readonly ServerName[] }>()
   for (const { server, pods } of known?.placements ?? []) {

@@ -9,7 +9,10 @@ import { controllerIdAt } from '../questions/servers/controllers.ts'
 import { serverNames } from '../questions/servers/names.ts'
 import { quorumServers } from '../questions/servers/quorum-servers.ts'
 
-/** A forced deletion removes the pod first. The kubelet kills the process, and the probes notice, within this time. */
+/**
+ * How long a server counts as terminating after its pod has disappeared. A forced deletion removes the pod first. The
+ * kubelet kills the process, and the probes notice, within this time.
+ */
 export const forcedDeletionMs = 15_000
 
 /** The placements that follow from `situation.pods` and the current pods. Omits servers without a known address. */
@@ -19,7 +22,8 @@ export function placeServers(situation: Situation, index: PodIndex): readonly Po
     const before = earlier.get(serverText(server))
     const isRunning = !isDown(server, situation)
     const named = addresses.flatMap(({ host }) => podsNamed(host, index))
-    // The address of a stopped server may have gone to any other pod, and its own pod returns with a new one.
+    // Do not match a stopped server by address if its pod is known. The address may have gone to any other pod, and the
+    // server's own pod returns with a new one.
     const usesAddress = named.length === 0 && (isRunning || before?.home === undefined)
     const found = [...new Set(usesAddress ? addresses.flatMap((address) => podsAt(address, index)) : named)]
     const home = (isRunning || !usesAddress ? found[0] : undefined) ?? before?.home

@@ -1,4 +1,7 @@
-/** Follows since when each server has had a fault of any kind, and its complaint (subjects/repeated-errors.ts). */
+/**
+ * Tracks since when each server has had a fault of any kind, and the error that it keeps logging
+ * (subjects/repeated-errors.ts).
+ */
 import { parseAddressText } from '../../model/helpers/address.ts'
 import { wallOf } from '../../model/time/instant.ts'
 import { linesOf, logWritersOf, processOf, type LogWriter } from '../questions/servers/log-writers.ts'
@@ -22,17 +25,17 @@ import { isNamedBy } from '../questions/servers/processes.ts'
 
 /** How long a fault may have lasted when the exporter finds it. */
 const detectionMs = 20_000
-/** The same for a fault that is a series of failures, or that began before the exporter started. */
+/** Like `detectionMs`, for a fault that is a series of failures, or that began before the exporter started. */
 const longDetectionMs = 300_000
 
-/** By `lifecycleKey`. `state` has the complaints of the last judgement. */
+/** The repeated error of each server, by `lifecycleKey`. `state` has those of the last judgement. */
 export function nextRepeatedErrors(state: Watched): ReadonlyMap<string, RepeatedError> | undefined {
   const { at, history, repeatedErrors } = state
   if (history.logs === undefined) return undefined
   const isCandidate = (line: ErrorCandidate): boolean =>
     at.wall - line.lastAt <= (line.level === 'error' && !line.isRoutine ? longDetectionMs : maxRepeatGapMs) &&
     mayExplainFault(line)
-  // This runs for every fact, and most logs have nothing to quote.
+  // Return early if there is nothing to quote. That is the usual case, and this runs for every fact.
   const isOpen = ({ line, lastFaultyAt }: RepeatedError): boolean => line !== undefined || !isOver(lastFaultyAt, state)
   if (![...(repeatedErrors?.values() ?? [])].some(isOpen) && !linesOf(history.logs).some(isCandidate))
     return repeatedErrors
@@ -45,9 +48,9 @@ export function nextRepeatedErrors(state: Watched): ReadonlyMap<string, Repeated
     const key = lifecycleKey(lifecycle)
     const { line: quoted, quotedKind, ...before } = next.get(key) ?? { since: start, lastFaultyAt: at.mono }
     const since = isOver(before.lastFaultyAt, state) ? start : before.since
-    // A server that has given up its start logs no more.
+    // Measure a line's age from the server's exit, because a server whose start has failed logs no more.
     const lastRunAt = lifecycle.outage?.cause?.at ?? at.wall
-    // The error of an earlier process may have been fixed.
+    // Ignore the lines of an earlier process, whose error may have been fixed.
     const processSince = lifecycle.state === 'starting' ? lifecycle.outage?.attempt?.since : lifecycle.returnedAt
     const currentFrom = Math.max(lastRunAt - maxRepeatGapMs, wallOf(processSince ?? -Infinity, at))
     const lineOf = (writer: string, from: number, isOnceEnough = false): ErrorCandidate | undefined => {
@@ -60,7 +63,7 @@ export function nextRepeatedErrors(state: Watched): ReadonlyMap<string, Repeated
     }
     const sinceStart = (leader?: number) => {
       const writer = leader === undefined ? key : lifecycleKey({ kind: 'broker', id: String(leader) })
-      // A broker loads its logs before its first response.
+      // Include lines from shortly before the return, because a broker loads its logs before its first response.
       return { line: lineOf(writer, wallOf((lifecycle.returnedAt ?? -Infinity) - detectionMs, at), true), leader }
     }
     const isStuck = lifecycle.kind === 'broker' && lifecycle.state === 'running' && stuck.has(Number(lifecycle.id))
@@ -94,7 +97,10 @@ const leadersOf = ({ judgement }: Watched, id: number): readonly number[] => [
   ...(judgement.outOfSync?.get(id)?.leaders ?? []),
 ]
 
-/** One fault often leads to the next, as when a broker starts and then does not catch up. */
+/**
+ * Whether a server has had no fault for `detectionMs`. A shorter gap does not count, because one fault often leads to
+ * the next, as when a broker starts and then does not catch up.
+ */
 const isOver = (lastFaultyAt: number, { at }: Watched): boolean => at.mono - lastFaultyAt > detectionMs
 
 function withoutOldQuotes(state: Watched): Map<string, RepeatedError> {
@@ -108,7 +114,10 @@ function withoutOldQuotes(state: Watched): Map<string, RepeatedError> {
   return next
 }
 
-/** The lines of a series differ in their numbers, and each new text of an alert is a new series in Prometheus. */
+/**
+ * Keeps the line that is already quoted if the new one differs only in its numbers, because each new text of an alert
+ * is a new series in Prometheus.
+ */
 function withSteadyWords(line: ErrorCandidate, quoted: ErrorCandidate | undefined): ErrorCandidate {
   const isSameSeries = line.kind === quoted?.kind && line.file === quoted.file
   return isSameSeries && thrownWords(line) === thrownWords(quoted) ? quoted : line
@@ -120,7 +129,10 @@ const thrownWords = ({ exception = '', rootCause = exception }: ErrorCandidate):
     .filter((word) => !/\d/.test(word))
     .join(' ')
 
-/** A ZooKeeper server without a quorum does not report its myid. Its record may have it, or else its host shows it. */
+/**
+ * The `lifecycleKey` of the server that wrote a log. A ZooKeeper server without a quorum does not report its myid, so
+ * it is identified by its lifecycle record, or else by its host.
+ */
 function serverKeyOf(state: Watched, writer: LogWriter): string | undefined {
   const log = { ...writer, host: writer.errors[0]?.host }
   const { own, peers } = processOf(state, writer)
@@ -130,7 +142,10 @@ function serverKeyOf(state: Watched, writer: LogWriter): string | undefined {
   return server && lifecycleKey(server)
 }
 
-/** The faulty servers, and from when (`mono` ms) each may have been so. The best dated fault comes last, and wins. */
+/**
+ * The faulty servers, and the earliest time (`mono` ms) at which each fault may have begun. The fault with the most
+ * precise start is added last, and overrides the others.
+ */
 function faultStarts(state: Watched): ReadonlyMap<ServerLifecycle, number> {
   const starts = new Map<ServerLifecycle, number>()
   const holding = (...kinds: readonly FaultKind[]) => faultsOf(state, kinds).filter(({ holds }) => holds === true)
@@ -160,7 +175,10 @@ function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Faul
   return kind === 'voters_missing' ? absentVotersOf(state, quorum) : votersOf(state, quorum)
 }
 
-/** Includes those that have returned after `from` (Unix ms), because a line from their outage is still recent. */
+/**
+ * The ids, addresses and hosts of the other servers that are down. Includes servers that have returned after `from`
+ * (Unix ms), because a line from their outage is still recent.
+ */
 function downPeersOf(
   { at, history, judgement }: Watched,
   server: ServerLifecycle,

@@ -94,7 +94,10 @@ export function nextTurns(turns: readonly Turn[], moment: Moment): readonly Turn
   })
 }
 
-/** A JVM that fails before it opens its log looks like a server that was left stopped, so only the caller's limit helps. */
+/**
+ * Whether a stopped server has shown no start within the turn's `startWithinMs`. Only that limit reveals a JVM that
+ * fails before it opens its log, which looks like a server that was left stopped.
+ */
 function isStartOverdue({ startWithinMs = Infinity }: Turn, { kind, id, phase }: TurnServer, moment: Moment): boolean {
   const outage = phase === 'down' ? outageOf(moment, kind, id) : undefined
   return outage !== undefined && moment.at.mono - outage.since > startWithinMs && outage.attempt === undefined
@@ -132,7 +135,10 @@ function enterPhase(server: TurnServer, phase: TurnServer['phase'], { at }: Mome
   return { kind, id, phase, since: at.mono, exit: phase === 'running' || phase === 'down' ? undefined : exit }
 }
 
-/** A stop that the turn already knows may have been seen by another exporter, or before this one restarted. */
+/**
+ * Whether a server in a turn stopped cleanly. The turn's earlier result is kept unless there is evidence against it,
+ * because another exporter, or this one before a restart, may have seen the stop.
+ */
 function exitOf({ kind, id, exit, seen }: TurnServer, moment: Moment): TurnServer['exit'] {
   const outage = outageOf(moment, kind, id)
   if (outage === undefined) return exit
@@ -277,7 +283,10 @@ function hasLostLeaders(id: number, ledBefore: readonly LedPartition[], partitio
 
 // ZooKeeper servers, and controllers that are not brokers
 
-/** A starting controller fetches before it opens its port, which it needs to vote. That took 0.6 s on Kafka 4.4.0. */
+/**
+ * How long after its first fetch a controller is assumed to be back. A starting controller fetches before it opens its
+ * port, which it needs to vote. That took 0.6 s on Kafka 4.4.0.
+ */
 const portOpensWithinMs = 3_000
 
 function followVoter(voter: TurnServer, moment: Moment): TurnServer {
@@ -296,7 +305,10 @@ function followVoter(voter: TurnServer, moment: Moment): TurnServer {
   return { ...voter, seen, exit: exitOf(voter, moment) }
 }
 
-/** Without a probe, the quorum shows only that a controller fetches again. */
+/**
+ * Marks a returned voter as back. A controller that is not probed first waits for `portOpensWithinMs`, because the
+ * quorum shows only that it fetches again.
+ */
 function followReturn(voter: TurnServer, moment: Moment): TurnServer {
   const isProbed = voter.kind === 'zookeeper' || serversOf(moment.view, 'kraft').length > 0
   const answersSince = voter.seen?.answersSince ?? moment.at.mono

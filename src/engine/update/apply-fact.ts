@@ -67,7 +67,10 @@ export function applyNewFact(
   return isOutdated ? applyOnce(known.history, known.view, 'topology', now, settings) : known
 }
 
-/** Another fact can change what the topology means, as the configs do that reveal a topic's observers. */
+/**
+ * Whether the topology has to be interpreted again. Another fact can change what it means, such as configs that reveal
+ * a topic's observers.
+ */
 function hasNewMeaning({ view, history }: ViewAndHistory): boolean {
   const topology = view.topology?.value
   if (topology === undefined) return false

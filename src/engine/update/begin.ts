@@ -114,13 +114,19 @@ function withRebuildLoss(
   return withChecked(history.dataLoss, lost, now.wall)
 }
 
-/** A ZooKeeper server that runs standalone beside its ensemble has znodes and sessions of its own. */
+/**
+ * Drops znodes that were read from a ZooKeeper server that runs standalone beside its ensemble, because such a server
+ * has znodes and sessions of its own.
+ */
 function withoutStrayData({ znodes }: View, { quorums }: History): Partial<View> {
   const isOfStray = znodes !== undefined && quorums.zookeeper?.voters.standalone.strays.includes(znodes.value.server)
   return isOfStray === true ? { znodes: undefined } : {}
 }
 
-/** Topics may be created or deleted during a poll. Where that happens all the time, every poll is affected. */
+/**
+ * Renumbers the replicas' offsets to the rows of the newest topology. Topics may be created or deleted during a poll,
+ * and in a cluster where that happens all the time, every poll is affected.
+ */
 function renumberedReplicas({ replicas }: View, topology: Topology | undefined): Partial<View> {
   const layout = topology?.partitions.layout
   if (replicas === undefined || layout === undefined || replicas.value.layout === layout) return {}

@@ -403,7 +403,7 @@ export function updateChangeTimes(
   quorums: Quorums,
 ): History['changedAt'] {
   const { changedAt } = before
-  // A stateless service may list other brokers in every response.
+  // Ignore a change of the brokers alone on a stateless service, which may list other brokers in every response.
   const hasMoved =
     compared?.hasMoved === true &&
     !(view.service.isStateless && compared.topology.partitions === before.topology?.partitions)

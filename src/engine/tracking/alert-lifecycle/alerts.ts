@@ -92,7 +92,10 @@ export function nextAlerts(
   return endedWithCauses(alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity }), now)
 }
 
-/** A warning whose fault is over resolves with its cause. Alertmanager would otherwise unmute it, and send it as new. */
+/**
+ * Resolves a warning whose fault is over at the same time as the alert that inhibits it. Alertmanager would otherwise
+ * unmute the warning, and send it as new.
+ */
 function endedWithCauses(alerts: readonly Alert[], now: Instant): readonly Alert[] {
   const ended = alerts.filter(({ name, endsAt }) => endsAt === now.wall && !isAboutGroup(name))
   if (ended.length === 0) return alerts
@@ -146,7 +149,7 @@ export function alertsAfter(
     if (condition?.holds === true || startsAt === undefined) return []
     const isFalse =
       condition === undefined ? isKnownFalse(situation, { ...alert, startsAt }) : refutes(condition, alert)
-    // A resolved alert must not wait for an abandoned group, whose lag never ends.
+    // Treat a group's resolved alert as false. It must not wait for an abandoned group, whose lag never ends.
     const isClosed = alert.endsAt !== undefined && isAboutGroup(alert.name)
     return isFalse || isClosed
       ? whileFalse({ ...alert, startsAt }, now)
@@ -174,7 +177,10 @@ export function inhibits(cause: AlertSubject, consequence: AlertSubject): boolea
   )
 }
 
-/** An earlier process may have fired the alert for the very part of the condition that is unknown now. */
+/**
+ * Whether the condition is known to be false for this alert. A partly unknown condition does not refute an inherited
+ * alert, because the earlier process may have fired it for the part that is unknown now.
+ */
 function refutes({ holds, isPartlyUnknown = false }: AlertCondition, { isInherited = false }: Alert): boolean {
   return holds === false && !(isInherited && isPartlyUnknown)
 }

@@ -14,7 +14,7 @@ export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since
   readonly holds: boolean | undefined
   /** The alert has several faults, and one of them is unknown. */
   readonly isPartlyUnknown?: boolean
-  /** The wait of each fault that holds, if one of them has its own. */
+  /** The wait of each fault that holds. Set only if at least one of them has a wait of its own. */
   readonly waitsMs?: readonly (number | undefined)[]
   /** An alert of this name has fired for the same consumer group, possibly with the labels from before a reload. */
   readonly hasGroupFired?: boolean
@@ -40,7 +40,8 @@ export function conditionsOf(
   const faults = faultsOf(situation, kinds, maintenance).filter(({ severity }) => severity !== 'note')
   return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
     const ofName = open.filter((alert) => alert.name === name)
-    // A pending alert is not enough: a short look at a topic's old records has one, too.
+    // The groups whose alert has fired. A fault with `begins: false` only keeps these alerts firing. Pending alerts do
+    // not count, because a consumer that briefly reads old records also causes one.
     const firedGroups = new Set(
       ofName.filter((alert) => alert.hasGroupFired).map(({ labels }) => labels['consumergroup']),
     )
@@ -60,7 +61,10 @@ export function conditionsOf(
   })
 }
 
-/** An open alert keeps its place. Neither warnings nor another team's alerts can take the place of a critical one. */
+/**
+ * Limits the conditions to `maxCount` for each routing, and to `maxOfName` for each severity. Open alerts keep their
+ * place. Because of the separate counts, neither warnings nor another team's alerts can displace a critical alert.
+ */
 function limited(
   conditions: readonly AlertCondition[],
   open: readonly AlertSubject[],

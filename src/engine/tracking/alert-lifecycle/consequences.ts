@@ -6,15 +6,21 @@ import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import { alertKeyOf, inhibits, isFiring, type Alert } from './alerts.ts'
 import type { AlertDecision, Decisions } from './decisions.ts'
 
-/** They include those whose fault ended less than `resolveAfterMs` ago, which bounds every delay here. */
+/**
+ * The firing alerts, except those about groups. They include alerts whose fault ended less than `resolveAfterMs` ago,
+ * which bounds every delay in this file.
+ */
 function firedAlerts({ alerts }: Decisions): readonly Alert[] {
   return [...alerts.any, ...alerts.all].filter((alert) => isFiring(alert) && !isAboutGroup(alert.name))
 }
 
-/** A page never waits for a warning. */
+/** Only warnings are aligned with each other, so that a critical alert never waits for a warning. */
 const isWarning = ({ name }: Alert): boolean => alertRules[name].severity === 'warning'
 
-/** Their consequences do not begin: a broker that is back needs a moment to rejoin the ISRs. */
+/**
+ * The warnings that still fire although their fault has just ended. They keep their consequences from beginning,
+ * because a broker that is back needs a moment to rejoin the ISRs.
+ */
 export function justEndedCauses(decisions: Decisions): readonly Alert[] {
   return firedAlerts(decisions).filter((alert) => alert.holds === false && isWarning(alert))
 }

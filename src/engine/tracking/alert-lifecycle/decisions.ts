@@ -1,7 +1,7 @@
 /**
- * The exporter's decision on each alert, for Prometheus' rules. It is that of a direct alert (alerts.ts), without what
- * belongs to delivery: no alert inhibits another, and a timed fault resolves as soon as its condition is false.
- * consequences.ts and outage-pages.ts then align the ends of related alerts.
+ * The exporter's decision on each alert, for Prometheus' rules. It is the same as for a direct alert (alerts.ts),
+ * without the rules for delivery: no alert inhibits another, and a timed fault resolves as soon as its condition is
+ * false. consequences.ts and outage-pages.ts then align the ends of related alerts.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
@@ -25,7 +25,7 @@ import type { Watched } from '../../situation.ts'
 /** In the order of their values in `kafka_ha_alert_state`. */
 export const alertStates = ['inactive', 'pending', 'firing'] as const
 
-/** A subject whose state is not known has no decision. */
+/** The state of one alert for one subject. A subject whose state is not known has no decision. */
 export interface AlertDecision extends AlertSubject {
   readonly agreement: Agreement
   readonly state: (typeof alertStates)[number]
@@ -37,7 +37,10 @@ export interface Decisions {
   readonly known: readonly AlertDecision[]
   /** The alerts that may hold for a subject without a decision. */
   readonly unchecked: ReadonlySet<AlertName>
-  /** The faults of one alert can differ in their agreement, and are then decided separately. */
+  /**
+   * The tracked alerts, by `Agreement`. The faults of one alert can differ in their agreement, and are then decided
+   * separately.
+   */
   readonly alerts: Readonly<Record<Agreement, readonly Alert[]>>
   /** The keys of the pages that Prometheus holds in an outage's shared incident. Only outage-pages.ts reads them. */
   readonly openPages: ReadonlySet<string>
@@ -90,8 +93,9 @@ interface Candidate extends AlertSubject {
 const isWhole = ({ by = [] }: AlertRule, labels: FaultSubject): boolean => by.every((label) => label in labels)
 
 /**
- * Prometheus may hold an alert from before this process started, so the servers that are fine are candidates too. A
- * subject that lacks a label stands for all values of that label that the exporter does not know.
+ * The subjects on which to decide for one alert. Healthy servers are included, because Prometheus may hold an alert
+ * from before this process started. A subject that lacks a label stands for all values of that label that the exporter
+ * does not know.
  */
 function candidatesOf(
   { name, by = [] }: AlertRule<AlertName>,
@@ -132,7 +136,10 @@ function stateOf(
   return (rule.lingers?.(situation, situation.at.mono - fired.since) ?? rule.forMs > 0) ? 'firing' : 'inactive'
 }
 
-/** A direct alert outlasts a short recovery. A rule has resolved meanwhile, so a timed fault has to wait again. */
+/**
+ * Whether an alert that has fired is due for Prometheus now that its condition holds. A direct alert keeps firing
+ * through a short recovery, but Prometheus' rule has resolved meanwhile, so a timed fault has to wait again.
+ */
 function isDueAgain(
   { firesOnRelapse }: AlertRule,
   { isPlanned, isOverdue, since }: AlertCondition,

@@ -20,11 +20,14 @@ export interface AlertDeferral extends AlertSubject {
 }
 
 /**
- * A new exporter also holds back an alert until the group's first assignment shows which topics it has dropped. That
- * takes up to three polls, and Prometheus sees the result a scrape later.
+ * The shortest wait of an `unused` deferral. A new exporter also holds back an alert until the group's first assignment
+ * shows which topics it has dropped. That takes up to three polls, and Prometheus sees the result a scrape later.
  */
 const minUnusedWaitMs = 90_000
-/** Ten years. The rules of 1.1.0 time every deferral, whatever its reason. */
+/**
+ * The wait of a deferral that must never fire: ten years. It needs a wait, because the rule files of 1.1.0 time every
+ * deferral, whatever its reason.
+ */
 const endlessWaitMs = 3_650 * 86_400_000
 
 const kinds = alertingKinds.filter((kind) => isAboutGroup(faultKinds[kind].alert.name))

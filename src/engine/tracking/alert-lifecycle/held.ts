@@ -25,9 +25,15 @@ interface Entry {
 
 /** The plain rules use an alert's last sample for this long, to bridge failed scrapes and restarts. */
 export const lookbackMinutes = 5
-/** As in the full rules: a subject without a decision for this long is gone, if every subject is checked. */
+/**
+ * An alert resolves if its subject has had no decision for this long although every subject is checked, because the
+ * subject is then gone. The full rules do the same.
+ */
 const goneAfterMs = 300_000
-/** The fault may have ended while no exporter ran. The first polls show that, and must come before a new page. */
+/**
+ * How long a restored alert is not reported. Its fault may have ended while no exporter ran, and the first polls must
+ * have time to show that before the alert pages again.
+ */
 const firstPollsMs = 30_000
 
 const keyOf = (alert: HeldAlert): string => `${alert.agreement} ${alertKeyOf(alert)}`
@@ -37,13 +43,16 @@ export class HeldAlerts {
   #restored: readonly HeldAlert[] = []
   #now = 0
 
-  /** For the state file. */
+  /** The alerts that have not resolved, for the state file. */
   get open(): readonly HeldAlert[] {
     const entries = [...this.#entries.values()].filter(({ phase }) => phase !== 'resolved')
     return [...this.#restored, ...entries.map(({ alert }) => alert)]
   }
 
-  /** One for each subject. A resolved alert is listed until the rules can no longer see a sample of it as firing. */
+  /**
+   * The alerts to export, one for each subject. A resolved alert is listed until the rules can no longer see a sample
+   * of it as firing.
+   */
   get reported(): readonly ReportedAlert[] {
     const bySubject = new Map<string, Entry>()
     const precedence = { resolved: 0, restored: 1, firing: 2 }

@@ -14,13 +14,19 @@ interface Page extends Alert {
 
 const keyOf = (alert: Alert | AlertDecision, agreement: Agreement): string => `${agreement} ${alertKeyOf(alert)}`
 
-/** The critical alerts about Kafka's timed faults. An untimed fault's alert must linger, or it would flap. */
+/**
+ * Whether an alert is a critical one about a timed fault of Kafka. Untimed faults are left out, because their alerts
+ * must linger or they would flap.
+ */
 function isOfOutage({ name }: Alert): boolean {
   const { severity, component, forMs, isAboutDataLoss = false } = alertRules[name]
   return severity === 'critical' && component !== 'exporter' && forMs === 0 && !isAboutDataLoss && !isAboutGroup(name)
 }
 
-/** They include those whose fault ended less than `resolveAfterMs` ago, which bounds the wait of a page. */
+/**
+ * The firing pages of an outage. They include pages whose fault ended less than `resolveAfterMs` ago, which bounds how
+ * long one page waits for another.
+ */
 function pagesOf({ alerts }: Decisions): readonly Page[] {
   return (['any', 'all'] as const).flatMap((agreement) =>
     alerts[agreement]
@@ -29,7 +35,10 @@ function pagesOf({ alerts }: Decisions): readonly Page[] {
   )
 }
 
-/** An urgent alert has an incident of its own. It ends with its fault, so that a relapse pages again. */
+/**
+ * Whether a page belongs to the outage's shared incident. An urgent alert has an incident of its own, and ends with its
+ * fault so that a relapse pages again.
+ */
 const sharesIncident = ({ name }: Page): boolean => alertRules[name].isUrgent !== true
 
 /**

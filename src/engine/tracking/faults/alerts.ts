@@ -33,7 +33,10 @@ export interface AlertSubject {
   readonly labels: FaultSubject
 }
 
-/** The subject of such an alert also has the labels, and possibly the severity, from `group.limits`. */
+/**
+ * Whether an alert is about a consumer group. The subject of such an alert also has the labels, and possibly the
+ * severity, from `group.limits`.
+ */
 export const isAboutGroup = (name: AlertName): boolean => alertRules[name].by?.includes('consumergroup') === true
 
 export function severityOf({ name, labels }: AlertSubject): AlertRule['severity'] {
@@ -41,8 +44,9 @@ export function severityOf({ name, labels }: AlertSubject): AlertRule['severity'
 }
 
 /**
- * Whether the fault behind an alert is known to be over, now that it is no longer detected. `startsAt` is in Unix ms.
- * The hour of a data loss runs from there, because an exporter that restarts without a state file has forgotten the loss.
+ * Whether the fault behind an alert is known to be over, now that it is no longer detected. An alert about data loss is
+ * over one hour after `startsAt` (Unix ms), because an exporter that restarts without a state file has forgotten the
+ * loss.
  */
 export function isKnownFalse(
   situation: Situation,

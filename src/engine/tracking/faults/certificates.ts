@@ -14,11 +14,15 @@ import { present, type Detection, type FaultSubject } from './fault.ts'
 export function certificateExpired(situation: Situation): readonly Detection[] {
   const rejected = rejectedCertificates(situation)
   if (rejected.length > 0) return [{ ...present, brokers: rejected.flatMap(({ broker }) => broker ?? []) }]
-  // The stop of a server does not show that its certificate was renewed.
+  // Unknown if a server with a rejected certificate has stopped, because the stop does not show that the certificate
+  // was renewed.
   return certificatesOf(situation).some(({ isRejected }) => isRejected) ? [{ ...present, holds: undefined }] : []
 }
 
-/** It still holds once the certificate has expired, so that its alert does not resolve at that moment. */
+/**
+ * The certificates whose renewal is overdue. The fault still holds once a certificate has expired, so that its alert
+ * does not resolve at that moment.
+ */
 export function certificateExpiring(situation: Situation): readonly Detection<CertificateVerdict>[] {
   return overdueCertificates(situation).map((detail) => ({
     holds: true,
@@ -31,7 +35,10 @@ export function areCertificatesRead(situation: Situation): boolean {
   return certificatesOf(situation).some(({ kind, isCurrent }) => kind !== 'client' && isCurrent)
 }
 
-/** An inherited alert may be about any server, including one that has been down since before this process started. */
+/**
+ * Whether the certificates that an alert may be about have been read. An inherited alert may be about any server,
+ * including one that has been down since before this process started.
+ */
 export function areCertificatesChecked(situation: Situation, _: FaultSubject, isInherited: boolean): boolean {
   return areCertificatesRead(situation) && !(isInherited && mayHaveUnreadCertificate(situation))
 }

@@ -15,8 +15,8 @@ import type { ConditionName, ConditionState } from '../../records/faults.ts'
 const rowOf = (condition: ConditionName): TimedRow => faultKinds[condition]
 
 /**
- * The stalls within this time count together. A follower that keeps rejoining the ISR stalls writes again and again,
- * each time for less than the limit.
+ * The window in which the durations of stalls are added up. A follower that keeps rejoining the ISR stalls writes again
+ * and again, each time for less than the limit.
  */
 const recurrenceWindowMs = 300_000
 /** A broker that went down at most this long before a stall was detected is taken to be its cause. */
@@ -46,7 +46,7 @@ export function nextConditions(
   isNeeded: (quorum: QuorumKind) => boolean,
   adding: Adding = nothingAdded,
 ): readonly ConditionState[] {
-  // This runs for every fact, and on a healthy cluster no condition has a past to look up.
+  // Index only the conditions that have a history. This runs for every fact, and on a healthy cluster there are none.
   const known = new Map(before.filter(hasHistory).map((entry) => [keyOf(entry), entry]))
   const previousOf = (entry: ConditionKey) => (known.size === 0 ? undefined : known.get(keyOf(entry)))
   const measured = { view, judgement, isNeeded, adding }
@@ -86,7 +86,10 @@ export function nextConditions(
   ).map((entry) => withHiddenTopics(entry, previousOf(entry), view))
 }
 
-/** A revoked ACL takes failing partitions out of the metadata. That is no recovery, so the condition is unknown. */
+/**
+ * Makes an outage unknown instead of over while ACLs hide more topics than before. A revoked ACL takes failing
+ * partitions out of the metadata, which is no recovery.
+ */
 function withHiddenTopics(entry: ConditionState, previous: ConditionState | undefined, view: View): ConditionState {
   const hidden = view.topology?.value.deniedTopics.length
   const isOutage = entry.isOverdue === true && rowOf(entry.condition).rows !== undefined

@@ -7,9 +7,9 @@ import type { Measured, FaultReading } from './fault.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /**
- * Whether the failure would meet any client. Credentials, name lookup and routes are the exporter's own, and Kafka closes
- * a new connection for a limit on its IP address. Otherwise an open connection, or a completed TCP handshake, shows that
- * the path to the broker works.
+ * Whether any client would get this failure, so that the broker's listener is at fault. Credentials, name lookup and
+ * routes are the exporter's own, and Kafka closes a new connection if its IP address is over a limit. For other
+ * failures, an open connection or a completed TCP handshake shows that the path to the broker works.
  */
 function isOfListener({ state }: Broker, failure: Failure): boolean {
   if (isRejection(failure)) return false
@@ -22,15 +22,17 @@ function readings({ view, judgement }: Measured, ofListener: boolean): readonly 
   return [...judgement.brokers].map(([id, details]): FaultReading => {
     const broker = String(id)
     const failure = connectionFailureOf(details)
-    // `certificate_expired` has the cause and the fix.
+    // Leave an invalid certificate to `certificate_expired`, which gives the cause and the fix.
     if (failure !== undefined && isOutOfValidity(failure) && view.certificates !== undefined)
       return { broker, holds: false }
-    // A controlled shutdown has left every ISR, and a load balancer drops the broker long before its port closes.
+    // Unknown for a broker that is in no ISR, because it may be in a controlled shutdown. A load balancer drops such a
+    // broker long before its port closes.
     const isInNoIsr = details.state === 'up' && judgement.replication?.perBroker.get(id)?.inSync === 0
     if (failure !== undefined && isInNoIsr) return { broker, holds: undefined, restartsTimer: true }
     if (failure !== undefined && isOfListener(details, failure) === ofListener)
       return { broker, holds: true, heldSince: details.loginsHangSince }
-    // A broker that is down must not stay excused as the exporter's problem. It takes no connections either.
+    // For a broker that is down, `cannot_connect` ends, so that the failure is not put down to the exporter.
+    // `no_new_connections` stays unknown, because that broker takes no connections either.
     const isOver = ofListener ? details.state === 'up' : details.state !== 'unknown' || failure !== undefined
     return isOver ? { broker, holds: false } : { broker, holds: undefined, restartsTimer: true }
   })
@@ -40,12 +42,15 @@ export const noNewConnections = (measured: Measured): readonly FaultReading[] =>
 
 export const cannotConnect = (measured: Measured): readonly FaultReading[] => readings(measured, false)
 
-/** While its older connections last, the exporter still sees the broker. */
+/** Only a warning while the brokers are up, because the exporter still sees them through its older connections. */
 export function severityOfCannotConnect({ judgement }: Situation, ids: readonly number[]): Severity {
   return ids.every((id) => judgement.brokers.get(id)?.state === 'up') ? 'warning' : 'unknown'
 }
 
-/** A broken key store or login module looks like the exporter's wrong credentials, unless other brokers accept them. */
+/**
+ * Whether the broker may reject other clients too. A broken key store or login module looks like wrong credentials of
+ * the exporter, unless other brokers accept those credentials.
+ */
 export function mayRejectClients({ judgement: { brokers } }: Situation, id: number): boolean {
   const failure = connectionFailureOf(brokers.get(id))
   if (failure === undefined || failure.isExporterSide === true || failure.sign === 'own_certificate') return false

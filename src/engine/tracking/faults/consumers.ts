@@ -23,8 +23,8 @@ export function transactionsStalled({
 }
 
 /**
- * Nearly every cluster needs consumer groups. For the other topics, only their existence shows that a client wants them.
- * The rest are notes, which raise no alert.
+ * An unusable internal topic is a fault if clients need it, and otherwise a note, which raises no alert. Nearly every
+ * cluster needs consumer groups. For the other topics, only their existence shows that a client needs them.
  */
 export function internalTopicUnusable(situation: Situation): readonly Detection<UnusableTopic>[] {
   return unusableTopics(situation).map((detail) => {
@@ -33,7 +33,10 @@ export function internalTopicUnusable(situation: Situation): readonly Detection<
   })
 }
 
-/** A topic that is missing from the metadata may be hidden by an ACL. */
+/**
+ * Whether current facts would show that this internal topic is unusable. They would not if the topic is missing from
+ * the metadata and may be hidden by an ACL.
+ */
 export function isInternalTopicChecked({ view, judgement }: Situation, { topic = '' }: FaultSubject): boolean {
   const [topology, configs] = [view.topology?.value, view.configs?.value]
   if (judgement.reachable !== true || topology === undefined || configs === undefined) return false
@@ -73,7 +76,10 @@ export function transactionHanging(situation: Situation): readonly Detection<rea
 const hangingKnownAfterMs = 20 * 60_000
 const defaultMaxTimeoutMs = 15 * 60_000
 
-/** Recognizing a hanging transaction takes configs and coordinators. Only an unblocked partition shows its end. */
+/**
+ * Whether a hanging transaction is ruled out. It is not enough that none is recognized, because recognizing one needs
+ * the configs and the coordinators. So no partition may be blocked, or only recently after a long watch.
+ */
 export function isNoTransactionHanging(situation: Situation): boolean {
   const { at, view, history } = situation
   if (view.transactions === undefined || !areAllPartitionsAvailable(situation)) return false

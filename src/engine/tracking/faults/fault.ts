@@ -104,7 +104,10 @@ export interface Firing<Name extends string = string> {
   readonly inhibitedOnTopicBy?: readonly string[]
   /** Set if the alert can stay pending for much longer than its consequences wait. It then inhibits them only once due. */
   readonly inhibitsOnlyWhenDue?: true
-  /** The alert fires without its wait if its fault returns soon. Its "resolved" may not have been sent yet. */
+  /**
+   * The alert fires without its wait if its fault returns soon, because its "resolved" notification may not have been
+   * sent yet.
+   */
   readonly firesOnRelapse?: true
   /**
    * Whether Prometheus' alert keeps firing although its fault has been over for `overMs`. By default it does if `forMs`
@@ -155,8 +158,8 @@ export type BlockedStops = 'any' | 'failover' | 'other_brokers' | 'reliance' | '
 /** What a kind of fault means for may-stop. open-faults.ts applies it. */
 export type ForStop =
   /**
-   * This premise judges the same facts, and objects if they matter for the stop.
-   * test/answers/may-stop/covered-faults.slow.test.ts shows it.
+   * The named premise judges the same facts, and objects if they matter for the stop.
+   * test/answers/may-stop/covered-faults.slow.test.ts tests that.
    */
   | { readonly coveredBy: PremiseName }
   /** Why the fault makes no stop unsafe. */
@@ -201,9 +204,9 @@ export interface TimedRow extends CommonRow {
   readonly waitSeconds: number
   /** This is the urgent part of a more general kind. When it is overdue, that kind is overdue too. */
   readonly partOf?: string
-  /** It can stall consumer groups. While it holds, `stalled_groups` waits until such a cause is overdue. */
+  /** This kind can stall consumer groups. While it holds, `stalled_groups` waits until such a cause is overdue. */
   readonly stallsGroups?: true
-  /** It counts only partitions whose leader responds. */
+  /** This kind counts only partitions whose leader responds. */
   readonly needsLeader?: true
   /** Replaces the default, by which a fault is shown while it holds. */
   readonly isShown?: (

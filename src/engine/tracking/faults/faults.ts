@@ -96,7 +96,9 @@ type Untyped = Omit<Fault, 'detail'> & Pick<Detection<unknown>, 'detail' | 'isSh
 class Detector {
   readonly #situation: Watched
   readonly #context: FaultContext
-  /** Several kinds depend on the outages, and some outages scan the partitions. */
+  /**
+   * Caches the shown faults by kind, because several kinds depend on the outages, and some outages scan the partitions.
+   */
   readonly #shown = new Map<FaultKind, readonly Untyped[]>()
 
   constructor(situation: Situation, maintenance: Stop) {

@@ -67,14 +67,15 @@ export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Fa
 }
 
 /**
- * After a reload, no entry may have the alert's labels any more, which proves nothing about the lag. So the whole group
- * must be within its limits, or have another alert.
+ * Whether the lag behind an alert is over. After a reload, no entry of `group.limits` may have the alert's labels any
+ * more, which proves nothing about the lag. So the whole group must be within its limits, or have another alert.
  */
 export function hasGroupCaughtUp(situation: Situation, subject: FaultSubject): boolean {
   const { consumergroup: id = '' } = subject
   const hasBreach = ofGroup(situation, 'lag', subject).length > 0
   const verdict = verdictOnGroup(situation, id)
-  // An outage can hide a group. One whose lag is known must not wait for the partitions of others.
+  // An outage can hide a group, so a group with no known lag has caught up only if all partitions are available. A
+  // group whose lag is known need not wait for unrelated partitions.
   const isSeen = (verdict?.totals.known ?? 0) > 0
   // The records of a queued partition have no known age before its first commit.
   const hasQueued = verdict?.diagnosis.kind === 'catching_up' && verdict.totals.unstarted > 0

@@ -38,7 +38,10 @@ export function hazardOf(situation: Situation, kind: HazardKind, subject: FaultS
   return ofSubject(situation, kind, subject).find(({ topic }) => hasLabelsOf(subject, topic))
 }
 
-/** After a reload, a topic may have other labels than its alert. It counts until an alert with the new labels takes over. */
+/**
+ * Whether the hazard behind an alert is over. After a reload, a topic may have other labels than its alert. It still
+ * counts for that alert until an alert with the new labels takes over.
+ */
 export const isOver =
   (kind: HazardKind) =>
   (situation: Situation, subject: FaultSubject): boolean => {

@@ -93,7 +93,10 @@ const pastLoss = { harmless: 'the loss is in the past' } as const
 const canaryOnly = { harmless: 'offsets show replication without the canary' } as const
 
 export const faultKinds = {
-  /** Open connections keep working, the exporter's too, so no other kind may show this outage. */
+  /**
+   * New connections fail. Open connections keep working, including the exporter's, so this may be the only kind that
+   * shows the outage.
+   */
   certificate_expired: {
     detect: certificates.certificateExpired,
     severity: 'critical',
@@ -103,7 +106,7 @@ export const faultKinds = {
     alert: critical('KafkaCertificateExpired', "A server's TLS certificate is not valid, so new connections fail.", {
       agreement: 'any',
       ...ofCertificates,
-      // A new certificate is not valid yet for a host whose clock is a few seconds behind.
+      // A short wait, because a new certificate is not valid yet for a host whose clock is a few seconds behind.
       forMs: 15_000,
     }),
   },
@@ -161,7 +164,8 @@ export const faultKinds = {
     isShown: (situation, { holds, brokers: [id = -1] = [] }, { maintenance }): boolean =>
       holds === true &&
       !maintenance.brokers.has(id) &&
-      // The right step depends on whether it has crashed, which the next metadata shows.
+      // Do not show an undecided broker yet. The right step depends on whether it has crashed, which the next metadata
+      // shows.
       !situation.history.undecidedBrokers.has(id) &&
       !connections.isUnreachableButRunning(situation, id) &&
       !replicas.isDegradedAndRunning(situation, id),
@@ -201,12 +205,15 @@ export const faultKinds = {
     alert: warning('KafkaBrokerDegraded', 'A broker is running but does not work properly.', {
       agreement: 'any',
       ...ofBroker,
-      // An idle broker stays in sync with a hung disk.
+      // A healthy cluster does not refute this fault, because an idle broker stays in sync with a hung disk.
       ifUnknown: { isObservable: (situation) => isStale(situation, 'replicas') || isStale(situation, 'canary') },
       inhibitedOnBrokerBy: ['KafkaBrokerUnregistered', 'KafkaLogDirOffline'],
     }),
   },
-  /** `broker_degraded` times it and alerts. It has no steps, because it shows no cause that would justify a stop. */
+  /**
+   * A running broker leaves a request unanswered. `broker_degraded` times this fault and alerts on it. It has no steps,
+   * because it shows no cause that would justify a stop.
+   */
   request_unanswered: {
     detect: unknowns.requestUnanswered,
     severity: 'warning',
@@ -214,10 +221,14 @@ export const faultKinds = {
     forStop: { blocks: 'other_brokers', clause: 'a request to a running broker is unanswered' },
     runbook: 'KafkaBrokerDegraded',
   },
-  /** Open connections may keep working, the exporter's and the canary's too, so no other kind shows this outage. */
+  /**
+   * A running broker takes no new connections. Open ones may keep working, including the exporter's and the canary's,
+   * so no other kind shows this outage.
+   */
   no_new_connections: {
     read: connections.noNewConnections,
-    // Longer than a burst of reconnecting clients fills the accept queue. It includes one more attempt.
+    // Longer than the accept queue stays full after a burst of reconnecting clients. It includes one more connection
+    // attempt.
     waitSeconds: 30,
     severity: 'critical',
     shows: 'steps',
@@ -227,7 +238,7 @@ export const faultKinds = {
       agreement: 'all',
     }),
   },
-  /** Each failure is too short for `broker_down`. */
+  /** A broker fails repeatedly, each time too briefly for `broker_down` to alert. */
   broker_crash_loop: {
     detect: redundancy.brokerCrashLoop,
     severity: 'warning',
@@ -340,7 +351,8 @@ export const faultKinds = {
   /** A high watermark does not follow the leader's log end offset, or the canary's writes stall. */
   writes_stalled: {
     read: readings.writesStalled,
-    // The same time, because Kafka ends a stall by removing the follower from the ISR. Recent stalls count together.
+    // The same wait as `unreachable_isr`, because Kafka ends a stall by removing the follower from the ISR. Recent
+    // stalls are added up.
     waitSeconds: 45,
     severity: 'critical',
     shows: 'steps',
@@ -378,7 +390,8 @@ export const faultKinds = {
     alert: critical('KafkaPartitionsUnderMinIsr', 'Partitions are under min ISR and reject writes with acks=all.', {
       agreement: 'any',
       isOver: 'reading',
-      // A full ISR is too small if min.insync.replicas was raised above the replication factor.
+      // Full ISRs do not refute this fault: a full ISR is too small if min.insync.replicas was raised above the
+      // replication factor.
       ifUnknown: { isObservable: (situation) => isStale(situation, 'configs') },
     }),
   },
@@ -539,7 +552,10 @@ export const faultKinds = {
     forStop: { coveredBy: 'migration' },
     runbook: 'KafkaMigrationUnsafe',
   },
-  /** A broker that connects to such a server finds other data there. If the others are no majority, the quorum is lost too. */
+  /**
+   * A ZooKeeper server runs standalone, so a broker that connects to it finds different data. If the other servers are
+   * not a majority, the quorum is lost too.
+   */
   zookeeper_standalone: {
     detect: redundancy.zookeeperStandalone,
     severity: 'warning',
@@ -820,7 +836,7 @@ export const faultKinds = {
   },
   cannot_connect: {
     read: connections.cannotConnect,
-    // A rotated secret reaches Kafka and the exporter at slightly different times.
+    // Allows for a secret's rotation, which reaches Kafka and the exporter at slightly different times.
     waitSeconds: 30,
     severity: 'unknown',
     shows: 'steps',
@@ -873,7 +889,10 @@ export const faultKinds = {
     runbook: 'KafkaHaClusterUnreachable',
     forStop: { coveredBy: 'servers' },
   },
-  /** The same change of ACLs may have locked out the brokers, which shows only when one of them starts. */
+  /**
+   * The exporter has lost an ACL. This blocks stops, because the same change may have locked out the brokers, which
+   * shows only when one of them starts.
+   */
   access_revoked: {
     ...note,
     detect: unknowns.accessRevoked,
@@ -900,7 +919,7 @@ export const faultKinds = {
     runbook: 'KafkaAddressWrong',
     forStop: { coveredBy: 'metadata' },
   },
-  /** Lasts for a moment of each stop or crash, and of some starts. */
+  /** Some brokers are undecided. This holds for a moment during each stop or crash, and during some starts. */
   brokers_unsettled: {
     ...unknown,
     detect: unknowns.brokersUndecided,

@@ -1,4 +1,7 @@
-/** The signs that metadata no longer flows from the controller to the brokers. Each puts the next failover in doubt. */
+/**
+ * The symptoms of metadata that no longer flows from the controller to the brokers. Each makes the next failover
+ * uncertain.
+ */
 import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
 import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
 import { settledCount, type DisagreementKind } from '../../subjects/disagreements.ts'
@@ -20,7 +23,10 @@ export interface UnresponsiveController {
   readonly mayBeHybrid: boolean
 }
 
-/** Left out while another fault explains the silence. A broker that is down does not, because it is not asked. */
+/**
+ * The active controller does not respond. Not reported while another fault explains that. A broker that is down is no
+ * explanation, because the request is not sent to it.
+ */
 export function controllerUnresponsive(situation: Situation): readonly Detection<UnresponsiveController>[] {
   const { judgement, sources } = situation
   const source = sources?.get('reassignments')
@@ -59,8 +65,8 @@ const confirmedBy = {
 export type DisputedFact = Exclude<DisagreementKind, 'quorum'>
 
 /**
- * Brokers keep contradicting each other or ZooKeeper. A running broker that cannot take over explains that, because it
- * may get no updates, and no stop relies on it.
+ * Brokers keep contradicting each other or ZooKeeper. Not reported while a running broker cannot take over: that broker
+ * may get no updates, which explains the contradiction, and no stop relies on it.
  */
 export function metadataDisputed(situation: Situation): readonly Detection<readonly DisputedFact[]>[] {
   const { judgement, history, view, at } = situation
@@ -93,6 +99,7 @@ function outdatedBrokers({ view, judgement }: Situation, facts: readonly Dispute
   const oldest = facts.includes('leader') ? view.topology?.value.respondedFrom.at(-1) : undefined
   const isMinority = (key: string): boolean => 2 * views.filter((other) => other.key === key).length < views.length
   const outdated = views.filter(({ address, key }) => address === oldest || isMinority(key)).map(({ id }) => id)
-  // The restart of one of several would move its partitions to another outdated broker.
+  // Name a broker only if it is the only outdated one. Restarting one of several would move its partitions to another
+  // outdated broker.
   return outdated.length === 1 && judgement.brokers.size > 1 ? outdated : []
 }

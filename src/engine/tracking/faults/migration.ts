@@ -19,13 +19,18 @@ export const withImpact =
       .filter(({ name }) => migrationProblems[name].impact === impact)
       .map((detail) => ({ holds: true, subject: { problem: detail.name }, brokers: detail.brokers ?? [], detail }))
 
-/** It is harmless until controllers start again, and older manuals of Kafka leave it behind. */
+/**
+ * A leftover `/migration` znode while no migration is being enabled. It is harmless until controllers start again, and
+ * the procedure in older Kafka manuals leaves it behind.
+ */
 export function idleLeftover(situation: Situation): readonly Detection[] {
   const isIdle = hasLeftover(situation) && !problemsOfMigration(situation).some(({ name }) => name === 'leftover_znode')
   return isIdle ? [{ holds: true, detail: undefined }] : []
 }
 
-/** A rolling restart of the brokers must not keep the alerts of these problems firing. */
+/**
+ * The problems that can be checked while a broker is down, so that a rolling restart does not keep their alerts firing.
+ */
 const independentOfBrokers = [
   'stale_controller_epoch',
   'leftover_znode',

@@ -4,7 +4,7 @@ import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import type { Situation } from '../../situation.ts'
 import { affectedRows } from './faults.ts'
 
-/** Their number, and the running brokers that they wait for. */
+/** The number of these partitions, and the running followers that they wait for. */
 export function awaitingCatchUp(situation: Situation): { partitions: number; followers: readonly number[] } {
   const [known, isAffected] = [situation.history.partitions, affectedRows(situation, 'under_min_isr')]
   if (known === undefined || isAffected === undefined) return { partitions: 0, followers: [] }

@@ -71,7 +71,10 @@ export interface NoAccess {
   readonly isTotalOutage: boolean
   /** The brokers that the quorum reports, while no broker has responded yet. */
   readonly reported: ReportedBrokers | undefined
-  /** They outnumber the bootstrap servers, so one was never probed. Otherwise the listed ones may just have died. */
+  /**
+   * The reported brokers outnumber the bootstrap servers, so at least one was never probed. Otherwise the listed ones
+   * may just have died.
+   */
   readonly isAnyUnlisted: boolean
   /** Only one bootstrap server is listed, so its failure says nothing about the other brokers. */
   readonly isOnlyAddress: boolean
@@ -86,7 +89,8 @@ export interface ReportedBrokers {
 export function noAccess(situation: Watched): readonly Detection<NoAccess>[] {
   const { judgement, view, history, bootstrapServers } = situation
   if (judgement.reachable === undefined || (judgement.reachable && !lacksCredentials(history.liveness))) return []
-  // That is an outage for new clients, and no mistake in the exporter's settings.
+  // Leave a broker's invalid certificate to `certificate_expired`. It is an outage for new clients, and no mistake in
+  // the exporter's settings.
   if (rejectedCertificates(situation).some(({ kind }) => kind === 'broker')) return []
   const isRejected = [...judgement.brokers.values()].every(
     (verdict) => verdict.state !== 'down' || ['tls', 'auth', 'protocol'].includes(verdict.reason ?? ''),
@@ -102,8 +106,9 @@ export function noAccess(situation: Watched): readonly Detection<NoAccess>[] {
 }
 
 /**
- * The brokers that are registered in ZooKeeper, or that fetch KRaft's metadata log as observers. Without a quorum no
- * session expires, so only a working one counts. A voter may be no broker, so combined nodes are left out.
+ * The brokers that are registered in ZooKeeper, or that fetch KRaft's metadata log as observers. Only a working
+ * quorum's report counts, because without a quorum no session expires. Combined nodes are left out, because a voter
+ * need not be a broker.
  */
 function reportedBrokers({ view, judgement }: Watched): ReportedBrokers | undefined {
   const { observers = [] } = (view.quorum && newestDescription(descriptions(view.quorum.value))) ?? {}

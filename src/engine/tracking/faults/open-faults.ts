@@ -1,5 +1,5 @@
 /**
- * The premise of may-stop that no open fault puts the stop in doubt. It reads the column `forStop` of the table of
+ * The premise of may-stop that no open fault makes the stop uncertain. It reads the column `forStop` of the table of
  * faults, so a new kind of fault blocks a stop unless its row says why it need not.
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -18,7 +18,10 @@ interface Blocker {
   readonly brokers: readonly number[]
 }
 
-/** A fault that is unknown now, but held when last seen, still blocks: only a fact ends it. */
+/**
+ * The open faults that block stops. A fault that is unknown now, but held when last seen, still blocks until a fact
+ * shows its end.
+ */
 const blockersOf = memoize((situation: GateSituation): readonly Blocker[] =>
   allKinds.flatMap((kind) => {
     const row: Row = faultKinds[kind]
@@ -63,7 +66,10 @@ function slowRemaining({ situation, stop, running }: StopQuestion): readonly Obj
   return [{ cause: hasLasted ? 'slow_broker' : 'slow_response', brokers: slow.map(([id]) => id) }]
 }
 
-/** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */
+/**
+ * The brokers whose log shows a shutdown. Nothing else shows it until the controller has responded to it. Announced
+ * shutdowns are left to the premise `turn`.
+ */
 const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   const brokers = [...situation.judgement.brokers.keys()].filter(
     (id) => lifecycleOf(situation, 'broker', id)?.state === 'stopping' && !leavingServers(situation).brokers.has(id),
@@ -71,7 +77,10 @@ const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   return { blocks: 'reliance', clause: 'shutting down', brokers }
 })
 
-/** It takes over half a minute to confirm that logins hang. Meanwhile, clients may be unable to reach a new leader there. */
+/**
+ * The brokers on which an authentication is overdue. It takes over half a minute to confirm such a hang, and meanwhile
+ * clients may be unable to reach a new leader on that broker.
+ */
 function overdueLogins({ judgement }: GateSituation): Blocker {
   const brokers = [...judgement.brokers].flatMap(([id, { isLoginOverdue, newConnectionFailure }]) =>
     isLoginOverdue === true && newConnectionFailure === undefined ? [id] : [],

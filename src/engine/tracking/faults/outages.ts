@@ -37,7 +37,7 @@ export function isElecting(situation: Situation): boolean {
   )
 }
 
-/** Whether the quorum has given up all of these brokers, so that Kafka should fail over at any moment. */
+/** Whether the sessions of all these brokers have expired, so that Kafka should fail over at any moment. */
 export function haveSessionsExpired({ history }: Situation, ids: readonly number[]): boolean {
   const { alive } = history.elections
   return alive !== undefined && ids.every((id) => !alive.has(id))
@@ -62,7 +62,9 @@ export function minIsrRaised({ judgement }: Situation): readonly Detection[] {
   return presentIf(judgement.minIsrRaised.size > 0)
 }
 
-/** If no replica is missing, `min_isr_raised` is the whole story. */
+/**
+ * Whether missing replicas contribute to being under min ISR. If none is missing, `min_isr_raised` explains everything.
+ */
 export function lacksReplicas({ judgement }: Situation): boolean {
   return judgement.minIsrRaised.size === 0 || judgement.replication?.underReplicated !== 0
 }
@@ -72,7 +74,7 @@ export function stalledLeaders(situation: Situation): readonly number[] {
   return leadersOf(situation, unexplainedStalls(situation.judgement))
 }
 
-/** Only if no partition of a client is stalled, as on an idle cluster. */
+/** The canary's writes fail. Reported only if no partition of a client is stalled, as on an idle cluster. */
 export function canaryFailing(situation: Situation, { isOutageInMetadata }: FaultContext): readonly Detection[] {
   if ((situation.judgement.canary?.failing.size ?? 0) === 0 || stalledLeaders(situation).length > 0) return []
   const brokers = canaryFailures(situation, isOutageInMetadata() || situation.history.undecidedBrokers.size > 0).map(

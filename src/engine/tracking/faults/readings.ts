@@ -24,7 +24,10 @@ export function clusterUnreachable({ judgement }: Measured): Readings {
   return [{ holds: isNot(judgement.reachable) }]
 }
 
-/** A quorum of one or two voters gets longer than others, because it is unavailable whenever a voter restarts. */
+/**
+ * The wait of `quorum_lost` for a quorum of one or two voters. It is longer than usual, because such a quorum is
+ * unavailable whenever a voter restarts.
+ */
 export const smallQuorumWaitSeconds = 30
 
 export function quorumLost({ judgement, isNeeded }: Measured): Readings {
@@ -50,11 +53,12 @@ export function brokerDown({ view, judgement: { brokers, replication } }: Measur
       return false
     if (topology.partitions.observers?.values.includes(id) === true) return false
     if (view.knownBrokers.get(id)?.hasFailed === true) return false
-    // Clients are sent to every stateless broker that is listed.
+    // A stateless broker matters without replicas, because clients are sent to every listed one.
     if (view.service.isStateless) return false
     return isSpare(topology, view.canaryTopic, id) || (replication.perBroker.get(id)?.replicas ?? 0) === 0
   }
-  // By the probes alone, so that a rule file without KafkaHaCannotConnect still alerts on a broker that runs unseen.
+  // Judge by the probes alone, so that a rule file without KafkaHaCannotConnect still alerts on a broker that is
+  // running but unreachable.
   return [...brokers].map(([id, verdict]) => {
     const { state } = asProbed(verdict)
     return { broker: String(id), holds: state === 'unknown' ? undefined : state === 'down' && !hasNoReplicas(id) }
@@ -82,7 +86,8 @@ export function brokerDegraded({ judgement: { brokers, degradation, canary, hasI
     const slow = slowness?.hasLasted === true ? { heldSince: slowness.since } : undefined
     if (isDegraded === true || unanswered?.isStuck === true)
       return { broker, holds: true, heldSince: firstObserved([unanswered, canary?.failing.get(id), slow]) }
-    // A request that is not confirmed, or whose broker now misses its probes too, shows no recovery either.
+    // Unknown instead of false while a symptom is unconfirmed, or its broker now fails the probes too, because neither
+    // shows a recovery.
     const isUncertain =
       unanswered?.isLoneFetch === false || slow !== undefined || canary?.unconfirmed?.includes(id) === true
     return { broker, holds: isUncertain ? undefined : isDegraded }
@@ -124,9 +129,9 @@ export function leaderlessRedundant(measured: Measured): Readings {
 }
 
 /**
- * Also holds for a leader that is known to run, because a listener that is dead for every client looks the same as a
- * failure of the exporter's link, unless the leader receives records. A leader that rejects the exporter's credentials
- * has been reached.
+ * Whether partitions have a leader that does not respond. This includes a leader that is known to run, unless it
+ * receives records, because a listener that is dead for every client looks the same as a failure of the exporter's
+ * link. A leader that rejects the exporter's credentials has been reached, and does not count.
  */
 export function unreachableLeader({ judgement }: Measured): Readings {
   const { health, brokers, replication } = judgement
@@ -142,11 +147,12 @@ export function unreachableLeader({ judgement }: Measured): Readings {
 
 export function unreachableIsr({ judgement: { health, brokers } }: Measured): Readings {
   if (health?.unreachableIsr !== undefined) return [{ holds: health.unreachableIsr > 0 }]
-  // The time before a follower was found to run must not count toward the next failure.
+  // Restart the timer if a broker is running but unreachable, so that the time before that was known does not count
+  // toward the next failure.
   return [{ holds: undefined, ...([...brokers.values()].some(isRunningUnreachable) && { restartsTimer: true }) }]
 }
 
-/** The canary's other causes of failure have their own kinds. */
+/** The causes of a canary failure that count as stalled writes. Its other causes have their own kinds. */
 const canaryStallCauses: ReadonlySet<CanaryCause> = new Set([
   'waiting_for_follower',
   'leader_not_writing',
@@ -201,7 +207,10 @@ function longestWhere(
   return longest(judgement, state, count, (row) => includes(partitions, row))
 }
 
-/** `count` is the number of partitions in `state`, if that is known. */
+/**
+ * The reading for the partitions in `state`, timed from the one that has been in it longest. `count` is their number,
+ * if that is known.
+ */
 function longest(
   { health }: Judgement,
   state: number,

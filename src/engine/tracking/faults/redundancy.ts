@@ -26,7 +26,10 @@ export function crashLoopOf({ failovers }: Watched, id: number): FailureRun | un
   return failovers.runs.find(({ broker, failures }) => broker === id && failures >= minLoopFailures)
 }
 
-/** Also lists the brokers that are up and have no such fault, which is the evidence that ends it. */
+/**
+ * The brokers that are in a crash loop. Brokers that are up without one are listed with `holds: false`, which is the
+ * evidence that ends the fault.
+ */
 export function brokerCrashLoop(situation: Watched): readonly Detection<FailureRun | undefined>[] {
   return [...situation.judgement.brokers].flatMap(([id, { state }]) => {
     const run = crashLoopOf(situation, id)
@@ -81,12 +84,18 @@ export function zookeeperStandalone(situation: Situation): readonly OfQuorum[] {
   return neededQuorums(situation).flatMap(([kind, { strays }]) => (strays === undefined ? [] : [ofQuorum(kind)]))
 }
 
-/** The probes alone count these voters as missing, and the fault is probably in the exporter's own connection. */
+/**
+ * Whether all missing voters are running but unreachable, and only the probes count them as missing. The fault is then
+ * probably in the exporter's own connection.
+ */
 function lacksOnlyUnreachableVoters({ isCountedByProbes, runningUnreachable = [], absent }: QuorumVerdict): boolean {
   return isCountedByProbes === true && runningUnreachable.length > 0 && absent.length === runningUnreachable.length
 }
 
-/** The servers of the other quorum are switched off one by one after a migration, or after its rollback. */
+/**
+ * The quorums that have to keep running. The servers of any other quorum are switched off one by one after a migration,
+ * or after its rollback.
+ */
 function neededQuorums(situation: Situation) {
   return [...situation.judgement.quorums].filter(([kind]) => isQuorumNeeded(situation, kind))
 }
@@ -102,10 +111,16 @@ export function unneededQuorumLost(situation: Situation): readonly OfQuorum[] {
   )
 }
 
-/** With ZooKeeper the controller is a broker, so a rolling restart of many brokers moves it many times. */
+/**
+ * The controller changes that are tolerated within `electionWindowMs` in ZooKeeper mode. There the controller is a
+ * broker, so a rolling restart of many brokers moves it many times.
+ */
 const maxControllerChanges = 10
 
-/** The fault also holds between two leaders. Otherwise each election would restart the wait of its alert. */
+/**
+ * A quorum keeps losing its leader, or the controller keeps changing. The fault also holds while there is no leader,
+ * because each election would otherwise restart the wait of its alert.
+ */
 export function quorumUnstable(situation: Situation): readonly Detection<QuorumKind | undefined>[] {
   const { at, judgement, history } = situation
   const ofQuorums = [...judgement.quorums].flatMap(([kind, { available }]) => {
@@ -114,7 +129,7 @@ export function quorumUnstable(situation: Situation): readonly Detection<QuorumK
     return isUnstable(situation, kind) ? [{ holds: true, detail: kind, allowsStops }] : []
   })
   if (ofQuorums.length > 0) return ofQuorums
-  // For a stop, a premise checks the current controller.
+  // Frequent controller changes do not block a stop, because another premise checks the current controller.
   const ofController = { ...present, isShown: false, allowsStops: true }
   const changes = history.controllerChanges.recent.filter((changedAt) => at.mono - changedAt < electionWindowMs)
   if (history.coordinator !== 'kraft' && changes.length > maxControllerChanges) return [ofController]

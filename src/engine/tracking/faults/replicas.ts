@@ -70,7 +70,10 @@ export function logDirOffline({ judgement: { disks, brokers } }: Situation): rea
   return disks.filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state !== 'down').map(ofDisk)
 }
 
-/** Until the controller learns of a failed directory, its replicas stay in the ISR, and nothing shows which they are. */
+/**
+ * Whether the metadata shows no offline replica on this broker. Until the controller learns of a failed directory, its
+ * replicas stay in the ISR, and nothing shows which they are.
+ */
 export function listsNoOfflineReplica({ judgement }: Situation, broker: number): boolean {
   return judgement.partitions?.offline.values.includes(broker) !== true
 }
@@ -90,7 +93,10 @@ export function isRemovedBroker({ view }: Situation, { broker }: FaultSubject): 
   return view.topology !== undefined && !view.knownBrokers.has(Number(broker))
 }
 
-/** A hidden broker is registered with other listeners. */
+/**
+ * Whether the broker is registered and not fenced. Metadata omits a broker that lacks the exporter's listener
+ * (`isHidden`), so such a broker counts as registered too.
+ */
 export function isRegisteredBroker({ judgement }: Situation, { broker }: FaultSubject): boolean {
   const details = judgement.brokers.get(Number(broker))
   return details !== undefined && (details.isListed === true || details.isHidden) && !details.isFenced
@@ -107,7 +113,10 @@ export function areDisksKnown(situation: Situation, subject: FaultSubject): bool
   return (judgement.reachable === true && isRead) || isRemovedBroker(situation, subject)
 }
 
-/** The disk must have no problem at all. It also stops filling when Kafka takes it offline, and that is no recovery. */
+/**
+ * Whether the disk is known to have no problem at all. It is not enough that it has stopped filling, because that also
+ * happens when Kafka takes it offline.
+ */
 export function isDiskHealthy(situation: Situation, subject: FaultSubject): boolean {
   const isSubject = ({ broker, path }: DiskProblem): boolean =>
     String(broker) === subject['broker'] && path === subject['log_dir']

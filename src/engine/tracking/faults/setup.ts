@@ -17,14 +17,19 @@ export function addressWrong(situation: Situation): readonly Detection<AddressPr
   }))
 }
 
-/** The broker that responds at a shared address is reached there. */
+/**
+ * The brokers that are not reached at this address. At a shared address, the broker that responds there is left out.
+ */
 function misaddressed({ view }: Situation, { address, problem, brokers }: AddressProblem): readonly number[] {
   if (problem !== 'shared') return brokers
   const target = view.liveness?.value.targets.get(address)
   return brokers.filter((id) => target?.up !== true || target.view.brokerId !== id)
 }
 
-/** The problem also vanishes when the wrong server stops. So the address must respond, or be out of use. */
+/**
+ * Whether an address problem is over: the address must respond, or be out of use. It is not enough that the problem is
+ * no longer detected, which also happens when the wrong server stops.
+ */
 export function isAddressRight({ view, judgement }: Situation, { address = '' }: FaultSubject): boolean {
   const targets = view.liveness?.value.targets
   return judgement.reachable === true && targets !== undefined && targets.get(address)?.up !== false
@@ -93,7 +98,10 @@ export function canaryNotWorking({ judgement, view, history }: Situation): reado
   return [{ subject: { problem }, holds: judgement.reachable === true || undefined, isShown: true, detail }]
 }
 
-/** A write that times out no longer shows its setup problem. */
+/**
+ * Whether the canary's results would show a setup problem. They would not if all writes fail, because a write that
+ * times out no longer shows that problem.
+ */
 export function hasCanaryResult({ judgement: { reachable, canary } }: Situation): boolean {
   return reachable === true && canary !== undefined && (canary.verified.length > 0 || canary.failing.size === 0)
 }

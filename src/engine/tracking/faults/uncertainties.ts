@@ -1,6 +1,6 @@
 /**
- * What a check of a few seconds could not find out. The exporter is patient with missing facts right after its start,
- * because they will come. For `check` they will not, so good news that lacks them is in doubt.
+ * What a `check` of a few seconds could not find out. The exporter tolerates missing facts right after its start,
+ * because they will come. For `check` they will not, so a healthy verdict that lacks them is uncertain.
  */
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { quorumProofs } from '../../questions/quorum/proof.ts'
@@ -11,7 +11,7 @@ import type { Watched } from '../../situation.ts'
 /**
  * Why a quorum is not proven at the end of a check.
  * - `hidden`: ACLs, the Kafka version or a disabled source keep `check` from asking. A healthy cluster looks the same.
- * - `unasked`: the time ran out before the brokers named their ZooKeeper, which is no sign of a fault.
+ * - `unasked`: the time ran out before the brokers named their ZooKeeper, which is no symptom of a fault.
  * - `electing`: ZooKeeper servers respond, but do not serve.
  * - `unanswered`: no leader has responded.
  */
@@ -49,8 +49,9 @@ function isQuorumHidden(
 }
 
 /**
- * Unless `mntr` is allowed, the leader does not say how many servers follow it. The exporter then counts a server as down
- * only if it refuses connections or has responded before, which `check` cannot have seen.
+ * The ZooKeeper servers that do not respond, but that the quorum's verdict does not count as missing. Unless `mntr` is
+ * allowed, the leader does not report how many servers follow it. The exporter then counts a server as down only if it
+ * refuses connections or has responded before, which `check` cannot have seen.
  */
 export function unresponsiveZookeeperServers(state: Watched): readonly string[] {
   const quorum = state.judgement.quorums.get('zookeeper')

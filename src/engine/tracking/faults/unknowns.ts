@@ -103,14 +103,20 @@ export function partitionsUnknown(situation: Watched): readonly Detection[] {
   return presentIf(gapOf(situation) === 'stale')
 }
 
-/** On a slow cluster, the first metadata can take longer than the alert waits. */
+/**
+ * There is no current metadata. This is no fault right after the start on a slow cluster, where the first metadata can
+ * take longer than the alert waits.
+ */
 export function blind(situation: Situation): readonly Detection[] {
   const { view } = situation
   const isAwaited = slowestProbeMs(view) > 0 && isFirstReading(situation)
   return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined && !isAwaited }]
 }
 
-/** The largest size at which bench/limits.ts requires whole scrapes, a known verdict and a kill shown in 2 s. */
+/**
+ * The most partitions with which the exporter is tested to be timely. Up to this size, bench/limits.ts requires
+ * complete scrapes, a known verdict, and a killed broker shown within 2 s.
+ */
 export const maxTimelyPartitions = 300_000
 
 /** The detail is the number of partitions. */
@@ -130,7 +136,8 @@ function writesGapOf(situation: Watched): 'disabled' | 'withheld' | 'unread' | u
   const { judgement, history, sources } = situation
   const offsets = sources.get('offsets')
   if (judgement.stalls !== undefined || history.topology === undefined) return undefined
-  // The first poll takes less time than the detection of a stall. But only offsets end a stall from the state file.
+  // Waiting for the first poll is no gap, because it takes less time than the detection of a stall. The exception is a
+  // stall from the state file, which only offsets can end.
   const wasStalled = situation.conditions.some(
     ({ condition, heldSince }) => condition === 'writes_stalled' && heldSince !== undefined,
   )
@@ -141,7 +148,10 @@ function writesGapOf(situation: Watched): 'disabled' | 'withheld' | 'unread' | u
   return areLogEndsWithheld(situation) ? 'withheld' : 'unread'
 }
 
-/** The canary writes to its own topic, so it cannot vouch for a partition that its leader refuses to report. */
+/**
+ * Whether the canary has verified writes on every running broker. That is not enough if a leader omits some partitions'
+ * offsets, because the canary writes only to its own topic.
+ */
 function isVerifiedByCanary(situation: Situation): boolean {
   const running = runningBrokers(situation)
   const { verified = [] } = situation.judgement.canary ?? {}
@@ -165,7 +175,10 @@ interface UnprovenWrites {
   readonly omitted: SomePartitions | undefined
 }
 
-/** Offsets that the set-up has always hidden leave a stop "Not checked". Those that went away block it. */
+/**
+ * Stalls would go unnoticed, because the offsets are disabled or withheld. If the setup has always hidden them,
+ * may-stop only lists them as "Not checked". If they were readable before and are refused now, they block a stop.
+ */
 export function stallsUnwatched(situation: Watched): readonly Detection<'disabled' | 'withheld'>[] {
   const gap = writesGapOf(situation)
   if (gap === undefined || gap === 'unread') return []
@@ -173,12 +186,16 @@ export function stallsUnwatched(situation: Watched): readonly Detection<'disable
   return [{ holds: true, detail: gap, allowsStops: refusal === undefined || lastSuccess === undefined }]
 }
 
-/** If only a few leaders are silent, the exporter keeps up with the others, and the fault is in those brokers. */
+/**
+ * Stalls would go unnoticed, because some offsets are not read. If only a few leaders are unresponsive, the exporter
+ * keeps up with the others, so the fault is in those brokers.
+ */
 export function writesUnproven(situation: Watched): readonly Detection<UnprovenWrites>[] {
   if (writesGapOf(situation) !== 'unread') return []
   const brokers = situation.judgement.unreadLeaders
   const areFewUnresponsive = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
-  // `request_unanswered` then states the doubt, with its cause.
+  // Not shown if unanswered requests explain it, because `request_unanswered` then reports the uncertainty with its
+  // cause.
   const isExplained =
     brokers.length > 0 && brokers.every((id) => hasUnansweredOffsets(situation.judgement.brokers.get(id)))
   return [
@@ -339,6 +356,7 @@ export function zookeeperUnresponsive(situation: Situation): readonly Detection<
     (address) => answered?.has(address) === true && servers.get(address)?.failure?.reason === 'closed',
   )
   const detail = { addresses, isAnyAnswering: !addresses.every(isUnresponsive), isProvenByBrokers, closesConnections }
-  // Otherwise only the quorum is in question, which the premise `failover` judges.
+  // Block stops only if ZooKeeper closes connections. Otherwise only the quorum is in question, which the premise
+  // `failover` judges.
   return [{ holds: true, detail, allowsStops: !closesConnections }]
 }

@@ -6,7 +6,10 @@ import { allProcesses, failedServersOf, processesOn } from '../../questions/serv
 import type { Situation } from '../../situation.ts'
 import type { Detection, FaultSubject } from './fault.ts'
 
-/** A sidecar may stop before its server, and start after it. */
+/**
+ * How long logs may be unreadable, or a server be back, before the fault is reported. A sidecar may stop before its
+ * server, and start after it.
+ */
 const graceMs = 60_000
 
 export interface UnreadOrigin extends LogOrigin {
@@ -21,7 +24,10 @@ export function logsUnread(situation: Situation): readonly Detection<UnreadOrigi
     .map((detail) => ({ subject: { address: detail.name }, holds: true, isShown: true, detail }))
 }
 
-/** A host that is down has its own alert. If a sidecar's host has another name than its server, any server may be there. */
+/**
+ * Whether the servers on the origin's host are all up, and have been for `graceMs`. A host that is down has its own
+ * alert. If a sidecar's host has another name than its server, any server may be there, so all must be up.
+ */
 function hasRunningServer(situation: Situation, { host, isListed }: LogOrigin): boolean {
   const onHost = processesOn(situation, host)
   const servers = onHost.length === 0 && isListed ? allProcesses(situation) : onHost

@@ -5,7 +5,7 @@
  */
 import type { Layout } from '../../../model/facts/topology.ts'
 
-/** A period that lasts. For a topic, it lasts while at least one partition is affected. */
+/** A period that has not ended. For a topic, it lasts while at least one partition is affected. */
 export interface OpenPeriod {
   /** The start in Unix ms. */
   readonly since: number
@@ -20,9 +20,9 @@ export type AffectedByName = ReadonlyMap<string, OpenPeriod>
 export const nothingAffected: AffectedByName = new Map()
 
 export interface Periods {
-  /** Keeps its identity until the next booking. */
+  /** The open periods. The map keeps its identity until the next update. */
   readonly open: AffectedByName
-  /** Topic or group -> the end (Unix ms) of the period that the last booking closed. */
+  /** Topic or group -> the end (Unix ms) of the period that the last update closed. */
   readonly closed: ReadonlyMap<string, number>
 }
 
@@ -52,7 +52,7 @@ export const emptyAccount: Account = {
   cluster: { from: undefined, lastEnd: 0, closedMs: 0 },
 }
 
-/** The state of the partitions at one moment, and the dates of what has changed. */
+/** The state of the partitions at one moment, and the times at which they changed. */
 export interface AccountInput {
   readonly at: number
   /** `at` in Unix ms. */
@@ -60,7 +60,7 @@ export interface AccountInput {
   /** No period begins before this time. */
   readonly earliest: number
   readonly layout: Layout
-  /** Each partition's row at the previous booking, or -1 if it is new. undefined: the rows are the same. */
+  /** Each partition's row at the previous update, or -1 if it is new. undefined: the rows are the same. */
   readonly rowsBefore: Int32Array | undefined
   readonly canaryTopic: string | undefined
   readonly isAffected: (row: number) => boolean
@@ -86,7 +86,8 @@ export function recordPeriods(before: Account, input: AccountInput): AccountUpda
   let partitionMs = partitionMsOf(before, at)
   let count = 0
   for (const { name, internal, first, count: rows } of layout.topics) {
-    // A period never overlaps the previous one, and a topic's start is final once it is booked.
+    // The earliest start of a new period. A period never overlaps the previous one, and a topic's start is final once
+    // it is recorded.
     const floor = Math.max(earliest, before.recoveredAt.get(name) ?? earliest, before.open.get(name)?.from ?? earliest)
     let [partitions, topicFrom, lastEnd] = [0, Infinity, -Infinity]
     for (let row = first; row < first + rows; row++) {
@@ -123,7 +124,7 @@ export function recordPeriods(before: Account, input: AccountInput): AccountUpda
   let { lastEnd } = before.cluster
   for (const [name, period] of before.open) {
     if (open.has(name)) continue
-    // A topic that was deleted has no partition that recovered.
+    // The period of a deleted topic ends now, because it has no partition that recovered.
     const end = topicEnds.get(name) ?? at
     closed.set(name, wallMs - (at - end))
     topicLengths.set(name, end - period.from)

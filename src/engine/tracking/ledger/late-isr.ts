@@ -1,7 +1,8 @@
 /**
- * Dates the end of a time under min ISR on Kafka before 2.7. Its leaders report ISR changes in batches, so Metadata shows
- * a grown ISR seconds after writes succeed again. A leader adds a follower as soon as it reaches the high watermark. That
- * alone ends nothing here, but once Metadata confirms the ISR, it tells when the ISR grew.
+ * Estimates when a partition stopped being under min ISR, on Kafka before 2.7. Its leaders report ISR changes in
+ * batches, so Metadata shows a grown ISR seconds after writes succeed again. A leader adds a follower as soon as it
+ * reaches the high watermark. That moment alone ends no period, but once Metadata confirms the ISR, it is used as the
+ * time at which the ISR grew.
  */
 import { listCount } from '../../../model/helpers/int-lists.ts'
 import { replicaLogEndOf, type ReplicaEnds } from '../../../model/facts/topology.ts'
@@ -10,8 +11,9 @@ import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import type { Situation } from '../../situation.ts'
 
 /**
- * A leader waits for 5 s without an ISR change, and checks that every 2.5 s. No more than this is taken back, because a
- * follower of an idle partition has all records even while it does not fetch.
+ * The longest delay of an ISR change in Metadata: a leader waits for 5 s without an ISR change, and checks that every
+ * 2.5 s. The end of a period is backdated by no more than this, because a follower of an idle partition has all records
+ * even while it does not fetch.
  */
 export const maxIsrDelayMs = 7_500
 
@@ -29,7 +31,10 @@ export interface LateIsr {
 
 type Moment = Omit<Situation, 'conditions'>
 
-/** `health` is that of the ledger's last booking. `time` is now on the ledger's clock, which dates the result. */
+/**
+ * `health` is the one that the ledger last recorded. `time` is the current time on the ledger's clock, which the
+ * result's times use.
+ */
 export function nextLateIsr(
   last: LateIsr | undefined,
   health: PartitionHealth | undefined,
@@ -74,7 +79,8 @@ function catchUpOf(
       const current = ends.highWatermark[i] ?? Number.NaN
       const previous = before?.highWatermark[row] ?? Number.NaN
       highWatermark[row] = current
-      // The brokers are not read at the same moment, so a follower in the ISR may seem to be behind the current value.
+      // Compare with the previous high watermark if it is lower. The brokers are not read at the same moment, so a
+      // follower in the ISR may seem to be behind the current one.
       const target = previous < current ? previous : current
       const caughtUp = listCount(partitions.replicas, row, (id) => replicaLogEndOf(replicas, id, row) >= target)
       if (caughtUp < neededInSync(minIsr, partitions, row)) return

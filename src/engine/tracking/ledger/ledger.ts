@@ -1,6 +1,7 @@
 /**
  * The ledger: every period in which partitions took no writes or no reads, and in which groups were blocked. Only this
- * file dates such a period. The counters, the failover records and the incidents all read their durations from here.
+ * file decides when such a period begins and ends. The counters, the failover records and the incidents all read their
+ * durations from here.
  *
  * The ledger has a clock of its own. It follows the monotonic clock, and stands still while nothing is observed.
  */
@@ -21,7 +22,7 @@ import { isMetadataCurrent } from '../../history.ts'
 /** Times are ms on the ledger's clock. */
 export interface Ledger {
   readonly now: number
-  /** Whether the partitions' availability is known. If not, the clock stands still and nothing is booked. */
+  /** Whether the partitions' availability is known. If not, the clock stands still and nothing is recorded. */
   readonly isKnown: boolean
   /** The end of the last time in which nothing was observed. No period is backdated beyond it. */
   readonly observedFrom: number
@@ -33,7 +34,7 @@ export interface Ledger {
    */
   readonly settledUntil: number
 
-  /** The verdicts of the last booking. */
+  /** The verdicts from which the periods were last updated. */
   readonly recorded: { readonly health: PartitionHealth; readonly down: ReadonlySet<number> } | undefined
   /** Partitions that take no writes with acks=all, for any reason. */
   readonly unwritable: Account
@@ -79,9 +80,14 @@ type Moment = Omit<Situation, 'conditions'>
 
 /** The exporter judges at least this often. A longer gap means that it was paused and observed nothing. */
 export const maxJudgementGapMs = 5_000
-/** No fault is detected later than this after its first sign. */
+/**
+ * The furthest that the start of a period is backdated. No fault is detected later than this after its first symptom.
+ */
 export const maxBackdatingMs = 30_000
-/** A fault that has lasted this long is the state of the cluster, and no part of the next failure. */
+/**
+ * A fault that has lasted this long is chronic: it counts as the cluster's normal state, and not as part of the next
+ * failure.
+ */
 export const chronicMs = 3_600_000
 
 /** The time between two judgements, or 0 if the exporter was paused in between. */
@@ -153,7 +159,7 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
   const failed = [...down].filter((id) => ledger.recorded?.down.has(id) !== true)
   const failureTimes = failed.map((id) => unresponsiveSinceOf(current, id) ?? current.history.changedAt.liveness)
   if (isMetadataBehind(ledger, health, failureTimes, current)) return ledger
-  // Probes take time to fail, so a fault that shows together with a broker's loss began with that loss.
+  // Probes take time to fail, so a fault that appears together with a broker's failure is backdated to that failure.
   const failedAgoMs = current.at.mono - Math.min(current.at.mono, ...failureTimes)
   const recorded = withPartitions(ledger, health, { failedAgoMs, last, current })
   const hasLostBroker = recorded.unwritable.count > 0 && (ledger.hasFailedBroker || down.size > 0)
@@ -167,8 +173,9 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
 }
 
 /**
- * The probes notice that a broker has gone or come back before the metadata does. The booking then waits for new
- * metadata, and loses nothing by that, because the periods are backdated.
+ * Whether the ledger should wait for new metadata before it records anything. The probes notice that a broker has gone
+ * or come back before the metadata does. Waiting loses nothing, because the periods are backdated. The old metadata
+ * misleads in two cases:
  * - A broker that stops cleanly has handed over its partitions, but the old metadata still lists it as their leader.
  * - A broker that is back may no longer lead the partitions that the old metadata gives it.
  */
@@ -244,8 +251,9 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { failedAgoMs, 
 }
 
 /**
- * A stall ends at some time between two polls of the offsets. If it also began with a poll, the two delays cancel out.
- * After a broker's loss the start is exact, so the end is put halfway between the polls.
+ * Estimates when stalled partitions recovered. A stall ends at some time between two polls of the offsets. If its start
+ * was also found by a poll, the two delays cancel out. After a broker's failure the start is exact, so the end is put
+ * halfway between the polls.
  */
 function recoveryTime({ now, hasFailedBroker, unwritable }: Ledger, last: Moment, current: Moment): number {
   const polledAt = last.view.offsets?.at.mono
@@ -282,7 +290,10 @@ function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Led
   return { ...ledger, closedMs: remaining ?? ledger.closedMs, unlistedSince }
 }
 
-/** `endedAt`: when the last topic took writes again (Unix ms), if that has just been booked. */
+/**
+ * Updates the periods of blocked groups. `endedAt`: when the last topic took writes again (Unix ms), if that has just
+ * been recorded.
+ */
 function withGroups(ledger: Ledger, current: Moment, failedAgoMs = 0, endedAt = current.at.wall): Ledger {
   const { at } = current
   const blocked = blockedGroups(current)
@@ -299,7 +310,10 @@ function withGroups(ledger: Ledger, current: Moment, failedAgoMs = 0, endedAt = 
   return { ...ledger, groups: { blocked, open, closed: new Map(ended.map((id) => [id, endedAt])) } }
 }
 
-/** Advances `settledUntil` as far as no later fact can date the end of a period before it, and the counters with it. */
+/**
+ * Advances `settledUntil`, and the counters with it, to the earliest time at which a later fact could still place the
+ * end of a period.
+ */
 function settle(ledger: Ledger, current: Moment): Ledger {
   const { now, recorded, partitionSeconds } = ledger
   const { at, view, judgement } = current

@@ -36,14 +36,14 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
   const mayBeDisk = server.kind === 'broker' && !hasSignal
   const byDisks = mayBeDisk ? diskExitCause(situation.judgement.disks, Number(server.id)) : undefined
   const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
-  // The exception of a timeout says only that the server gave up waiting.
+  // For a timeout, quote the repeated error instead, because the exception says only that the server gave up waiting.
   const quote = exit?.cause === 'quorum_timeout' ? repeatedErrorOf(situation, server) : undefined
   return exit && { exit: quote === undefined ? exit : { ...exit, detail: `it kept logging ${quote}` } }
 }
 
 /**
- * The causes in the logs that name no known server. If two ZooKeeper servers of unknown myid are down, one log with a
- * full disk makes both suspects. Two such logs, with different ids, explain both.
+ * The exit causes in the logs that name no known server. If two ZooKeeper servers of unknown myid are down, one log
+ * with a full disk is an uncertain cause for both. Two such logs, with different ids, explain both.
  */
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)
@@ -68,8 +68,8 @@ export function inferredCauses(servers: readonly Followed[], situation: Situatio
 }
 
 /**
- * The logs that show a start and name no known server, each with the only silent server that can have written it. With
- * ZooKeeper, the line "starting" has no id.
+ * The logs that show a start and name no known server, each with the only unresponsive server that can have written it.
+ * With ZooKeeper, the line "starting" has no id.
  */
 export function inferredStarts(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, ServerLog> {
   const down = servers.filter(({ outage }) => outage !== undefined)

@@ -23,7 +23,10 @@ export function brokerEvidence(id: number, outage: ServerOutage, moment: Situati
   } as const
 }
 
-/** A KRaft broker fetches the metadata log from the beginning of its start, and opens its port only at the end. */
+/**
+ * Whether a new process of this broker fetches the metadata log. That shows a start in progress: a KRaft broker fetches
+ * from the beginning of its start, and opens its port only at the end.
+ */
 function fetchesAgain(id: number, { since }: ServerOutage, moment: Moment): boolean {
   const { view, history, judgement } = moment
   const isAfterOldProcess =
@@ -33,10 +36,14 @@ function fetchesAgain(id: number, { since }: ServerOutage, moment: Moment): bool
   return isAfterOldProcess && isOutside && metadataFetchOf(view, id) === 'fetching'
 }
 
-/** A combined KRaft node starts its controller first. An older broker binds its own port before it loads its logs. */
+/**
+ * The state of the port that opens early in a broker's start. A combined KRaft node starts its controller first. An
+ * older broker binds its own port before it loads its logs.
+ */
 function earlyPort(id: number, moment: Moment): UnresponsiveServer['port'] {
   const controller = serversOf(moment.view, 'kraft').find((server) => controllerIdAt(moment, server.id) === id)
-  // A change from the controller's open port to the broker's closed one would look like a failed start.
+  // Unknown for a combined node whose controller is not matched to a probe, because a change from the controller's open
+  // port to the broker's closed one would look like a failed start.
   if (controller === undefined && moment.history.quorums.kraft?.voters?.includes(id) === true) return undefined
   const reason = controller === undefined ? downReasonOf(moment.judgement, id) : controller.reason
   // The reason `closed` shows nothing, because a proxy accepts and closes connections by itself.
@@ -44,7 +51,10 @@ function earlyPort(id: number, moment: Moment): UnresponsiveServer['port'] {
   return controller?.state === 'up' || reason === 'hung' ? 'open' : undefined
 }
 
-/** ZooKeeper expires a session up to a tick late, and a log line is read a moment after it was written. */
+/**
+ * The margin added to a session's expected end. ZooKeeper expires a session up to a tick late, and a log line is read a
+ * moment after it was written.
+ */
 const sessionSlackMs = 3_000
 
 function mayHaveOldSession(id: number, { since }: ServerOutage, moment: Moment): boolean {

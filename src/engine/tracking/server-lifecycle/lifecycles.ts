@@ -46,7 +46,7 @@ export function nextLifecycles(situation: Situation, previous: Judgement = situa
     const inferred = { cause: causes.get(server), log: starts.get(server) }
     next.set(key, nextLifecycle(before.get(key), evidenceOf(server, inferred, situation, previous), situation.at))
   }
-  // A stale source lists no servers, which ends no outage.
+  // Keep the servers of a stale source as `unknown`. Such a source lists no servers, which does not end their outages.
   for (const [key, lifecycle] of before) {
     const source = lifecycle.kind === 'zookeeper' ? 'zookeeper' : 'quorum'
     const isStale = lifecycle.kind !== 'broker' && situation.view[source] === undefined
@@ -67,8 +67,9 @@ function unprobedControllers(situation: Situation): readonly Process[] {
 }
 
 /**
- * If a server was not seen to go down, it may have run on after any line. Only lines this recent are then taken for its
- * last. A supervisor renews them: Kubernetes waits up to five minutes between two starts.
+ * How long before an outage a log line may count as the server's last. If the server was not seen to go down, it may
+ * have run on after any older line. A supervisor's restarts keep the lines this recent: Kubernetes waits up to five
+ * minutes between two starts.
  */
 const recentLinesMs = 900_000
 /** A start script that tolerates a tool's exception has started the server within this time. */
@@ -128,7 +129,8 @@ function evidenceOf(
 ): LifecycleEvidence {
   const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
   const own = ownLogOf(server, situation) ?? inferred.log
-  // A proxy can close the port of a broker that is still shutting down, so a return does not end its signal.
+  // While the server responds, also read the lines from before its return. A proxy can close the port of a broker that
+  // is still shutting down, so a return does not cancel a logged shutdown signal.
   const from = outage === undefined ? -Infinity : returnedAt
   const log =
     own === undefined ? noEvidence : evidenceSince(withoutNewLaunchErrors(own, server.launchedUntil), from, respondedAt)

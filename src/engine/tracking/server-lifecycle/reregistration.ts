@@ -1,6 +1,7 @@
 /**
- * Detects a restarted broker that exits or hangs before it has answered a probe. It looks down throughout. That
- * alone proves nothing, because a load balancer refuses connections until the new process has passed its health check.
+ * Detects a restarted broker that exits or hangs before it has answered a probe. Such a broker looks down throughout.
+ * Failing probes alone prove nothing, because a load balancer refuses connections until the new process has passed its
+ * health check.
  */
 import { wallOf } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
@@ -9,7 +10,10 @@ import type { Situation } from '../../situation.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
-/** Brokers learn of a departure at different times, so metadata may briefly list a stopped broker again. */
+/**
+ * How long a broker must be listed again to count as registered again. Brokers learn of a deregistration at different
+ * times, so metadata may briefly list a stopped broker again.
+ */
 const minListedMs = 3_000
 
 /** Since when (Unix ms) Kafka has listed a broker again that is still down. */

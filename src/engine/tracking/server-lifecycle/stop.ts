@@ -31,10 +31,13 @@ interface UnresponsiveBroker {
   readonly previous: Judgement
 }
 
-/** `failure` has the times of the broker's departure, which outlast a restart of the exporter. */
+/**
+ * A test for one kind of evidence about how a broker stopped. `failure` has the times of the broker's deregistration,
+ * which outlast a restart of the exporter.
+ */
 type CleanStopProof = (failure: FailedServer, broker: UnresponsiveBroker) => boolean
 
-/** undefined: there is no evidence yet. */
+/** Whether the broker stopped cleanly. undefined: there is no evidence yet. */
 export function brokerStop(broker: UnresponsiveBroker): ServerOutage['stop'] {
   const { id, outage, situation } = broker
   const recorded = failedServersOf(situation).findLast(
@@ -44,7 +47,8 @@ export function brokerStop(broker: UnresponsiveBroker): ServerOutage['stop'] {
   const failure = recorded && withDeregistration(recorded, situation)
   const isShownBy = (...proofs: readonly CleanStopProof[]): boolean =>
     failure !== undefined && proofs.some((holds) => holds(failure, broker))
-  // A start that fails deregisters just as a clean stop does.
+  // A process that never served is only presumed to have stopped cleanly, because a failed start deregisters just as a
+  // clean stop does.
   const isLaterProcess = failure?.hasNeverServed === true
   const clean = isLaterProcess ? 'presumed_clean' : 'clean'
   if (outage.stop === 'clean' && !isLaterProcess) return 'clean'
@@ -63,7 +67,10 @@ const hasExited = ({ id, outage, situation }: UnresponsiveBroker): boolean =>
 
 const closedSession: CleanStopProof = (failure, { situation }) => sessionEndOf(failure, situation)?.kind === 'closed'
 
-/** The broker must have been lost during the logged shutdown, or else that shutdown may be another process's. */
+/**
+ * The log shows a completed shutdown. The broker must have gone down during that shutdown, which may otherwise be
+ * another process's.
+ */
 const loggedShutdown: CleanStopProof = ({ lostAt }, { log: { shutdown } }) =>
   shutdown?.until !== undefined && shutdown.from - leavesWithinMs <= lostAt && lostAt <= shutdown.until + leavesWithinMs
 
@@ -82,13 +89,19 @@ const lateHandover: CleanStopProof = (failure, { id, outage, situation: { histor
   return haveLeadersMoved && history.topology !== undefined && !sharingAnIsr(history.topology.partitions).has(id)
 }
 
-/** A clean stop that takes long to close the logs can look like an expiry, unless `dump` showed the expiry's time. */
+/**
+ * The broker's session expired. After the process has exited, this counts only if ZooKeeper's `dump` showed the time of
+ * the expiry, because a clean stop that takes long to close the logs can look like an expiry.
+ */
 const expiredSession: CleanStopProof = (failure, broker) => {
   const end = sessionEndOf(failure, broker.situation)
   return end?.kind === 'expired' && (end.announced !== undefined || !hasExited(broker))
 }
 
-/** The last heartbeat before a crash is at most a third of the timeout old, so more than this share remains. */
+/**
+ * The share of the session timeout that passes at least between a crash and the session's expiry. The last heartbeat
+ * before a crash is at most a third of the timeout old.
+ */
 const minSessionShare = 0.6
 
 /** The broker left before its session could expire. Its port need not refuse: a stopped pod's address just disappears. */
@@ -99,18 +112,20 @@ const promptDeregistration: CleanStopProof = (
   if (isFoundLost || isUnregistered === true || givenUpAt === undefined) return false
   if (givenUpAt - lostAt <= leavesWithinMs) return true
   const { at, history } = situation
-  // With KRaft the controller's timeout counts, and brokers do not report that. ZooKeeper may shorten a long one.
+  // The rest needs the real session timeout. With KRaft that is the controller's, which brokers do not report.
+  // ZooKeeper may shorten a long timeout, so no more than the default is assumed.
   if (history.mode === 'kraft' || sessionMs === undefined) return false
   const timeoutMs = Math.min(sessionMs, defaultSessionTimeoutMs.zookeeper)
   const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
-  // A broker counts as responding until its probe times out, which is later than the loss that the probe dates.
+  // Measure from the last response or the recorded failure, whichever is earlier. A broker counts as responding until
+  // its probe times out, which is later than the failure time that the probe gives.
   return givenUpAt - Math.min(lostAt, wallOf(answeredAt, at)) <= minSessionShare * timeoutMs
 }
 
 const exitWhileNeeded: CleanStopProof = (failure, broker) =>
   !failure.isFoundLost && hasExited(broker) && wasStillNeeded(failure)
 
-/** Several polls of a sidecar. */
+/** How long to wait for the last line of a shutdown. It covers several polls of a sidecar. */
 const lastLineMs = 15_000
 
 /** With ZooKeeper, a broker deregisters at the very end of its shutdown. If no last line follows, its session has expired. */
@@ -121,20 +136,30 @@ const unfinishedShutdown: CleanStopProof = ({ givenUpAt = Infinity }, { outage, 
   return situation.history.mode === 'zookeeper' && isUnfinished && situation.at.wall - givenUpAt > lastLineMs
 }
 
-/** A KRaft broker closes its logs after it has left the cluster. */
+/**
+ * How long after its deregistration a broker may still be shutting down. A KRaft broker closes its logs after it has
+ * left the cluster.
+ */
 const closesLogsWithinMs = 60_000
 
-/** Whether no proof of a clean stop can follow. If only a proxy refused the probes, it comes long after the last response. */
+/**
+ * Whether no proof of a clean stop can follow any more. This waits for the deregistration: if only a proxy refused the
+ * probes, the proof comes long after the last response.
+ */
 export function isStopSettled(id: number, { phase }: ExitEvidence, moment: Moment): boolean {
   const leftAt = moment.history.deregistrations.unlistedAt.get(id) ?? Infinity
   return phase === 'stopping' ? moment.at.mono - leftAt > closesLogsWithinMs : isDeregistered(id, moment)
 }
 
-/** With ZooKeeper, a broker that has handed over its partitions stays registered until it has closed its logs. */
+/**
+ * Whether a stop looks clean, without proof. Leaving the ISRs counts too, because with ZooKeeper a broker that has
+ * handed over its partitions stays registered until it has closed its logs.
+ */
 function isPresumedClean(broker: UnresponsiveBroker): boolean {
   const { id, log, situation } = broker
   const { at, history, judgement } = situation
-  // The log's clock may differ too much from the exporter's for a proof.
+  // A completed shutdown in the log counts even if its time does not match, because the log's clock may differ too much
+  // from the exporter's for a proof.
   if (log.shutdown?.until !== undefined) return true
   // A single broker hands over no leadership, and no other broker can report that it has left.
   if (judgement.brokers.size === 1) return hasExited(broker) || log.shutdown !== undefined
@@ -143,7 +168,10 @@ function isPresumedClean(broker: UnresponsiveBroker): boolean {
   return !mayHaveExpired && (isDeregistered(id, situation) || hasLeftIsrsToStop(broker, answeredAt))
 }
 
-/** A broker that fell behind is in no ISR either. It must have left them just now, or after its stop was announced. */
+/**
+ * Whether the broker left its ISRs in a controlled shutdown. A broker that fell behind is in no ISR either, so it must
+ * have left them just now, or after its stop was announced.
+ */
 function hasLeftIsrsToStop({ id, log, situation }: UnresponsiveBroker, answeredAt: number): boolean {
   const { history, turns, podRestarts = [] } = situation
   const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
