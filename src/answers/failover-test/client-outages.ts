@@ -1,6 +1,6 @@
 /**
- * Reads from the ledger for how long the users' topics took no writes during a failover test. The canary cannot tell,
- * because its topic may have more or fewer replicas to spare than theirs.
+ * Reads from the ledger for how long the users' topics took no writes during a failover test. The canary cannot show
+ * that, because its topic may have more or fewer replicas to spare than theirs.
  */
 import { ClockFollower, time } from '../../model/time/time-shift.ts'
 import type { State } from '../../engine/store.ts'

@@ -17,17 +17,20 @@ import { neededAfterFailover } from '../../engine/subjects/partitions/min-isr.ts
 import { isCanary, type PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import { ClientOutages } from './client-outages.ts'
 
-/** A broker that returns after a network partition reports outdated ISRs for a moment, so a recovery must last. */
+/**
+ * How long the cluster must stay healthy to count as recovered. A broker that returns after a network partition reports
+ * outdated ISRs for a moment.
+ */
 const settleMs = 3_000
-/** The state is updated every second. After a longer silence the exporter itself was paused. */
+/** The state is updated every second, so a gap longer than this means that the exporter itself was paused. */
 const maxUpdateGapMs = 3_000
-/** A shorter wait for an acknowledgement is ordinary latency, and no sign of a fault. */
+/** The shortest wait for an acknowledgement that counts as a stall. A shorter one is ordinary latency. */
 const minStallMs = 2_000
 /** Writes can resume this long before a poll shows the failover that ended their stall. */
 const maxNoticeDelayMs = 2_000
 
 export interface TestedServer extends ServerName {
-  /** The first sign of the fault. Reset if the server responds again without having left. */
+  /** When the fault first showed. Reset if the server responds again without having left the cluster. */
   faultAt?: number | undefined
   /** The cluster has confirmed the fault, or the process has restarted. */
   hasLeft: boolean
@@ -84,8 +87,8 @@ export class Measurement {
   }
 
   /**
-   * The longest time without writes, and the topics that had none for longer than the canary. If a sound canary stalled
-   * about as long, its figure counts, because polls date a stall less exactly.
+   * The longest time without writes, and the topics that were without writes for longer than the canary. If the canary
+   * has enough replicas and stalled about as long, its figure counts, because polls time a stall less exactly.
    */
   get unavailability(): { readonly ms: number; readonly topics: readonly string[] } {
     const stallMs = this.writes?.longest.ms ?? 0
@@ -112,12 +115,13 @@ export class Measurement {
     return backAt !== undefined && this.writes?.isCheckedSince(backAt) === true
   }
 
-  /** undefined until every server is back. */
+  /** The time from the fault until the last server was back in sync. undefined until every server is back. */
   get recoveryMs(): number | undefined {
     const backAt = this.#backAt()
     if (backAt === undefined) return undefined
     const noticedAt = Math.min(...this.servers.map(({ faultAt }) => faultAt ?? backAt))
-    // Probes take seconds to notice a network partition. The stall that it caused dates the fault better.
+    // Probes take seconds to notice a network partition, so count from the start of the stall that it caused, if that
+    // is earlier.
     const stall = this.writes?.longest
     const isCausedByFault =
       stall !== undefined && stall.ms >= minStallMs && stall.from + stall.ms + maxNoticeDelayMs >= noticedAt
@@ -161,7 +165,10 @@ export class Measurement {
     this.#healthySince = isHealthy ? (this.#healthySince ?? now.at.mono) : undefined
   }
 
-  /** Kafka reports a crashed broker's partitions as offline only once its session has expired. */
+  /**
+   * For how long a tested broker has been down. Offline time counts from the fault, because Kafka reports a crashed
+   * broker's partitions as offline only once its session has expired.
+   */
   #downForMs({ at }: Situation): number {
     const times = this.servers.flatMap(({ kind, isDown, faultAt }) =>
       kind === 'broker' && isDown ? (faultAt ?? []) : [],
@@ -189,7 +196,10 @@ export class Measurement {
     return server.kind === 'broker' ? this.#sightBroker(Number(server.id), inTurn, now) : sightVoter(server, inTurn)
   }
 
-  /** A broker that still responds to the exporter can leave the cluster too, as in a partition between the brokers. */
+  /**
+   * What this state shows of a broker. It can leave the cluster while it still responds to the exporter, as in a
+   * network partition between the brokers.
+   */
   #sightBroker(id: number, inTurn: TurnServer | undefined, now: Situation): Sighting {
     const inSync = (situation: Situation) => situation.judgement.replication?.perBroker.get(id)?.inSync
     const hasLeftEveryIsr = inSync(now) === 0 && (inSync(this.#start) ?? 0) > 0
@@ -203,7 +213,7 @@ export class Measurement {
   }
 }
 
-/** A completed turn is dropped, so a voter without a turn keeps its last state. */
+/** What its turn shows of a voter. A completed turn is dropped, so a voter without a turn keeps its last state. */
 function sightVoter({ isDown, backAt }: TestedServer, inTurn: TurnServer | undefined): Sighting {
   if (inTurn === undefined) return { isDown, hasLeft: false, isInSync: backAt !== undefined }
   const { phase, seen } = inTurn

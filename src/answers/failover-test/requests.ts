@@ -41,9 +41,12 @@ export interface FailoverTestDeps extends Pick<TurnRequests, 'takeTurn'> {
   shortenCanaryInterval(intervalMs: number, durationMs: number): void
 }
 
-/** The resolution of a measured stall. */
+/** The canary's write interval during a test, and so the resolution of a measured stall. */
 const testIntervalMs = 100
-/** In a large cluster the interval is longer, so that the canary's writes stay a light load for the exporter. */
+/**
+ * Limits the canary's writes during a test, so that they stay a light load for the exporter. A large cluster thus gets
+ * a longer interval.
+ */
 const maxWritesPerSecond = 200
 
 interface Test {
@@ -107,7 +110,8 @@ export class FailoverTests implements FailoverTestRequests {
     if (test === undefined || test.final !== undefined) return test?.final
     const { at, judgement } = this.#store.state
     test.askedAt = at.mono
-    // Both last only for a while, so they end by themselves if the caller dies.
+    // Renew the canary's short interval and the fast pace. Both last only for a while, so they end by themselves if the
+    // caller dies.
     const intervalMs = Math.max(testIntervalMs, (judgement.brokers.size * 1_000) / maxWritesPerSecond)
     this.#deps.shortenCanaryInterval(intervalMs, testAbandonedAfterMs)
     this.#store.alert()
@@ -133,7 +137,8 @@ export class FailoverTests implements FailoverTestRequests {
   }
 
   #finish(test: Test): FailoverTestStatus {
-    // Reading the incidents can update the store, which must then find the test over.
+    // Mark the test as over first, because `#statusOf` reads the incidents, which can update the store and call
+    // `#observe` again.
     test.final = { ...this.#verdictOf(test), isOver: true }
     this.#deps.shortenCanaryInterval(testIntervalMs, 0)
     this.#deps.recorder.endTest()
@@ -153,7 +158,10 @@ export class FailoverTests implements FailoverTestRequests {
   }
 }
 
-/** undefined: the query is invalid. A test cannot be forced, and its turn lasts as long as the test may. */
+/**
+ * Parses a request to start a test. undefined if it is invalid. A test cannot be forced, and its turn lasts until its
+ * deadline.
+ */
 function parseRequest(query: URLSearchParams) {
   const durationMs = parseDuration(query.get('deadline') ?? defaultTestDeadline)
   const limit = query.get('max-unavailable')
@@ -191,7 +199,8 @@ function obstacleTo(stop: Stop, state: State, maxUnavailableMs: number | undefin
     canary.verified.length === 0
   )
     return refusal("The canary's writes must succeed first. See `kafka-ha-exporter status`.", true)
-  // Stopping a mere follower stalls writes for less time than stopping a leader.
+  // Each tested broker must lead a canary partition, because stopping a mere follower stalls writes for less time than
+  // stopping a leader.
   const uncovered = [...stop.brokers].filter((id) => !canary.verified.includes(id))
   if (uncovered.length === 0) return undefined
   return refusal(

@@ -117,7 +117,8 @@ function progressText(test: Measurement): string {
         ...otherBrokersText(test),
       ].join(' ')
     case 'recovering': {
-      // A broker that is cut off only from its peers is never down.
+      // A broker that is cut off only from its peers never shows as down, so its fault counts as present until it is
+      // back in sync.
       const isFaultPresent = test.servers.some(
         ({ isDown, wasDown, backAt }) => isDown || (!wasDown && backAt === undefined),
       )
@@ -136,7 +137,10 @@ function otherBrokersText({ otherBrokers }: Measurement): readonly string[] {
 
 export const missingWithoutCanary = 'exactly how long writes stalled, and whether acknowledged records were lost'
 
-/** A shorter gap between two acknowledgements may be only the interval of the writes. */
+/**
+ * The shortest stall that is reported without a fault, or as still ongoing. A shorter gap between two acknowledgements
+ * may be only the interval of the writes.
+ */
 const minNotableStallMs = 1_000
 
 function figuresText(test: Measurement): readonly string[] {

@@ -36,7 +36,7 @@ export function coordinatorEntries(state: State, logged: LoggedState): readonly 
         ? serverEntry(logged, reach === 'down' ? 'zookeeper_silent' : 'zookeeper_refuses', id, failure)
         : []
     }),
-    // A controller that is down refuses nothing, but does not answer either.
+    // Skip the controllers that are down: neither `controller_refuses` nor `controller_answers` is true of them.
     ...quorumServers(state, 'kraft')
       .filter((server) => server.state !== 'down')
       .flatMap(({ id, state: reach, failure }) =>

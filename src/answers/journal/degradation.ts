@@ -76,7 +76,8 @@ export class DegradationJournal {
     if (degradation === undefined) return []
     const links = degradation.links.filter(({ isFlapping }) => isFlapping !== true)
     const symptoms = [...links, ...degradation.replicas]
-    // The symptoms also vanish when a degraded broker explains them, or when their broker stops. Neither ends them.
+    // Do not log an end while a broker is degraded or not running. The symptoms also vanish when a degraded broker
+    // explains them, or when their broker stops.
     const mayHideSymptoms = (id: number): boolean => degradation.brokers.has(id) || !isRunning(state, id)
     if (symptoms.length === 0 && (!this.#logged.last('stuck') || [...all.keys()].some(mayHideSymptoms))) return []
     const pairs = new Set(symptoms.map(({ follower, leader }) => `broker ${follower} from broker ${leader}`))
@@ -96,7 +97,10 @@ export class DegradationJournal {
   }
 }
 
-/** A broker that shuts down still responds for a moment after it has left the metadata. */
+/**
+ * Whether a broker responds and is in the metadata. A response alone is not enough: a broker that shuts down still
+ * responds for a moment after it has left the metadata.
+ */
 function isRunning({ judgement }: State, id: number): boolean {
   const broker = judgement.brokers.get(id)
   return broker?.state === 'up' && broker.isListed === true

@@ -6,8 +6,8 @@ import { entry, type Entry } from './kinds.ts'
 import type { LoggedState } from './logged-state.ts'
 
 /**
- * Names a host once, and again only after one of its servers was up. Stale data or a different error of one probe can
- * interrupt the verdict while the host stays down.
+ * Logs an unreachable host once, and again only after one of its servers was up. Stale data or a different error of one
+ * probe can interrupt the verdict while the host stays down.
  */
 export function hostEntries(state: State, logged: LoggedState): readonly Entry[] {
   const unreachable = unreachableHosts(state).map(({ host }) => host)
@@ -15,7 +15,8 @@ export function hostEntries(state: State, logged: LoggedState): readonly Entry[]
   return unreachable.flatMap((host) => {
     const before = logged.last(host) === 'reachable' ? 'reachable' : 'unknown'
     if (!logged.hasChanged(host, 'unreachable')) return []
-    // Log platforms and `analyze` would take a field named `host` for the machine that wrote the line.
+    // The field is named `address`, because log platforms and `analyze` would take `host` for the machine that wrote
+    // the line.
     return [{ ...entry('host_unreachable', { address: host }), pageFields: { before } }]
   })
 }

@@ -166,7 +166,7 @@ class StepJournal {
     const text = steps.length === 0 ? '' : textOf(adviceWithCautions(state, steps))
     if (text !== this.#newest.text) this.#newest = { text, since: now }
     if (text === this.#loggedText || now - this.#newest.since < settledStepsMs) return []
-    // Only waits are left, but the outage is not known to be over.
+    // Do not log "nothing to do" while only waits are left and the outage is not known to be over.
     if (text === '' && ((countFailingWrites(state) ?? 0) > 0 || !isHealthProven(state))) return []
     // Lost records have no step, but still need the operator.
     if (text === '' && recordsTruncated(state).some(({ severity }) => severity === 'warning')) return []
@@ -209,7 +209,7 @@ function targetEntries(before: State, after: State): readonly Entry[] {
   })
 }
 
-/** A single failed poll is not logged. */
+/** How many polls of a source must fail before that is logged. */
 const failuresToLog = 2
 
 /**

@@ -76,7 +76,7 @@ const kinds = {
   broker_silent: warn('broker does not answer', (facts: { address: string; broker?: number; reason: string }) => {
     return `broker ${facts.broker ?? facts.address} does not answer (${facts.reason})`
   }),
-  // The page dates each change, so it leaves out a host that the exporter never reached.
+  // The page shows the time of each change, so it leaves out a host that the exporter never reached.
   host_unreachable: warn('host is unreachable', ({ address, before }: { address: string; before?: string }) =>
     before === 'reachable' ? `host ${address} is unreachable` : undefined,
   ),

@@ -14,7 +14,8 @@ export class LimitsJournal {
   entries(before: State, after: State): readonly Entry[] {
     if (configuredLimits(after) === this.#checked || polledAt(after) === polledAt(before)) return []
     const unmatched = unmatchedLimits(after)
-    // Only the second poll is sure to have begun with all brokers, and with the filters of a reload.
+    // Wait for the second poll of the groups. Only that one is sure to have begun with all brokers known, and with the
+    // filters of a reload.
     const wasReady = this.#ready === configuredLimits(after)
     this.#ready = unmatched && configuredLimits(after)
     if (unmatched === undefined || !wasReady) return []

@@ -3,7 +3,7 @@
  * logged only once.
  */
 
-/** A server that leaves while it has a fault never becomes healthy, so its entry would stay. */
+/** Bounds memory. A server that leaves while it has a fault never becomes healthy, so its entry would stay forever. */
 const maxSubjects = 10_000
 
 /** The value for `hasChanged`: a fault that is not found is over only if `isEndProven`, and otherwise unknown. */

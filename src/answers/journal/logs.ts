@@ -52,7 +52,7 @@ export class LogsJournal {
 
   /**
    * Logs each error when the status begins to quote it, or as soon as the rate limit allows. Its end is not logged,
-   * because a log that falls silent does not show that anything was fixed.
+   * because the absence of new lines does not show that anything was fixed.
    */
   #errorEntries(state: State): readonly Entry[] {
     const { shown } = shownErrors(state)

@@ -9,10 +9,16 @@ import { countFailingWrites } from '../../engine/questions/partitions/affected.t
 import { entry, type Entry } from './kinds.ts'
 
 export class RecoveryEntries {
-  /** When writes were last seen failing (`mono` ms), between an entry that says so and one that says that they succeed. */
+  /**
+   * When writes were last seen failing (`mono` ms). Set from the entry that says that they still fail until the one
+   * that says that they succeed.
+   */
   #failingAt: number | undefined
 
-  /** Adds the number of partitions that still take no writes to such entries, and an entry once all take writes. */
+  /**
+   * Adds the number of partitions that still take no writes to each entry that ends a fault. Appends
+   * `partitions_writable` once all of them take writes.
+   */
   qualify(entries: readonly Entry[], state: State): readonly Entry[] {
     if (this.#failingAt === undefined && !entries.some(endsAFault)) return entries
     const unwritable = countFailingWrites(state)

@@ -11,7 +11,10 @@ import { wasProbed } from '../../engine/tracking/transitions.ts'
 import type { ConditionName } from '../../engine/records/faults.ts'
 import type { Entry, KindName } from './kinds.ts'
 
-/** By then every source has reported, and stalls and degraded brokers that already existed have been detected. */
+/**
+ * For how long after the start an entry may describe an older state. Within this time every source has reported, and
+ * stalls and degraded brokers that already existed have been detected.
+ */
 const startupMs = 60_000
 
 type Fields = Entry['fields']
@@ -51,7 +54,10 @@ const quorumOf = ({ judgement }: State, { kind }: Fields) =>
 const wasQuorumKnown = (before: State, fields: Fields): boolean =>
   seemsAvailable(quorumOf(before, fields)) !== undefined
 const wasEnsembleRead = (before: State): boolean => hasFreshData(before, 'zookeeper')
-/** These faults take time to detect, so only the state file can show that they are older than this process. */
+/**
+ * The `wasKnown` of a fault that takes time to detect. It always counts as new, unless the state file shows that it is
+ * older than this process.
+ */
 const isDetectedLate = (): boolean => true
 
 const lostQuorum: Subject = {
@@ -94,7 +100,10 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
   broker_degraded: { wasKnown: isDetectedLate, since: sinceCondition('broker_degraded') },
 }
 
-/** These have no entry while all is well, and a dying server can make them unknown just before the fault shows. */
+/**
+ * The subjects that count as known if any earlier state knew them, and not only the previous one. They have no entry
+ * while all is well, and a dying server can make them unknown just before the fault shows.
+ */
 const clusterWide: readonly (readonly [KindName, Fields])[] = [
   ...(['partitions_unavailable', 'partitions_wait', 'partitions_moving', 'no_controller'] as const).map(
     (name) => [name, {}] as const,
@@ -107,7 +116,7 @@ const clusterWide: readonly (readonly [KindName, Fields])[] = [
 const subjectKey = (name: KindName, { kind }: Fields): string => [name, kind].join(' ')
 
 export class StartupEntries {
-  /** Only the first entry about a subject can describe the past. */
+  /** The subjects that have had an entry. Only the first entry about a subject can describe the state at the start. */
   readonly #seen = new Set<string>()
   /** Those of `clusterWide` that any earlier state knew. */
   readonly #onceKnown = new Set<string>()

@@ -56,7 +56,7 @@ export interface StopAnswer {
 
 export interface StopPremise {
   readonly premise: PremiseName
-  /** `assumed` means that the exporter cannot check the premise in this deployment, and sees no sign of a fault. */
+  /** `assumed` means that the exporter cannot check the premise in this deployment, and sees no symptom of a fault. */
   readonly status: 'holds' | 'assumed' | 'fails' | 'unknown'
   readonly text: string
   /** The flag, ACL or setting that would supply the fact. */

@@ -18,7 +18,7 @@ import { UnusedTurns, type EndEviction } from './unused-turns.ts'
 
 export interface PodQuestions {
   serversIn(pod: Pod): readonly ServerName[]
-  /** Why this pod has to let other callers take a turn first. */
+  /** Why this pod has to let other callers take a turn first. undefined if it does not have to. */
   whyYield(pod: Pod): string | undefined
   /** Whether the cluster has responded since the start, so that its servers have names. */
   hasFoundServers(): boolean
@@ -49,12 +49,13 @@ export class ClusterPods implements PodQuestions {
     this.update()
   }
 
-  /** Causes a judgement only if the pod of a server has changed. */
+  /** Updates the servers' pods in the store. This triggers a judgement only if the pod of a server has changed. */
   update(): void {
     const { state } = this.#store
     const access = this.#reader.access()
     const placements = placeServers({ ...state, at: this.#clock() }, this.#reader)
-    // A namespace that fails, or that has been deleted, must not block the clusters in the others.
+    // Check only the namespaces of this cluster's pods. One that cannot be watched, or has been deleted, must not block
+    // the clusters in other namespaces.
     const namespaces = placements.length === 0 ? [undefined] : placements.map(({ home }) => home?.namespace)
     const isWatched = namespaces.every((namespace) => this.#reader.access(namespace) === 'watching')
     const pods = access === 'denied' ? undefined : { placements, isWatched, readAt: this.#readAt }

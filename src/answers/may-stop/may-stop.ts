@@ -184,7 +184,7 @@ function answerOf(against: readonly Objection[]): StopVerdict['answer'] {
   return rules.some(({ answer }) => answer === 'unknown') ? 'unknown' : 'no'
 }
 
-/** A lost quorum comes first, because nothing else can be repaired without it. */
+/** The objections of all premises. A lost quorum comes first, because nothing else can be repaired without a quorum. */
 function objectionsOf(judged: readonly Premise[]): readonly Objection[] {
   const rank = ({ cause }: Objection): number => (cause === 'quorum_lost' ? 0 : 1)
   return judged.flatMap(({ objections }) => objections).sort((a, b) => rank(a) - rank(b))
@@ -240,7 +240,10 @@ function addedObjections(before: readonly Premise[], after: readonly Premise[]):
   )
 }
 
-/** A server with both a turn and a terminating pod is named for its pod, because releasing the turn would not help. */
+/**
+ * The objections that name the leaving servers: those in a turn, and those whose pods are terminating. A server with
+ * both is named for its pod, because releasing the turn would not help.
+ */
 function whyLeaving(situation: Situation, leaving: Stop): readonly Objection[] {
   const terminating = terminatingServers(situation).filter(({ server }) =>
     serversIn(leaving).some((other) => isSameServer(other, server)),
@@ -343,7 +346,8 @@ const costsOfDegradedStop: readonly ObjectionCause[] = ['loading', 'load_unconfi
  * refusing the restart would only prolong the outage.
  */
 function isCostOf({ judgement }: Situation, step: Step, { cause }: Objection): boolean {
-  // The next poll ends this doubt, unless the broker with the offline log directory is the one that reports no offsets.
+  // Do not waive unknown progress, because the next poll supplies it. The exception is when the broker with the offline
+  // log directory is the one that reports no offsets.
   if (cause === 'progress_unknown' && (step.reason === 'disk_failed' || step.reason === 'disk_full'))
     return idsOf(step).some((id) => judgement.unreadLeaders.includes(id))
   if (stopsBroker(step) && costsOfDegradedStop.includes(cause)) return true
@@ -365,7 +369,10 @@ function withOnlyCopy(premise: Premise): Premise {
   return { ...premise, objections }
 }
 
-/** With Raft, the replica lists can show that a stop loses a partition's majority, but never that it is safe. */
+/**
+ * Whether the partitions replicate with Raft, and their replica lists are known. These lists can show that a stop loses
+ * a partition's majority, but never that the stop is safe.
+ */
 function areMajoritiesJudged({ judgement }: Situation): boolean {
   return judgement.service.replication === 'raft' && judgement.hasMetadata
 }
@@ -388,7 +395,7 @@ function hasQuorum(question: Case): PremiseResult | undefined {
   const { situation, running } = question
   if (running.size === 0 || !arePartitionsJudged(situation)) return undefined
   const evidence = canFailOver(question)
-  // Where the service hides its quorum, any broker may be a voter.
+  // Where the service hides its quorum, the check always applies, because any broker may be a voter.
   if (isServing(question) || !situation.judgement.service.hasQuorum) return evidence
   const isRegistered = (id: number): boolean =>
     !['silent', 'unregistered'].includes(situation.judgement.brokers.get(id)?.takeoverObstacle ?? '')
@@ -436,9 +443,10 @@ function keepsReplicas({ situation, effects }: Case): PremiseResult | undefined 
 }
 
 /**
- * A replica that a partition needs blocks the stop while its lag shrinks, and in its first minute if the trend is not
- * known yet. If it is stuck, waiting will not end the outage, but a restart of the broker might. A broker that is still
- * starting has an objection of its own, which the caller can accept.
+ * Whether a stop has to wait for this broker to catch up. A replica that a partition needs blocks the stop while its
+ * lag shrinks, and in its first minute if the trend is not known yet. A stuck replica does not block it: waiting will
+ * not end the outage, but a restart of the broker might. A broker that is still starting has an objection of its own,
+ * which the caller can accept.
  */
 function mayCatchUp(situation: GateSituation, id: number): boolean {
   const { judgement, sources } = situation
@@ -485,7 +493,8 @@ function areCoordinatorsLoaded(question: Case): PremiseResult {
     const isLoading = judgement.stalledGroups?.some(({ cause }) => cause === 'loading') === true
     return isLoading ? fails({ cause: 'loading' }) : assumes('coordinators_unread')
   }
-  // A share coordinator's load is only inferred from its silence.
+  // A share coordinator is never reported as certainly loading, because its load is only inferred from the lack of a
+  // response.
   const loading = coordinators.filter(({ kind, state }) => state === 'loading' && kind !== 'share')
   const pending = loading.length > 0 ? loading : coordinators
   if (pending.length === 0) return holds
@@ -503,7 +512,10 @@ function hasNoReassignments({ situation: { judgement }, running }: Case): Premis
   return judgement.moves === undefined ? assumes('reassignments_unread') : holds
 }
 
-/** A fenced broker counts as starting only if it responds, because KRaft also lists decommissioned brokers as fenced. */
+/**
+ * The brokers that are starting. A fenced broker counts only if it responds, because KRaft also lists decommissioned
+ * brokers as fenced.
+ */
 const startingBrokers = memoize((situation: Situation): readonly number[] =>
   [...situation.judgement.brokers].flatMap(([id, { state, isFenced }]) =>
     currentAttempt(situation, 'broker', id) !== undefined || (state === 'up' && isFenced) ? [id] : [],

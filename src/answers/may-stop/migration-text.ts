@@ -45,7 +45,10 @@ export function obstacleText(
   }
 }
 
-/** The stop is safe, but the config with which the server starts again may not be. */
+/**
+ * Cautions to add to a yes during a migration: the stop is safe, but the config with which the server starts again may
+ * not be.
+ */
 export function restartCautions(situation: Situation, { brokers, controllers }: Stop): readonly string[] {
   if (brokers.size > 0 && hasLeftover(situation))
     return ['Do not enable the migration to KRaft before the leftover /migration is deleted from ZooKeeper.']

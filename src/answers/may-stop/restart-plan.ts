@@ -95,7 +95,8 @@ function groupBrokers(
     leavingServers(situation).brokers.has(id) ||
     isUnreliable(judgement.brokers.get(id)) ||
     table.offline.values.includes(id)
-  // The same holds for a fault such as a crash loop, but that broker's own stop may have to wait for the ones above.
+  // Brokers with a fault that blocks other stops, such as a crash loop, come next. Their own stop may have to wait for
+  // the brokers above.
   const due = [...ids.filter(isDue), ...ids.filter((id) => !isDue(id) && blocksOtherStops(situation, id))]
   // The controller goes last. Otherwise its role would move to a broker that still has to be restarted.
   const last = ids.filter((id) => id === judgement.controller?.id && !due.includes(id))
@@ -113,7 +114,10 @@ function groupBrokers(
   return [...rounds, ...last.map((id) => [id])]
 }
 
-/** The doubt about a broker that has just come back ends with the next metadata, so it does not change the order. */
+/**
+ * Whether a broker cannot be relied on to take over. The obstacle `restarted` does not count, because it ends with the
+ * next metadata and should not change the order.
+ */
 function isUnreliable(broker: Broker | undefined): boolean {
   return (
     broker !== undefined && broker.state !== 'unknown' && !broker.canTakeOver && broker.takeoverObstacle !== 'restarted'
@@ -129,8 +133,8 @@ function nextRound(
 ): readonly number[] {
   const round: number[] = []
   const affected = new Set<number>()
-  // Any broker can take over from shared storage, so replica lists do not say how many must remain for the load.
-  // Where the quorum is hidden, any broker may be a voter.
+  // Restart one broker at a time in two cases. With shared storage, any broker can take over, so replica lists do not
+  // say how many must remain for the load. Where the quorum is hidden, any broker may be a voter.
   const { replication, disklessTopics, hasQuorum } = situation.judgement.service
   if (replication === 'shared' || disklessTopics.size > 0 || !hasQuorum) return waiting.slice(0, 1)
   for (const id of waiting) {

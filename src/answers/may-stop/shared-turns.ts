@@ -27,11 +27,11 @@ export interface TurnSharing extends OtherTurns {
   namesakes(): readonly string[]
   /** Call after loading the state file. A turn that it has restored no longer counts as left behind. */
   adoptRestored(): void
-  /** The cluster is no longer watched. Its held turns count until they expire. */
+  /** Call when the cluster is no longer watched. Its held turns still count until they expire. */
   leave(): void
 }
 
-/** All that is kept of a removed cluster. */
+/** What the other clusters need to know of a cluster. It is also all that is kept of a removed one. */
 interface Holdings {
   readonly name: string
   readonly clusterId: string | undefined
@@ -85,7 +85,7 @@ export class SharedTurns {
     }
   }
 
-  /** Also forgets each removed cluster that has no turn left. */
+  /** Replaces the turns of each removed cluster, and forgets each removed cluster that has no turn left. */
   #updateRemoved(nowMs: number, turnsOf: (removed: Holdings) => readonly Turn[]): void {
     this.#removed = this.#removed
       .map((removed) => ({ ...removed, turns: turnsOf({ ...removed, turns: inForce(removed.turns, nowMs) }) }))
@@ -126,8 +126,8 @@ function isSameName(a: string, b: string): boolean {
 }
 
 /**
- * A turn for the very servers of the stop does not block it, as within one cluster. The eviction of a pod depends on
- * that, because it takes a turn under every name.
+ * Says which turns of other clusters forbid this stop. As within one cluster, a turn for the same servers does not. The
+ * eviction of a pod depends on that, because it takes a turn under every name of the cluster.
  */
 function objectionTo(stop: Stop, own: Holdings, others: readonly Holdings[], nowMs: number): string | undefined {
   const stopping = serversIn(stop)

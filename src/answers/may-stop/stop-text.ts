@@ -424,10 +424,13 @@ function instantText(wallMs: number): string {
 
 const quorumNames = { zookeeper: 'ZooKeeper', kraft: 'the controller quorum' } as const
 
-/** Their remedies need access to the quorum's servers. */
+/** The reasons whose remedies need access to the quorum's servers, which the user of a managed service lacks. */
 const quorumReasons: readonly StopReason[] = ['quorum', 'no-failover', 'unproven-quorum', 'cut-off']
 
-/** Leaves out a remedy that the service does not offer, and an ACL that Kafka has not asked for. */
+/**
+ * The sentence for an assumption. Its remedy is left out if the service does not offer it, or if it is an ACL and Kafka
+ * has denied no request.
+ */
 export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): ObjectionSentence {
   const sentence = assumptionTexts[assumption]
   const isUnreadWithoutDenial =
@@ -486,7 +489,10 @@ export function canWait({ against }: StopVerdict): boolean {
   return !against.some((objection) => ruleOf(objection).isLasting === true)
 }
 
-/** A single node that does not respond has no other voters to ask about. */
+/**
+ * The objections to show. For a single node that does not respond, `margin_unknown` is left out unless it is the only
+ * one, because there are no other voters to ask about.
+ */
 function worthSaying(state: State, objections: readonly Objection[]): readonly Objection[] {
   if (state.judgement.reachable !== false || !isSingleNode(state)) return objections
   const others = objections.filter(({ cause }) => cause !== 'margin_unknown')
@@ -565,14 +571,20 @@ function unavailabilityText(state: State, ids: readonly number[]): readonly stri
   ]
 }
 
-/** A combined KRaft node gets no such warning, because its start is what restores the quorum. */
+/**
+ * Warns that no broker can start while the quorum is lost. A combined KRaft node gets no such warning, because its
+ * start is what restores the quorum.
+ */
 function noStartWarning(state: State, { controllers }: StopVerdict['stop']): readonly string[] {
   const lost = lostQuorum(state)
   if (lost === undefined || (lost === 'kraft' && controllers.size > 0)) return []
   return [`No broker can start until ${quorumNames[lost]} has a majority again.`]
 }
 
-/** A clean shutdown flushes every log, so it never finishes on a disk that hangs. */
+/**
+ * Says when to use kill -9 on a degraded broker. A clean shutdown flushes every log, so it never finishes on a disk
+ * that hangs.
+ */
 function shutdownWarning(state: State, ids: readonly number[]): readonly string[] {
   if (state.judgement.service.isManaged) return []
   return degradedAdvice(state).flatMap((advice) => {
@@ -605,7 +617,10 @@ function overrideText({ against }: StopVerdict): readonly string[] {
 
 const maxFailedServers = 3
 
-/** A caller that waits must learn of a server that will not come back by itself. The key is the server's name. */
+/**
+ * A sentence for each server that exited or cannot start, by the server's name. A caller that waits must learn of a
+ * server that will not come back by itself.
+ */
 function failedServers(state: State): ReadonlyMap<string, string> {
   const failed = allProcesses(state).flatMap((server) => {
     const [name, clause] = [serverText(server), failureClause(state, server)]

@@ -1,6 +1,4 @@
-/**
- * The three requests of may-stop: query, take a turn, release a turn. stops.ts answers whether a server may stop.
- */
+/** The three requests of may-stop: query, take a turn, release a turn. answers.ts answers whether a server may stop. */
 import { entry, type Entry } from '../journal/kinds.ts'
 import { turnFields } from '../journal/turns.ts'
 import { parseDuration } from '../../model/time/instant.ts'
@@ -51,7 +49,10 @@ export interface TurnRequests {
 }
 
 export interface EvictionTurns {
-  /** Ends the turn of this admission request, unless a later one has renewed it. It stays if the Lease is unavailable. */
+  /**
+   * Ends the turn of this admission request, unless a later request has renewed it. The turn stays if the Lease is
+   * unavailable.
+   */
   readonly endEviction: (review: string, why: string) => Promise<void>
   /** Whether turns are granted only through a Lease. Undefined until its first read has been tried. */
   readonly sharesTurns: () => boolean | undefined
@@ -65,7 +66,7 @@ export interface TurnEffects {
   /** Writes the state file. Resolves within `deadlineMs`, even if the write is still in progress. */
   readonly save: (deadlineMs: number) => Promise<void>
   readonly record: (entries: readonly Entry[]) => void
-  /** Why good news from the store cannot be trusted now. */
+  /** Why a yes that is based on the store cannot be trusted now. undefined if it can. */
   readonly uncertainty?: () => keyof typeof uncertaintyTexts | undefined
   readonly otherTurns?: OtherTurns
   readonly lease?: LeasedTurns | undefined
@@ -101,7 +102,10 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     return store.state
   }
 
-  /** The last word on a stop: a yes must also hold against doubts, and against the other clusters' turns. */
+  /**
+   * The final answer. A yes stands only if the state can be trusted, the Lease is available, and no turn of another
+   * cluster conflicts.
+   */
   function answerTo(
     decision: StopDecision | undefined,
     query: URLSearchParams,
@@ -146,14 +150,20 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     if (answer !== undefined && turn !== undefined) record([takenEntry(turn, answer)])
   }
 
-  /** With a Lease, only a forced turn is granted this way. It is added to the Lease as soon as that is possible. */
+  /**
+   * Grants a turn in this process alone. With a Lease, only a forced turn is granted this way, and is added to the
+   * Lease as soon as possible.
+   */
   function grantHere(grant: TurnGrant): TurnAnswer | undefined {
     recordGrant(grant)
     if (grant.turns !== undefined) store.setTurns(grant.turns)
     return grant.answer
   }
 
-  /** `requestedAt` is the time for which the facts have been refreshed, and `endsAt` is the deadline. */
+  /**
+   * Grants a turn through the Lease. `requestedAt` is the time for which the facts have been refreshed, and `endsAt` is
+   * the deadline.
+   */
   async function grantInLease(
     shared: LeasedTurns,
     request: Request,
@@ -172,14 +182,15 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
       return grantInLease(shared, request, refreshFor, endsAt)
     }
     if (answer === undefined || turn === undefined) return answer
-    // Only this very grant may be withdrawn: a renewal at another replica may have been answered with yes.
+    // Note the id of this grant, because a refusal may withdraw only this one: another replica may have renewed the
+    // turn and answered yes.
     const { grant = '' } =
       store.state.turns.findLast(
         ({ holder, takenAt }) => holder === turn.holder && takenAt.wall === turn.takenAt.wall,
       ) ?? {}
     const refusal = hasForce(request.query) ? undefined : await refusalByOtherLeases(answer, turn, endsAt)
     if (refusal === undefined) recordGrant(result.value)
-    // The answer cannot wait for this. If it fails, the turn expires.
+    // Withdraw the turn in the background, because the answer cannot wait. If the withdrawal fails, the turn expires.
     else if (answer.isRenewed !== true) endTurns((stored) => stored.grant === grant).catch(() => undefined)
     return refusal ?? answer
   }
@@ -190,8 +201,9 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
   }
 
   /**
-   * Two Leases cannot be changed in one step. Each request therefore writes its own and then reads the others, so that
-   * of two requests at once, at least one sees the other.
+   * Refuses a granted turn if it conflicts with the Lease of a related cluster. Two Leases cannot be changed in one
+   * step. Each request therefore writes its own Lease and then reads the others, so that of two concurrent requests, at
+   * least one sees the other.
    */
   async function refusalByOtherLeases(
     yes: StopAnswer,
@@ -205,7 +217,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     return isRead ? undefined : notKnown('Not known: the Lease of a cluster that shares these servers is unavailable.')
   }
 
-  /** Stores a change in the Lease, or else at once. */
+  /** Stores a change of the turns: through the Lease if one is used, and otherwise directly in the store. */
   function change<Change extends TurnChange>(decide: () => Change): Promise<LeaseResult<Change>> {
     if (lease?.isUsed === true) return lease.change(decide, leaseTimeoutMs)
     const value = decide()
@@ -306,7 +318,9 @@ function notKnown(text: string): StopAnswer {
   return { answer: 'unknown', text, reasons: [], canWait: true }
 }
 
-/** Turns a yes into "not known" if there is a doubt. A forced yes does not rest on the state. */
+/**
+ * Turns a yes into "not known" if there is an `uncertainty`. A forced yes stays, because it does not rest on the state.
+ */
 function unlessUncertain(
   answer: StopAnswer | undefined,
   query: URLSearchParams,
@@ -318,7 +332,7 @@ function unlessUncertain(
     : notKnown(uncertainty)
 }
 
-/** Releases nothing if a name is `missing`. */
+/** Works out what a release request changes. Nothing is released if any name matches no server (`missing`). */
 function releaseOf(state: State, query: URLSearchParams, holder: string | undefined) {
   const named = namesIn(query).map(([kind, value]) => ({ kind, value, found: serversNamed(state, kind, value) }))
   const missing = named.flatMap(({ kind, value, found }) => (found.length > 0 ? [] : truncate(`${kind} ${value}`, 60)))
@@ -327,7 +341,7 @@ function releaseOf(state: State, query: URLSearchParams, holder: string | undefi
   return { missing, servers, released, remaining, turns: released.length === 0 ? undefined : turns }
 }
 
-/** undefined if a time is not valid. */
+/** Parses the query's `turn` and `start-within`. undefined if either is not valid. */
 function timesOf(query: URLSearchParams): Pick<Request, 'durationMs' | 'startWithinMs'> | undefined {
   const [durationMs = defaultTurnMs, startWithinMs] = ['turn', 'start-within'].map((key) => {
     const given = query.get(key)

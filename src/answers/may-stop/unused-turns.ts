@@ -16,14 +16,16 @@ import { isInMaintenance } from '../../engine/tracking/turn-phases.ts'
 export type EndEviction = (review: string, why: string) => Promise<void>
 
 /**
- * An allowed eviction can take 10 s: that is the default timeout of other webhooks, and the time for which the API server
- * retries the update of a budget. The wait is counted in reads, one a second, so that it pauses with the API server.
+ * How many reads must find the pod untouched before its turn counts as unused. An allowed eviction can take 10 s: that
+ * is the default timeout of other webhooks, and the time for which the API server retries the update of a
+ * PodDisruptionBudget. The wait is counted in reads, one a second, so that it pauses while the API server is
+ * unavailable.
  */
 const readsUntilUnused = 13
 const readTimeoutMs = 2_000
 /** A turn can be renewed for this long: by another replica's webhook for the same eviction, and by one retry. */
 const renewalMs = 7_000
-/** Long enough for a retry of kubectl, which comes after 5 s. */
+/** How long a pod yields to each caller ahead of it. This covers a retry of kubectl, which comes after 5 s. */
 const yieldMs = 6_000
 const maxYieldMs = 60_000
 const forgetMs = 600_000
@@ -51,7 +53,7 @@ export class UnusedTurns {
   readonly #clock: Clock
   readonly #end: EndEviction
   #attempts: ReadonlyMap<Turn, StopAttempt> = new Map()
-  /** The last one of each pod, oldest first. */
+  /** The last unused turn of each pod, oldest first. */
   #unused: readonly UnusedTurn[] = []
 
   constructor(state: () => State, reader: PodReader, clock: Clock, end: EndEviction) {
@@ -87,8 +89,9 @@ export class UnusedTurns {
   }
 
   /**
-   * After an unused turn, the order is: a pod that is not ready, because it has used up the budget; the callers that
-   * have had no turn; then the pods that left a turn unused, beginning with the one that has waited longest.
+   * When this pod may take a turn again. After an unused turn, the order is: a pod that is not ready, because it has
+   * used up the PodDisruptionBudget; the callers that have had no turn; then the pods that left a turn unused,
+   * beginning with the one that has waited longest.
    */
   #nextChanceOf({ uid, isReady }: Pod): number {
     const place = this.#unused.findIndex(({ eviction }) => eviction.uid === uid)
@@ -140,7 +143,8 @@ export class UnusedTurns {
     }
     const now = this.#clock().mono
     attempt.goneAt ??= now
-    // A server that has outlived its pod has restarted unobserved, or did not run in that pod.
+    // End the turn if its servers still respond long after the pod is gone: they have restarted unobserved, or did not
+    // run in that pod.
     if (now - attempt.goneAt >= forcedDeletionMs)
       await this.#end(eviction.review, 'the exporter: the evicted pod is gone, and its servers respond')
   }

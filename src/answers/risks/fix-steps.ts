@@ -90,7 +90,7 @@ const defaultPlanFile = 'reassignment.json'
 const runAgain = 'Afterwards, run check again for'
 
 type Remedy =
-  /** A step of this file. `replicas` is new replicas or a new min ISR. */
+  /** The names of the steps in this file. `replicas` stands for new replicas or a new min ISR. */
   | 'unclean_election'
   | 'replicas'
   | 'spread'
@@ -180,7 +180,7 @@ export function fixesOf(
   options: ReviewOptions,
 ): { readonly steps: readonly LinkedStep[]; readonly reassignment: ReassignmentFix } {
   const { partitions: known, service, hasIsr } = state.judgement
-  // No command is known to be safe, and waiting does not change that.
+  // Without ISRs, no command is known to be safe, and waiting does not change that.
   if (!hasIsr) {
     const steps = replicaRisks.some((kind) => found.has(kind)) ? [linked(addRaftReplicas, [])] : []
     return { steps, reassignment: noPlan('this service does not report which replicas are in sync') }
@@ -248,7 +248,7 @@ const fixesOfTopics = memoize(
     const exempt = new Set(names.filter((name) => service.placements.has(name) || !areReplicasCopies(service, name)))
     const inputs = { exempt, partitions, racks, minIsr: partitions.minIsr, canaryTopic, mayReassign, leaving }
     const fixes = topicFixes(inputs)
-    // Kafka would reject such a plan.
+    // Kafka would reject a plan that adds replicas to a cordoned broker, so make no plan in that case.
     const cordoned = receiversOf(fixes).filter((id) => leaving.get(id) === 'cordoned')
     return { cordoned, fixes: cordoned.length === 0 ? fixes : topicFixes({ ...inputs, mayReassign: false }) }
   },
@@ -280,7 +280,10 @@ function internalTopicSteps({ state, tools }: Context): readonly LinkedStep[] {
   ]
 }
 
-/** A step that writes min.insync.replicas. By the time it is run, a broker or the reassignment may have failed. */
+/**
+ * A step that writes min.insync.replicas. Its commands are guarded by conditions, because a broker or the reassignment
+ * may have failed by the time they are run.
+ */
 function minIsrStep(
   { state, tools, fixes, options }: Context,
   when: 'before_moves' | 'after_moves',
@@ -385,7 +388,7 @@ function unknownMinIsr(topics: readonly string[]): string {
   return `min.insync.replicas of ${names} is not known, and new replicas can block writes if it is above the replication factor`
 }
 
-/** Empty if no broker has a rack. */
+/** The brokers without `broker.rack`. Empty if no broker has a rack. */
 function racklessBrokers({ judgement }: State): readonly number[] {
   const ids = [...judgement.brokers].flatMap(([id, { rack }]) => (rack === undefined ? [id] : []))
   return ids.length === judgement.brokers.size ? [] : ids
@@ -445,7 +448,7 @@ function reassignmentSteps(context: Context, reassignment: ReassignmentFix): rea
   ]
 }
 
-/** A brief list of fixes has no other link from the reassignment to its risks. */
+/** Says which risks the reassignment fixes. A brief list of fixes shows that nowhere else. */
 function purposeText({ state }: Context, kinds: readonly RiskKind[]): string {
   const [worst, ...others] = (risksOf(state) ?? []).filter(({ kind }) => kinds.includes(kind))
   if (worst === undefined) return 'Reassign replicas, so that their topics tolerate a broker failure.'
@@ -581,7 +584,10 @@ function rackSteps(context: Context): readonly LinkedStep[] {
   return [linked(text, fixedBy('racks'))]
 }
 
-/** The lists are not lines to paste, because a broker may reach the servers at other addresses than the exporter. */
+/**
+ * The steps that complete the brokers' lists of ZooKeeper servers or controllers. They give no lines to paste, because
+ * a broker may reach the servers at other addresses than the exporter does.
+ */
 function quorumListSteps(context: Context): readonly LinkedStep[] {
   const { state, found } = context
   const servers = truncate(

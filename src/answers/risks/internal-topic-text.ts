@@ -30,7 +30,10 @@ export function propertiesAdvice(topics: readonly UnusableTopic[], what: string,
   return `${mayGrow ? 'If more brokers are to join, start them. Otherwise set' : 'Set'} ${what} in server.properties, and restart ${restarted}`
 }
 
-/** These topics are unwritable only before Kafka 3.7, so there are no eligible leader replicas that the change could clear. */
+/**
+ * The commands that lower the min ISR of these topics. They need no check for eligible leader replicas, which the
+ * change would clear: such topics are unwritable only before Kafka 3.7, which has none.
+ */
 export function lowerMinIsrCommands(topics: readonly UnusableTopic[], tools: KafkaTools): readonly string[] {
   return topics
     .filter(({ exists }) => exists)

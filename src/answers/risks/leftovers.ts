@@ -12,7 +12,10 @@ export interface Leftover extends RiskText {
   readonly commands: readonly string[]
 }
 
-/** Keeps a note readable. Deleting the rates already lifts a throttle for all topics. */
+/**
+ * The most names in one command, which keeps a note readable. A throttle is still lifted for all topics, because
+ * deleting the rates is enough.
+ */
 const maxNamesInCommand = 20
 
 export function leftoversOf(situation: Situation, tools: KafkaTools): readonly Leftover[] {
@@ -22,7 +25,7 @@ export function leftoversOf(situation: Situation, tools: KafkaTools): readonly L
     ...leftover(situation, 'broker removed_but_registered', ({ names }) => [
       tools.unregisterBrokers(names.slice(0, maxNamesInCommand)),
     ]),
-    // A new topic solves both.
+    // Recreating the canary's topic solves both risks, so list only the first.
     ...[
       ...leftover(situation, 'broker canary_only', recreate),
       ...leftover(situation, 'topic canary_weak', recreate),

@@ -30,7 +30,10 @@ export interface PlacementPlan {
   readonly postponed: ReadonlyMap<string, number>
 }
 
-/** `racks` has an entry for each broker, and those in `leaving` receive replicas only if no other broker will do. */
+/**
+ * Plans the moves that meet the goals. `racks` has an entry for each broker. The brokers in `leaving` receive replicas
+ * only if no other broker will do.
+ */
 export function placeReplicas(
   partitions: Partitions,
   racks: Racks,
@@ -136,13 +139,19 @@ class PlacementPlanner {
     return Math.max(listLength(this.#partitions.replicas, row), Math.min(replicationFactor, this.#brokers.length))
   }
 
-  /** The most replicas in one rack. If no placement keeps min ISR without a rack, one replica at least must remain. */
+  /**
+   * The most replicas that one rack may hold, so that min ISR replicas survive its failure. If no placement achieves
+   * that, at least one replica must survive.
+   */
   #rackLimit(size: number, { minIsr }: TopicGoal): number {
     if (!this.#knowsRacks || size < 2) return size
     return (this.#bestSpread[size] ?? size) <= size - minIsr ? size - minIsr : size - 1
   }
 
-  /** In a rack with too many replicas, the preferred leader stays first, then the leader, then the emptiest brokers. */
+  /**
+   * Chooses the current replicas that stay. In a rack with too many, the preferred leader has priority, then the
+   * leader, then the emptiest brokers.
+   */
   #keep(current: readonly PlacementBroker[], leader: number | undefined, limit: number): readonly PlacementBroker[] {
     const rank = (broker: PlacementBroker): number => (broker === current[0] ? 0 : broker.id === leader ? 1 : 2)
     const dropped: PlacementBroker[] = []
@@ -191,7 +200,10 @@ class PlacementPlanner {
   }
 }
 
-/** Kafka fails over to the next replica in the list. The rotation spreads a failed broker's leaders over the others. */
+/**
+ * Rotates the order of the new replicas from move to move. Kafka fails over to the next replica in the list, so this
+ * spreads a failed broker's leaderships over the others.
+ */
 function rotated(
   added: readonly PlacementBroker[],
   preferred: PlacementBroker | undefined,
@@ -201,7 +213,10 @@ function rotated(
   return [...added.slice(by), ...added.slice(0, by)]
 }
 
-/** Fills the racks in rounds of one broker each. The nth replica then lands in round `result[n]`. */
+/**
+ * For each replication factor n, the fewest replicas that the fullest rack can have. If the racks are filled in rounds
+ * of one broker each, the nth replica lands in round `result[n]`.
+ */
 function bestSpreads(brokers: readonly PlacementBroker[], rackCount: number): readonly number[] {
   const sizes = new Int32Array(rackCount)
   const rounds = brokers.map(({ rack }) => (sizes[rack] = (sizes[rack] ?? 0) + 1))

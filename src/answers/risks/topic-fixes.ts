@@ -10,21 +10,27 @@ import type { LeavingBrokers } from '../../engine/questions/risks/fix-facts.ts'
 import { placeReplicas, type Move, type TopicGoal } from './replica-placement.ts'
 
 /**
- * Larger reassignments go in rounds. The throttle lists each replica in a topic config, whose value KRaft limits to
- * 32 kB, and old tools write the whole plan into one znode of at most 1 MB.
+ * The most partitions in one plan. Larger reassignments go in rounds: the throttle lists each replica in a topic
+ * config, whose value KRaft limits to 32 kB, and old tools write the whole plan into one znode of at most 1 MB.
  */
 export const maxMovesInPlan = 1_000
 
-/** Keeps a command readable. kafka-configs.sh changes one topic at a time, so this many take a few minutes. */
+/**
+ * The most topics in one command, which keeps it readable. kafka-configs.sh changes one topic at a time, so this many
+ * take a few minutes.
+ */
 export const maxTopicsInCommand = 100
 
 export interface TopicFixInputs {
   readonly partitions: Partitions
   readonly racks: Racks
   readonly minIsr: Pick<MinIsrValues, 'byTopic' | 'differing'>
-  /** Its replicas are pinned, so that every broker leads one partition. */
+  /** The canary's topic is left alone: its replicas are pinned, so that every broker leads one partition. */
   readonly canaryTopic: string | undefined
-  /** Topics whose replicas are no copies, or follow placement constraints that a plan would destroy. */
+  /**
+   * The topics to leave alone: their replicas are not copies of the data, or follow placement constraints that a plan
+   * would destroy.
+   */
   readonly exempt?: ReadonlySet<string>
   readonly mayReassign: boolean
   readonly leaving?: LeavingBrokers
@@ -37,8 +43,9 @@ export interface MinIsrChange {
 
 export interface TopicFixes {
   /**
-   * From Kafka 3.7 on, min ISR is capped at the number of replicas. New replicas lift that cap before they are in sync,
-   * so acks=all writes would fail during the copy. These changes set the value that is in effect anyway.
+   * The min ISR changes that must precede the moves. From Kafka 3.7 on, min ISR is capped at the number of replicas.
+   * New replicas lift that cap before they are in sync, so acks=all writes would fail during the copy. These changes
+   * set the value that is in effect anyway.
    */
   readonly beforeMoves: readonly MinIsrChange[]
   readonly moves: readonly Move[]
@@ -54,7 +61,7 @@ export interface TopicFixes {
 interface Goal extends TopicGoal {
   /** The lowest replication factor among the topic's partitions. */
   readonly replicasNow: number
-  /** The two differ if the topic inherits min ISR from brokers with different defaults. */
+  /** The lowest and highest min ISR differ if the topic inherits it from brokers with different defaults. */
   readonly lowestMinIsr: number
   readonly highestMinIsr: number
 }
@@ -63,7 +70,7 @@ export function topicFixes(inputs: TopicFixInputs): TopicFixes {
   const { partitions, racks, mayReassign } = inputs
   const { goals, unknown } = goalsOf(inputs)
   const capped = goals.filter(({ highestMinIsr, replicasNow }) => highestMinIsr > replicasNow)
-  // A capped topic may move only if the command that prepares it has room for it.
+  // A topic whose min ISR is capped may move only if it fits into the command that first lowers its min ISR.
   const waiting = new Set(cappedBeyondCommand(capped, inputs))
   const now = goals.filter((goal) => !waiting.has(goal))
   const placement = placeReplicas(partitions, racks, now, mayReassign ? maxMovesInPlan : 0, inputs.leaving)
@@ -97,7 +104,10 @@ function cappedBeyondCommand(capped: readonly Goal[], { partitions, racks }: Top
   return capped.filter(({ topic }) => needMoves.has(topic.name)).slice(maxTopicsInCommand)
 }
 
-/** The most urgent first: internal topics, on which all clients depend, then the topics with the fewest replicas. */
+/**
+ * The goal for each topic, the most urgent first: internal topics, on which all clients depend, then the topics with
+ * the fewest replicas.
+ */
 function goalsOf({ partitions, racks, minIsr: { byTopic, differing }, canaryTopic, exempt }: TopicFixInputs): {
   readonly goals: readonly Goal[]
   readonly unknown: readonly string[]

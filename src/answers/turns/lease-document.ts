@@ -12,9 +12,15 @@ import { savedTurn } from './saved-turns.ts'
 const leasedTurn = savedTurn.extend({ grant: z.string() })
 
 const documentSchema = z.object({
-  /** Chosen at the first write. Another value means that the Lease was deleted or damaged in between. */
+  /**
+   * A random id that is chosen at the first write. A different value means that the Lease was deleted or damaged in
+   * between.
+   */
   lineage: z.string(),
-  /** Changes whenever a server stops being held. A replica can thus tell that a turn has ended which it never saw. */
+  /**
+   * A random id that changes whenever a server stops being held. It shows a replica that a turn has ended, even one
+   * that the replica never saw.
+   */
   epoch: z.string(),
   turns: arrayOf(leasedTurn),
 })
@@ -23,7 +29,10 @@ export type LeaseDocument = z.infer<typeof documentSchema>
 export type LeasedTurn = z.infer<typeof leasedTurn>
 export type LeasedServer = LeasedTurn['servers'][number]
 
-/** Half of what Kubernetes allows for the annotations of an object. */
+/**
+ * The length above which the samples of led partitions are left out: half of what Kubernetes allows for the annotations
+ * of an object.
+ */
 const comfortableLength = 128 * 1_024
 
 /** Undefined if there is no text, or if it is damaged. */
@@ -37,7 +46,7 @@ export function parseDocument(text: string | undefined): LeaseDocument | undefin
 
 export function contentOf(document: LeaseDocument): LeaseContent {
   const full = JSON.stringify(document)
-  // The samples of led partitions only let a turn end sooner after every replica has restarted.
+  // The samples of led partitions can be spared. They only let a turn end sooner after every replica has restarted.
   const withoutSamples = (key: string, value: unknown): unknown => (key === 'led' ? undefined : value)
   const held = heldIn(document.turns)
   return {

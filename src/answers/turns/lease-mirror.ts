@@ -14,20 +14,23 @@ import { restoreTurn, saveTurn } from './saved-turns.ts'
 interface Copy {
   readonly leased: LeasedTurn
   readonly turn: Omit<Turn, 'servers' | 'stop'>
-  /** By `serverText`. */
+  /** The progress of each server, keyed by `serverText`. */
   readonly progress: Map<string, TurnProgress>
 }
 
-/** Completed turns stay in the Lease, because a replica that lags would take their removal for a release. */
+/** How many completed turns stay in the Lease. A replica that lags would take their removal for a release. */
 const maxCompleted = 20
-/** For the same reason, an expired turn stays for as long as two estimates of the API server's time can differ. */
+/**
+ * How long an expired turn stays in the Lease, so that no replica takes its removal for a release. Two replicas'
+ * estimates of the API server's time can differ by this much.
+ */
 const maxSkewMs = 3_000
 
 export class LeaseMirror {
   readonly #store: Store
   readonly #clock: Clock
   #document: LeaseDocument | undefined
-  /** By grant. */
+  /** The turns in the Lease, keyed by `grant`. */
   #copies: ReadonlyMap<string | undefined, Copy> = new Map()
 
   constructor(store: Store, clock: Clock) {
@@ -47,8 +50,8 @@ export class LeaseMirror {
   }
 
   /**
-   * Applies a Lease that was just read or written. `serverNow` is the API server's time. `decided` are the store's turns
-   * from which this replica's write was made: one that is not in it has been released.
+   * Applies a Lease that was just read or written. `serverNow` is the API server's time. `decided` are the store's
+   * turns from which this replica's write was made: a turn that is in `decided` but not in the Lease has been released.
    */
   adopt(document: LeaseDocument | undefined, serverNow: number, decided: readonly Turn[] = []): void {
     this.merge()
@@ -70,7 +73,7 @@ export class LeaseMirror {
     this.#updateStore(unshared)
   }
 
-  /** Compares the newest phases with the Lease as it was last read. */
+  /** Merges this replica's newest phases with the Lease as it was last read, and updates the store. */
   merge(): void {
     if (this.#copies.size > 0) this.#updateStore(this.#store.state.turns.filter(({ grant }) => grant === undefined))
   }
@@ -119,7 +122,8 @@ export class LeaseMirror {
       turn?.servers.some((server) => server.phase === 'running' && serverText(server) === name) === true
     const progress = restored.servers.map((server): [string, TurnProgress] => {
       const name = serverText(server)
-      // A renewal that has crossed the server's stop is still about that stop.
+      // If the server went down here while the Lease still had it as running, a renewal is about that same stop, so
+      // keep its progress.
       const own = isRunningIn(earlier?.leased, name) ? earlier?.progress.get(name) : undefined
       return [name, own?.server.phase === 'down' ? own : firstProgress(server, renewed, state)]
     })

@@ -1,9 +1,9 @@
 /**
  * Combines what this replica has seen of a server in a shared turn with what the Lease says.
  *
- * Each replica follows the phases on its own facts (engine/tracking/turn-phases.ts), because the other's phase, judged
- * on facts of another age, would look like a second stop or a return. The Lease only supplies what a replica has
- * missed. Its progress never goes back, so two replicas that disagree cannot overwrite each other for ever.
+ * Each replica follows the phases on its own facts (engine/tracking/turn-phases.ts). Another replica's phase, judged on
+ * facts of a different age, would look like a second stop or a return. The Lease only supplies what a replica has
+ * missed. The progress in the Lease never goes back, so two replicas that disagree cannot overwrite each other forever.
  */
 import { isSameServer, type Turn, type TurnServer } from '../../model/records/turns.ts'
 import { enterTurn } from '../../engine/tracking/turn-phases.ts'
@@ -15,13 +15,16 @@ export interface TurnProgress {
   /** The stop was known to be clean. An unclean exit after that is evidence of a failure, and not a lack of evidence. */
   readonly wasClean: boolean
   /**
-   * Set if the server was down here, but running for the replica that granted the turn. Until this time (`mono` ms), that
-   * may be the end of an earlier outage, and the server's return must not use up the turn.
+   * Set if the server was down here, but running for the replica that granted the turn. Until this time (`mono` ms),
+   * this replica may still be seeing an earlier outage, so the server's return must not use up the turn.
    */
   readonly mayLagUntil?: number | undefined
 }
 
-/** While a server is down, the sources poll several times within this time. */
+/**
+ * How far this replica's view may lag behind another's. While a server is down, the sources poll several times within
+ * this time.
+ */
 const maxLagMs = 5_000
 
 const stages = { running: 0, stopped: 1, clean: 2, unclean: 3, catching_up: 4, back: 5 } as const
@@ -31,12 +34,16 @@ function stageOf({ phase, exit, hasStopped }: LeasedServer): number {
   return hasStopped ? stages[exit ?? 'stopped'] : stages.running
 }
 
-/** `restored` is the server as the Lease has it. `renewed` is this replica's copy of the turn that the grant renews. */
+/**
+ * The initial progress of a server in a grant that is new to this replica. `restored` is the server as the Lease has
+ * it. `renewed` is this replica's copy of the turn that the grant renews.
+ */
 export function firstProgress(restored: TurnServer, renewed: Turn | undefined, state: State): TurnProgress {
   const { liveness, topology, quorum, zookeeper } = state.view
-  // All facts of a replica that has just started will be newer than the Lease.
+  // A replica that has just started takes the Lease's state as it is, because all of its facts will be newer than the
+  // Lease.
   if ((liveness ?? topology ?? quorum ?? zookeeper) === undefined) return progressOf(restored)
-  // Older metadata would make the sample of led partitions look like a restart.
+  // Drop the sample of led partitions: compared with this replica's older metadata, it would look like a restart.
   const leased = { ...restored, seen: { ...restored.seen, ledBefore: undefined } }
   if (leased.phase === 'catching_up' || leased.phase === 'back') return progressOf(leased)
   const earlier = renewed?.servers.find((server) => isSameServer(server, leased))
@@ -46,7 +53,8 @@ export function firstProgress(restored: TurnServer, renewed: Turn | undefined, s
     if (leased.phase === 'running') return { ...progressOf(own), mayLagUntil: state.at.mono + maxLagMs }
     return progressOf(own.seen === undefined ? leased : own)
   }
-  // A broker is back only on metadata that is newer than its phase. A voter would be back at once, on older facts.
+  // A broker can take the Lease's phase, because it counts as back only on metadata that is newer than the phase. A
+  // voter cannot: it would count as back at once, on older facts.
   return progressOf(leased.kind === 'broker' ? leased : own)
 }
 
@@ -80,10 +88,11 @@ export function published({ server, wasClean, mayLagUntil }: TurnProgress, lease
   if (mayLagUntil !== undefined) return leased
   const { kind, id, phase, seen } = server
   const exit = server.exit === 'unclean' && !wasClean ? undefined : server.exit
-  // A closed port alone may be a proxy's, and a stage cannot be taken back.
+  // Publish a stop only once it is confirmed. A closed port alone may be a proxy's, and a stage cannot be taken back.
   const hasStopped = phase !== 'down' || seen?.hasLeft === true || wasClean
   const own = { kind, id, phase, exit, hasStopped }
-  // Without a stop, this phase rests on lost leaderships alone, and the broker may still be shutting down.
+  // Do not publish `catching_up` if no stop was seen. The phase then rests on lost leaderships alone, and the broker
+  // may still be shutting down.
   const isEarly = phase === 'catching_up' && server.exit === undefined && stageOf(leased) === stages.running
   return stageOf(own) > stageOf(leased) && !isEarly ? own : leased
 }

@@ -1,6 +1,7 @@
 /**
- * Shares the turns of one cluster with other replicas through a Lease. Every change reads the Lease, decides, and writes
- * on the condition that nobody else has written. The watch only says when to read, so no decision depends on it.
+ * Shares the turns of one cluster with other replicas through a Lease. Every change reads the Lease, decides, and
+ * writes on the condition that no other replica has written since. The watch only says when to read, so no decision
+ * depends on it.
  */
 import type { Clock } from '../../model/time/instant.ts'
 import type { LeaseAccess, LeaseFailure, LeaseResult, LeaseStatus, StoredLease } from '../../model/records/lease.ts'
@@ -29,7 +30,10 @@ const syncTimeoutMs = 5_000
 /** How long the start and the shutdown wait for the API server. */
 const lifecycleTimeoutMs = 2_000
 const retryMs = { conflict: 0, unreachable: 2_000, denied: 30_000 } as const
-/** Each conflict is another replica's success, so this many mean that something else keeps writing. */
+/**
+ * How often a change is tried. Each conflict means that another write succeeded, so this many mean that something other
+ * than a replica keeps writing.
+ */
 const maxAttempts = 20
 
 const timedOut: LeaseFailure = { ok: false, kind: 'unreachable', detail: 'the API server did not respond in time' }
@@ -69,7 +73,7 @@ export class LeasedTurns {
     return this.#status
   }
 
-  /** False if turns are this process's own, as without a Lease. */
+  /** Whether turns go through the Lease. If not, they exist only in this process, as without a Lease. */
   get isUsed(): boolean {
     return this.#hasShared || this.#status.state !== 'unused'
   }
@@ -91,7 +95,7 @@ export class LeasedTurns {
     access.value.watch((report) => this.#onReport(report), this.#stopped.signal)
   }
 
-  /** Leaves the newest progress for a successor. */
+  /** Stops the watch, and writes the newest progress to the Lease for a successor. */
   async stop(): Promise<void> {
     this.#stopped.abort()
     if (this.#hasNews()) await this.sync(lifecycleTimeoutMs)
@@ -120,8 +124,8 @@ export class LeasedTurns {
   }
 
   /**
-   * Calls `decide` with the Lease's turns in the store, and stores its turns in the Lease and then in the store. After a
-   * conflict it is called again, so it must have no effects.
+   * Loads the Lease's turns into the store, calls `decide`, and writes the turns that it returns to the Lease and then
+   * to the store. After a conflict `decide` is called again, so it must have no side effects.
    */
   async change<Change extends TurnChange>(decide: () => Change, timeoutMs: number): Promise<LeaseResult<Change>> {
     const access = this.#access
@@ -158,7 +162,7 @@ export class LeasedTurns {
     const change = decide()
     const document = change.turns && this.#mirror.documentFor(change.turns, access.now())
     if (document === undefined) {
-      // A turn that never reached the Lease is released here alone.
+      // A turn that never reached the Lease only has to be released in the store.
       if (change.turns !== undefined && change.turns !== this.#store.state.turns) this.#store.setTurns(change.turns)
       return { ok: true, value: change }
     }
@@ -205,7 +209,7 @@ export class LeasedTurns {
       this.#log('warn', 'the Lease cannot be watched: maintenance under other replicas is noticed late', fields)
     }
     this.#report = report
-    // The report may be of this replica's own write, whose response is still on its way.
+    // Wait for the running exchange: the report may be of this replica's own write, whose response is still on its way.
     this.#queue.then(() => this.tick()).catch(this.#deps.onError)
   }
 

@@ -20,7 +20,7 @@ function listOf<Item>(item: z.ZodType<Item>, maxLength: number): z.ZodType<Item[
 const savedServer = z.object({
   kind: z.enum(['broker', 'controller', 'zookeeper']),
   id: text,
-  // A turn must go on blocking in a phase that only a later release knows.
+  // A phase that only a later release knows is read as `running`, so that the turn goes on blocking.
   phase: z.enum(['running', 'down', 'catching_up', 'back']).catch('running'),
   exit: z.enum(['clean', 'unclean']).optional().catch(undefined),
   hasStopped: z.boolean(),
@@ -67,7 +67,7 @@ export function saveTurn(turn: Turn, state: State): z.infer<typeof savedTurn> {
   }
 }
 
-/** `from` is the present on the clock of `saved.until`. */
+/** Rebuilds a saved turn. `from` is the current time on the clock in which `saved.until` is given. */
 export function restoreTurn(saved: z.infer<typeof savedTurn>, from: number, now: Instant): Turn {
   const remainingMs = Math.min(saved.until - from, maxTurnMs)
   const servers = saved.servers.map(({ kind, id, phase, exit, hasStopped: hasLeft, led }): TurnServer => {
