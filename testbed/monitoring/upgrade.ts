@@ -17,7 +17,7 @@ import { activeAlerts, nameOf, seriesOf } from './alerts.ts'
 import { startMonitoring } from './monitoring.ts'
 import { messageOf, type Message } from './transcripts/message.ts'
 import { redirected, startReceivers, type AlertmanagerFile } from './transcripts/receivers.ts'
-import { startSidecar } from '../sidecars/sidecar.ts'
+import { startSidecar } from '../exporter/sidecar.ts'
 
 const HELP = `npm run trial -- upgrade --from DIR [--local-logs]
 

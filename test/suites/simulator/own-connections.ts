@@ -1,11 +1,11 @@
 /**
- * The cluster is healthy, and only the exporter's connections fail. testbed/own-connections/judge.ts has the rules.
+ * The cluster is healthy, and only the exporter's connections fail. testbed/trials/own-connections/judge.ts has the rules.
  * PROPERTY_SEED draws other nodes, lengths and timings.
  */
 import { expect, it } from 'vitest'
 import { Prng } from '../../../testbed/helpers/prng.ts'
-import { drawEpisodes, titleOf, type Episode } from '../../../testbed/own-connections/episodes.ts'
-import { canSimulate, simulate } from '../../../testbed/own-connections/simulated.ts'
+import { drawEpisodes, titleOf, type Episode } from '../../../testbed/trials/own-connections/episodes.ts'
+import { canSimulate, simulate } from '../../../testbed/trials/own-connections/simulated.ts'
 import type { Setup } from '../../../testbed/simulator/story.ts'
 
 interface Row {

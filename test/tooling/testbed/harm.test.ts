@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { arms, type ArmName } from '../../../testbed/harm/case.ts'
-import { brokenBounds, type Outcome } from '../../../testbed/harm/judge.ts'
-import { heldThreads } from '../../../testbed/harm/threads.ts'
+import { arms, type ArmName } from '../../../testbed/trials/harm/case.ts'
+import { brokenBounds, type Outcome } from '../../../testbed/trials/harm/judge.ts'
+import { heldThreads } from '../../../testbed/trials/harm/threads.ts'
 
 describe('held threads', () => {
   const thread = (name: string, id: number, methods: readonly string[]): string =>
