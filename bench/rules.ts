@@ -15,7 +15,7 @@ import { findPrograms } from '../testbed/monitoring/programs.ts'
 
 /** Range queries cost more as the history grows, up to 5 minutes for the rules that run most often. */
 const [warmUpSeconds, measuredSeconds] = [Number(process.argv[2] ?? 300), 60]
-const files = { '9b366c2': resolve('test/fixtures/rules/9b366c2.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
+const files = { '1.0.0': resolve('test/fixtures/rules/1.0.0-last.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
 
 interface RuleFile {
   readonly groups: readonly { rules: readonly { expr: string; annotations?: Record<string, string> }[] }[]
@@ -80,7 +80,7 @@ async function compare(title: string, clusters: number, partitions: number): Pro
     await sleep(measuredSeconds * 1_000)
     const [released = 0, now = 0] = (await spent()).map((seconds, i) => 1_000 * (seconds - (before[i] ?? 0)))
     const ratio = (now / released).toFixed(2)
-    console.log(`${title}: ${now.toFixed(0)} ms a minute, 9b366c2 ${released.toFixed(0)} ms, ratio ${ratio}`)
+    console.log(`${title}: ${now.toFixed(0)} ms a minute, 1.0.0 ${released.toFixed(0)} ms, ratio ${ratio}`)
   } finally {
     await Promise.all(running.map((monitoring) => monitoring.stop()))
     server.close().closeAllConnections()

@@ -18,7 +18,7 @@ const summaryOf = ({ incidents }: AnalyzeJson): readonly string[] =>
 type Counts = readonly [right: number, unknown: number]
 const currentLog = 'exporter.log.gz'
 /** An older release, which logged JSON and no failover records. */
-const olderLog = 'exporter-7b0b74a.log.gz'
+const olderLog = 'exporter-0.1.0.log.gz'
 /** The exporter was stopped twice, for 12 s. */
 const restartedLog = 'exporter-restarted.log.gz'
 
@@ -44,7 +44,7 @@ describe.each<[name: string, why: string, files: Readonly<Record<string, Counts>
 
 describe("the exporter's log", () => {
   const lines = decompressed('3.9.1-101', 'exporter.log.gz').trimEnd().split('\n')
-  const json = decompressed('3.9.1-101', 'exporter-7b0b74a.log.gz').trimEnd().split('\n')
+  const json = decompressed('3.9.1-101', 'exporter-0.1.0.log.gz').trimEnd().split('\n')
   const timeOf = (line: string): string => /\d{4}-[\d:T.-]+Z/.exec(line)?.[0] ?? ''
   it.each<[what: string, wrap: (line: string) => string]>([
     ['kubectl logs --timestamps', (line) => `${timeOf(line).replace('Z', '123456Z')} ${line}`],

@@ -19,9 +19,9 @@ export const plainRuleFile = fileURLToPath(new URL('plain/kafka-ha.rules.yaml', 
 export const lagExportersFile = fileURLToPath(new URL('lag-exporters.rules.yaml', alerts))
 export const canarySloFile = fileURLToPath(new URL('canary-slo.rules.yaml', alerts))
 export const releasedRuleFiles = Object.fromEntries(
-  ['32626c8', '9b366c2', '1.2.0'].map((commit) => [
-    commit,
-    fileURLToPath(new URL(`../../fixtures/rules/${commit}.yaml`, import.meta.url)),
+  ['1.0.0-first', '1.0.0-last', '1.2.0'].map((release) => [
+    release,
+    fileURLToPath(new URL(`../../fixtures/rules/${release}.yaml`, import.meta.url)),
   ]),
 )
 

@@ -106,7 +106,7 @@ describe('side by side', () => {
   it.each(recordings)('%s', async (recording) => {
     const watched = await watch(recording)
     const [input, seconds] = [inputOf(watched), (watched.first.length - 1) * intervalSeconds]
-    const [released, current] = [releasedRuleFiles['9b366c2'] ?? '', ruleFile].map((file) =>
+    const [released, current] = [releasedRuleFiles['1.0.0-last'] ?? '', ruleFile].map((file) =>
       firingsOf(rulesIn(file), input, seconds),
     )
     const rows = jobs.flatMap((job) => {
@@ -116,7 +116,7 @@ describe('side by side', () => {
     })
     const lines = rows.map(({ job, name, before, now }) => {
       const direct = job === 'one' ? `  direct ${watched.direct.get(name) ?? '-'}` : ''
-      return `${job.padEnd(8)}${name.padEnd(62)} 9b366c2 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
+      return `${job.padEnd(8)}${name.padEnd(62)} 1.0.0 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
     })
     const plain = firingsOf(plainRules, input, seconds)
     lines.push(...comparePlain(current, plain))

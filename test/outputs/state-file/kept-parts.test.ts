@@ -32,7 +32,7 @@ interface Saved extends Record<string, unknown> {
 /** Each release wrote its file while it watched Kafka 4.4.0: broker 1 had crashed and returned, and broker 2 was down. */
 const released = new URL('../../fixtures/state-of-releases/', import.meta.url)
 const read = (path: string | URL): Saved => JSON.parse(readFileSync(path, 'utf8')) as Saved
-const base = read(new URL('32626c8.json', released))
+const base = read(new URL('1.0.0-first.json', released))
 
 async function opened(saved: Saved, { maxKeptBytes, clusterId }: { maxKeptBytes?: number; clusterId?: string } = {}) {
   const path = join(mkdtempSync(join(directory, 'test-')), 'state.json')

@@ -11,10 +11,11 @@ import { surface } from './surface.ts'
 
 /** What each release added, with the `sha256sum` of its list. Never change a row. */
 const releases: Readonly<Record<string, string>> = {
-  'a03ee25.txt': '36f51ee5a1555eed81bc07e372d3cbf2dab35fadf3c8e3fde922d7d12cd23f8b',
-  '7b0b74a.txt': '857b2fdbcb8ab408dcd95287786f589f557adaa066c0e2603dfe95cd78c88029',
-  '3a07be0.txt': '3ab563c8a37afd7cada5df82bdb848198c36839c1e93b93fe42123a315d3c383',
-  // Also has what 32626c8 and 9b366c2 added, which both called themselves 1.0.0.
+  // Three builds were released as 0.1.0: the commits a03ee25, 7b0b74a and 3a07be0.
+  '0.1.0-first.txt': '36f51ee5a1555eed81bc07e372d3cbf2dab35fadf3c8e3fde922d7d12cd23f8b',
+  '0.1.0-second.txt': '857b2fdbcb8ab408dcd95287786f589f557adaa066c0e2603dfe95cd78c88029',
+  '0.1.0-last.txt': '3ab563c8a37afd7cada5df82bdb848198c36839c1e93b93fe42123a315d3c383',
+  // Also has what the builds of 1.0.0 added.
   '1.1.0.txt': '50546beffe66619fceb58687d5bb2b084d2135c1d351921fd13980fff36cf211',
   '1.2.0.txt': '12a3b464650e8e8ea4a18fddbdee4f0645fee2b342189b38d456c236d4cf2214',
   '1.3.0.txt': '3c2ad78d74419a44f207142bad9d1d9cb56ccc4e04f95d4650dd7edfc6c626f5',

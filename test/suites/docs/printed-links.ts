@@ -3,7 +3,7 @@
  * Installed copies keep printing them, so the list only grows. test/suites/compatibility lists the runbook's sections.
  */
 
-/** The rules of 7b0b74a and 3a07be0 link these alerts to docs/alerts.md, which was the runbook then. */
+/** The rules of 0.1.0 link these alerts to docs/alerts.md, which was the runbook then. */
 const alertsOfOldRules = [
   'KafkaAcksAllWritesStalled',
   'KafkaAddressWrong',
