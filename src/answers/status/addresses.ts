@@ -51,7 +51,10 @@ const remedies = (option: OptionName, { isManaged }: ServiceTraits): Readonly<Re
   unreachable: `Check ${option('kafka.server')}, that the host is up, and that no firewall blocks the exporter.`,
 })
 
-/** The keys of a Java client's file that stand for the options in `remedies`. Those options take no JKS store. */
+/**
+ * The keys of a Java client's properties file that stand for the TLS options in `remedies`. The advice names them too,
+ * because those options take no JKS store.
+ */
 const storeKeys: Readonly<Partial<Record<AccessCause, string>>> = {
   client_certificate: 'ssl.keystore.location',
   certificate_expired: 'ssl.truststore.location',
@@ -74,7 +77,8 @@ export function noAccessText(noAccess: NoAccess, option: OptionName, situation: 
   const text = isProof
     ? `The exporter cannot talk to ${address}: ${failureText(failure)}.`
     : `No broker answers: ${noAnswerText(address, failure)}.`
-  // Without a quorum, brokers hang or cannot start. That explains their silence better than a wrong setting does.
+  // Without a quorum, brokers hang or cannot start. That explains unresponsive brokers better than a wrong setting
+  // does.
   const lost = isProof ? undefined : lostQuorum(situation)
   if (lost !== undefined) {
     const steps = adviceOf(recoverQuorum(situation, lost), situation, option)

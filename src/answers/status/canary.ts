@@ -53,12 +53,15 @@ export function canarySetupText(setup: CanarySetupProblem, tools: KafkaTools, se
   }
 }
 
-/** The option that would fix the finding, or why it has not. */
+/** Advises --canary.create-topic, or says why that option has failed. */
 function creationAdvice({ creationProblem: problem }: Pick<CanarySetupProblem, 'creationProblem'>): string {
   return problem ? `--canary.create-topic failed (${truncate(problem)}). Fix that` : 'Set --canary.create-topic'
 }
 
-/** Lists the replicas, because Kafka's own placement does not always make every broker a leader. */
+/**
+ * The command that creates the canary's topic. It lists the replicas, because Kafka's own placement does not always
+ * make every broker a leader.
+ */
 function createCommand({ topic, brokers: all }: CanarySetupProblem, tools: KafkaTools, service: ServiceTraits): string {
   const create = `${tools.command('kafka-topics.sh')} --create --topic ${topic}`
   // These services may refuse listed replicas, and most configs.
@@ -72,7 +75,10 @@ function createCommand({ topic, brokers: all }: CanarySetupProblem, tools: Kafka
   ].join(' ')
 }
 
-/** A broker that is the preferred leader of a partition needs only an election. Any other broker needs a partition. */
+/**
+ * The wording for brokers that lead no canary partition. One that is the preferred leader of a partition needs only an
+ * election. Any other needs a partition.
+ */
 export function uncoveredTexts(all: readonly Uncovered[], tools: KafkaTools): readonly Wording[] {
   const groups = [
     all.filter(({ partition }) => partition !== undefined),

@@ -74,9 +74,12 @@ export class ChangeLog {
   }
 }
 
-/** If more brokers change in the same way at once, they share a line, so that they do not push all other changes out. */
+/**
+ * If more brokers than this change in the same way at once, they share a line, so that they do not push all other
+ * changes out.
+ */
 const maxLinesOfAKind = 3
-/** Entries are alike if they would read the same for the same broker. */
+/** A placeholder for the broker's id. Entries are alike if they would read the same with it. */
 const anyBroker = -1
 
 /** The sentence of each entry that gets a line. */
@@ -103,7 +106,10 @@ function changeTexts(entries: readonly Entry[]): ReadonlyMap<Entry, string> {
   return texts
 }
 
-/** What the exporter finds at its start is no change. Only faults are listed, and one line for the start itself. */
+/**
+ * The line for an entry, or undefined if it gets none. What the exporter finds at its start is no change, so of that
+ * only the faults are listed, and one line for the start itself.
+ */
 function changeText(entry: Entry): string | undefined {
   const text = pageText(entry)
   if (entry.found === 'normal') return entry.kind === 'cluster_answers' ? 'The exporter started' : undefined

@@ -6,7 +6,10 @@ import { connectionFailureOf } from '../../engine/subjects/brokers/details.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { failureText } from './servers.ts'
 
-/** `failureText` words these for a server that may be down. */
+/**
+ * The wording of these failure reasons for a broker that is running. `failureText` words them for a server that may be
+ * down.
+ */
 const symptoms: Readonly<Partial<Record<FailureReason, string>>> = {
   refused: 'connection refused',
   closed: 'connection closed',

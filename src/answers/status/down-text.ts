@@ -16,7 +16,10 @@ import { downBrokerIds } from '../advice/recovery.ts'
 import type { TypedFinding } from './finding.ts'
 import { quorumHas } from './problem-text.ts'
 
-/** `quoted` is the finding whose own sentence opens the headline. What that names is left out. */
+/**
+ * The headline's sentences about what is down. `quoted` is the finding whose own sentence opens the headline. The
+ * servers that it names are left out.
+ */
 export function downSentences(
   state: State,
   findings: readonly TypedFinding[],
@@ -77,7 +80,9 @@ function namedBrokers(state: State, quoted: TypedFinding | undefined): readonly 
   return quoted?.problem !== undefined && namingBrokers.includes(quoted.kind) ? quoted.problem.brokers : []
 }
 
-/** A broker in maintenance counts only while partitions still depend on it. */
+/**
+ * The brokers that the headline names as down. A broker in maintenance counts only while partitions still depend on it.
+ */
 function downBrokers(state: State, findings: readonly TypedFinding[]): readonly number[] {
   const unplanned = faultsOf(state, ['broker_down'])
     .filter(({ holds, isPlanned }) => holds === true && !isPlanned)

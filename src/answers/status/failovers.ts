@@ -30,7 +30,7 @@ export interface FailoverStatus {
   readonly from: string
   readonly until?: string | undefined
   readonly text: string
-  /** The servers only did not respond to the exporter, and the others showed no failure. No impact is counted. */
+  /** Only the exporter could not reach the servers, and the other servers showed no failure. No impact is counted. */
   readonly isUnconfirmed?: boolean | undefined
   /** A part of the failover was not observed, so it may have ended before `until`. */
   readonly hasGap?: boolean | undefined
@@ -74,7 +74,7 @@ export interface FailoverMemberStatus {
   readonly overAt?: string | undefined
   /** The server did not return: the cluster no longer expects it. */
   readonly isRemoved?: boolean | undefined
-  /** The server only did not respond to the exporter. Its `cause` is then what the probes suggested. */
+  /** Only the exporter could not reach the server. Its `cause` is then what the probes suggested. */
   readonly isUnconfirmed?: boolean | undefined
 }
 
@@ -144,7 +144,10 @@ function titleOf({ members }: Failover): string {
   return capitalize(alike.flatMap((same) => (same[0] === undefined ? [] : clauseOf(same[0], same))).join('; '))
 }
 
-/** A title counts all losses of a server, so it must call neither a crash a clean stop, nor the reverse. */
+/**
+ * Makes the cause unknown if a server's failures mix clean stops with other causes. A title counts all of them, so it
+ * must call neither a crash a clean stop, nor the reverse.
+ */
 function withCommonCause(member: FailedServer): FailedServer {
   const { cause, earlierCauses = [] } = member
   const isMixed = earlierCauses.some((earlier) => (earlier === 'clean_stop') !== (cause === 'clean_stop'))
@@ -183,7 +186,10 @@ function unconfirmedText({ totalSilence }: Failover): string {
     : 'Not confirmed by the other servers'
 }
 
-/** `mayLast`: writes still fail. A newer failover takes over the count, so the time is then a lower bound. */
+/**
+ * The impact on clients as a sentence. `mayLast` says that writes still fail. The time is then a lower bound, because a
+ * newer failover takes over the count.
+ */
 function costText(failover: Failover, mayLast: boolean): string {
   if (isUnconfirmedFailover(failover)) return `${unconfirmedText(failover)}, so no impact is counted`
   const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
@@ -211,7 +217,8 @@ export function failoverLine(failover: FailoverStatus): string {
   const { from, until, text, costText: cost, members, dataLoss, isUnconfirmed, hasGap } = failover
   const back = dataLoss === undefined ? 'Recovered' : 'Serving again'
   const ending = members.some(({ isRemoved }) => isRemoved) ? 'Ended with a removal from the cluster' : back
-  // The exporter's own connection may fail for longer than such a failover lasts.
+  // An unconfirmed failover gets no time of recovery, because the exporter's own connection may fail for longer than
+  // the record lasts.
   const over =
     isUnconfirmed !== true &&
     until &&
@@ -224,7 +231,8 @@ export function failoverLine(failover: FailoverStatus): string {
 function lastCauseText(state: Situation, broker: number): string | undefined {
   const losses = failedServersOf(state).filter(({ kind, id }) => kind === 'broker' && id === String(broker))
   const { reason, startError } = losses.toSorted((a, b) => a.lostAt - b.lostAt).at(-1) ?? {}
-  // The probes alone can show a failed start, and the pod's own sentence has what Kubernetes reports.
+  // Name no cause for a failed start without an error, which the probes alone can show. A pod's cause is left to the
+  // pod's own sentence, which has what Kubernetes reports.
   if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))
     return undefined
   if (isDisprovedByStart(reason, startError) && outageOf(state, 'broker', broker) === undefined) return undefined

@@ -16,16 +16,19 @@ export interface Finding {
   readonly runbook?: string | undefined
 }
 
-/** A finding, with what code needs to know about it, so that none has to read its sentences. Not in the JSON. */
+/** A finding with structured details, so that no code has to parse its sentences. The details are not in the JSON. */
 export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
-  /** Besides the faults there are remarks, errors in the logs, the exporter's state file, and the doubts of `check`. */
+  /**
+   * The kind of fault, or else a remark, an error in the logs, a problem with the exporter's state file, or an
+   * uncertainty of `check` (`doubt`).
+   */
   readonly kind: FaultKind | 'remark' | 'unlisted_zookeeper' | 'logged_error' | 'state_file' | 'doubt'
   readonly problem?: Problem
   /** The sentences of a problem's `text`. Figures change with each poll, so the headline leaves them out. */
   readonly parts?: { readonly claim: string; readonly causes: readonly string[]; readonly figures: readonly string[] }
-  /** A problem's text may say "Serving". */
+  /** Whether the problem's text may say "Serving": no finding is critical or unknown. */
   readonly serves?: boolean
-  /** Set if the headline covers this finding: what it leaves unsaid. */
+  /** Set if the headline covers this finding: the part of its text that the headline leaves unsaid. */
   readonly rest?: string
   /** Set if `advice` consists of the sentences for these steps, followed by their caution. */
   readonly steps?: readonly Step[]

@@ -31,7 +31,10 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
   return worstFirst([...found, ...errors, ...planned, ...remarksOf(state), ...setup]).slice(0, maxFindings)
 }
 
-/** Another fault usually says why the margin is used up. None does while a broker that has just returned is unproven. */
+/**
+ * The finding for a cluster that tolerates no more broker failure, when no other fault says why. That is the case while
+ * a broker that has just returned is unproven.
+ */
 function lostMargin(state: State): readonly TypedFinding[] {
   return faultsOf(state, ['no_broker_margin'])
     .filter(({ holds }) => holds === true)
@@ -50,7 +53,8 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   const problems = problemsOf(state)
   const noAccess = leading.find(({ kind }) => kind === 'no_access')
   if (noAccess !== undefined) {
-    // A lost quorum explains silent brokers. It must not displace a wrong setting, which is not critical.
+    // A lost quorum explains unresponsive brokers. Add it only to a critical finding, because it would displace one
+    // about a wrong setting, which is not critical.
     const lost = problems.filter(({ kind }) => kind === 'quorum_lost' && noAccess.severity === 'critical')
     const quorums = lost.map((problem) => findingOf(state, problem, false, option))
     const explained = withStartSteps(state, { ...noAccess, steps: lost.flatMap(({ steps }) => steps) }, option)
@@ -66,7 +70,10 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   return [...leading, ...ordered, ...notices]
 }
 
-/** The finding about unprobed leaders has the first address problem as its cause, with the same advice. */
+/**
+ * Drops the first address problem if the finding about unprobed leaders already names it as its cause, with the same
+ * advice.
+ */
 function withoutRepeatedAddress(notices: readonly TypedFinding[]): readonly TypedFinding[] {
   if (!notices.some(({ kind }) => kind === 'leaders_unprobed')) return notices
   const first = notices.find(({ kind }) => kind === 'address_wrong')

@@ -52,7 +52,7 @@ export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
   keeping_up: 'keeping up',
 }
 
-/** Sentences. Either can be empty. */
+/** The evidence for a diagnosis and the step that can help, as sentences. Either can be empty. */
 export interface DiagnosisText {
   readonly evidence: string
   readonly step: string
@@ -76,7 +76,10 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
   )
 }
 
-/** Without what holds for the whole topic, which a second diagnosis would repeat. */
+/**
+ * Like `diagnosisText`, but without the remark on offsets before the log start. That holds for the whole topic, so a
+ * second diagnosis would repeat it.
+ */
 export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
   if ('worst' in diagnosis) return partitionText(diagnosis, verdict)
   switch (diagnosis.kind) {
@@ -141,7 +144,7 @@ function positionsText(positions: readonly Position[] = [], label = 'Last commit
 
 const maxResetsShown = 2
 
-/** Empty if the group's offsets have not been reset in any of the topics. */
+/** Describes the latest resets of the group's offsets in these topics. Empty if there was none. */
 export function resetsText({ usage }: GroupVerdict, topics: readonly { readonly topic: string }[]): string {
   const shown = usage.resets.filter(({ topic }) => topics.some((each) => each.topic === topic)).slice(-maxResetsShown)
   return shown
@@ -251,10 +254,14 @@ function rateText(perSecond: number): string {
   return `${records(Math.round(60 * perSecond))} a minute`
 }
 
-/** A partition has only one consumer, except in a share group. */
+/**
+ * The advice for a group that is too slow. More consumers do not always help, because a partition has only one
+ * consumer, except in a share group.
+ */
 function speedText({ group, topics }: GroupVerdict): string {
   if (group?.type === 'share') return 'Speed up the consumers, or add more.'
-  // Kafka shows neither how many consumers use assign(), nor would it give a partition to another one.
+  // A group without members uses assign(). Kafka does not show how many consumers it has, and would give no partition
+  // to another one.
   if (!group?.members) return 'Speed up the consumers.'
   const partitions = withoutAbandoned(topics).reduce((sum, { totals }) => sum + totals.topicPartitions, 0)
   const members = membersOf(group)
@@ -266,7 +273,10 @@ function speedText({ group, topics }: GroupVerdict): string {
     : 'Speed up the consumers, or add more.'
 }
 
-/** Kafka Connect names a sink's group after its connector. A connector stays RUNNING when its tasks have failed. */
+/**
+ * A hint for a group that looks like a sink of Kafka Connect, which names the group after its connector. The hint
+ * points to the tasks, because a connector stays RUNNING when they have failed.
+ */
 function connectorHint({ id }: GroupVerdict): string {
   return id.startsWith('connect-')
     ? ' If this is a sink of Kafka Connect, check the status of its tasks: a failed task does not restart by itself.'
@@ -343,7 +353,7 @@ export function memberOf({ topic, worst }: OfPartition, { group }: GroupVerdict)
   return group && membersOf(group).find(({ assignment }) => assignment?.get(topic)?.includes(partition) === true)
 }
 
-/** Kafka reports a host as `/10.0.0.7`. */
+/** Names a member by its client id and host. Kafka reports a host as `/10.0.0.7`, so the slash is dropped. */
 export const memberText = ({ clientId, host }: Member): string =>
   `${nameText(clientId)} at ${nameText(host.slice(host.lastIndexOf('/') + 1))}`
 
@@ -352,7 +362,7 @@ const consumerText = (member: Member | undefined): string =>
 
 export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): string {
   if (isIgnored) return 'ignored'
-  // Not rounded, because the user has written it.
+  // The limit is not rounded, because the user has configured this very value.
   const time =
     maxLagMs % 3_600_000 === 0
       ? `${maxLagMs / 3_600_000} h`
@@ -377,7 +387,7 @@ export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: 
   const name = `Consumer group ${nameText(id)}`
   const label = diagnosis.kind === 'stalled' ? 'stalled by Kafka' : diagnosisLabels[diagnosis.kind]
   const [worst] = topics
-  // A chat message lists the steps of several groups together.
+  // The step names its group, because a chat message lists the steps of several groups together.
   const advice = step === '' ? '' : `For ${nameText(id)}: ${step}`
   if (blockage !== undefined) {
     const duration = `${timeText(blockage.durationMs)} (limit: ${limitText(limit)})`
@@ -403,7 +413,7 @@ export interface GroupCommand {
   readonly command: string
 }
 
-/** Share groups and streams groups have tools of their own. */
+/** Whether kafka-consumer-groups.sh works for the group. Share groups and streams groups have tools of their own. */
 const hasTool = ({ usage }: GroupVerdict): boolean => usage.type === 'classic' || usage.type === 'consumer'
 
 const resetCosts = {
@@ -411,7 +421,10 @@ const resetCosts = {
   beyond_end: 'The group skips nothing, but processes every retained record there again.',
 } as const
 
-/** Only the group's page has these, because their conditions must not be shortened. */
+/**
+ * The commands that reset or delete the group's offsets. Only the group's page shows them, because their conditions
+ * must not be shortened.
+ */
 export function commandsFor(
   diagnosis: Diagnosis,
   verdict: GroupVerdict,
@@ -433,7 +446,10 @@ export function commandsFor(
   return [{ text, command: `${start} --delete-offsets --topic=${shellWord(diagnosis.topic)}` }]
 }
 
-/** For all topics at once, because the consumers would skip the records of a topic that is left out. */
+/**
+ * The command that restores expired offsets. It covers all topics at once, because the consumers would skip the records
+ * of a topic that is left out.
+ */
 function restoreCommand({ topics, losses }: GroupVerdict, start: string): GroupCommand {
   const lines = [...topics.map(({ usage }) => usage), ...losses]
     .filter(({ topic }) => isPrintable(topic))

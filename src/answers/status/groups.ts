@@ -6,7 +6,7 @@ import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { diagnosisLabels, diagnosisText, kindText, resetsText } from './group-diagnosis.ts'
 import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
-// The web views must not import from the engine.
+// These are re-exported because the web views must not import from the engine.
 export { exceeds } from '../../engine/questions/groups/breaches.ts'
 export {
   groupDetailOf,
@@ -48,7 +48,7 @@ export interface GroupWording {
 
 export function wordingOf(verdict: GroupVerdict): GroupWording {
   const { diagnosis, also, topics } = verdict
-  // Until Kafka works again, a step for the consumers would contradict the first one.
+  // If Kafka is the cause, give only the first step. A second step, for the consumers, would contradict it.
   const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'
   const texts = [diagnosisText(diagnosis, verdict), ...(also === undefined ? [] : [kindText(also, verdict)])]
   const dropped = topics
@@ -56,7 +56,7 @@ export function wordingOf(verdict: GroupVerdict): GroupWording {
     .map(({ topic }) => truncate(topic, 60))
   const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
   const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
-  // The steps of two diagnoses often share some of their sentences.
+  // Split the steps into sentences, so that those which two diagnoses share appear only once.
   const steps = texts.slice(0, isKafka ? 1 : 2).flatMap(({ step }) => step.split(/(?<=\.) (?=[A-Z])/))
   return {
     label: diagnosisLabels[diagnosis.kind],
@@ -97,6 +97,7 @@ export function lagOverTime(
 ): LagOverTime {
   const samples = [...history.of(id, at.mono, unit).slice(0, -1), lagSampleOf(lag, unit)]
   const trend = trendOf(samples)
-  // The first commit in a queued partition adds its records to the lag, although the backlog has not grown.
+  // Show no growing trend for a group that is catching up. The first commit in a queued partition adds its records to
+  // the lag, although the backlog has not grown.
   return { samples, trend: diagnosis.kind === 'catching_up' && trend?.direction === 'growing' ? undefined : trend }
 }

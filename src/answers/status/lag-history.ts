@@ -99,7 +99,7 @@ export function trendOf(samples: readonly number[]): Trend | undefined {
   const [first = 0, last = 0] = [known[0], known.at(-1)]
   const perMinute = ((last - first) * 60_000) / ((known.length - 1) * sampleIntervalMs)
   const { min, max } = extremesOf(known)
-  // After a repair, the lag is still higher than five minutes ago.
+  // A growing lag must also be near its peak. After a repair it falls, but is still higher than five minutes ago.
   const isAtPeak = max - last <= steadyShare * max
   if (newest.min - oldest.max > noise && isAtPeak) return { direction: 'growing', perMinute }
   if (oldest.min - newest.max > noise) return { direction: 'shrinking', perMinute }

@@ -9,7 +9,10 @@ import type { TypedFinding } from './finding.ts'
 import type { LoggedErrorStatus } from './status-json.ts'
 import { repeatedErrorQuote } from '../../engine/subjects/repeated-errors.ts'
 
-/** `others` are the findings that come before these. If none of them is a problem, an error may become the headline. */
+/**
+ * The findings for the logged errors that no other finding quotes. `others` are the findings that come before these. If
+ * none of them is a problem, an error may become the headline.
+ */
 export function errorFindingsOf(situation: Situation, others: readonly TypedFinding[]): readonly TypedFinding[] {
   const { shown, more } = shownErrors(situation)
   const isServing = others.every(({ severity }) => severity === 'note')
@@ -34,7 +37,7 @@ export function errorFindingsOf(situation: Situation, others: readonly TypedFind
   return [...findings, { kind: 'logged_error', severity: 'note', text, advice: '' }]
 }
 
-/** Whether a step for the same server has the innermost exception, or else the whole message. */
+/** Whether a step for the same server already quotes this error: its innermost exception, or else its whole message. */
 function isQuotedBy(step: Step, { error, server }: QuotedError): boolean {
   const { message, exception = message, rootCause = exception } = error
   const isOwn = server?.kind === 'broker' ? idsOf(step).includes(server.id) : (server?.kind ?? step.kind) === step.kind
@@ -80,11 +83,11 @@ function errorText(quoted: QuotedError, now: number): string {
     times === 1
       ? ` at ${timeText(lastAt, now)} UTC`
       : `, ${times} times from ${timeText(firstAt, now)} to ${timeText(lastAt, now)} UTC, most recently`
-  // Backticks mark the exporter's own commands.
+  // Replace the backticks in the quote, because they mark the exporter's own commands.
   return `${writerText(quoted)} ${verbOf(quoted)}${when}: "${quoteText(quoted.error).replaceAll('`', "'")}".`
 }
 
-/** With its date, unless that is today's. */
+/** The time of day, preceded by the date unless that is today. */
 function timeText(at: number, now: number): string {
   const time = new Date(at).toISOString()
   const day = time.slice(0, 10)
@@ -94,7 +97,7 @@ function timeText(at: number, now: number): string {
 const restartStep = 'It may have lost threads: fix the cause, then run may-stop and restart it.'
 const fileLimitStep = 'Compare its open files with its limit (ulimit -n).'
 
-/** For a server that still runs. The next steps cover one that is down. */
+/** The step for each known error of a server that still runs. The next steps cover a server that is down. */
 const steps: Readonly<Record<string, string>> = {
   kafka_oom: restartStep,
   zk_oom: restartStep,
@@ -102,7 +105,7 @@ const steps: Readonly<Record<string, string>> = {
   zk_fd_exhausted: fileLimitStep,
 }
 
-/** The rest of a rule's description says how its events are counted. */
+/** The description of the error's rule, without the part that says how its events are counted. */
 const nameOf = ({ rule }: LoggedError): string | undefined => rule?.meaning.replace(/ Counted .*/, '')
 
 function adviceOf({ error, reason, otherFiles, isOfFailedStart }: QuotedError, { judgement }: Situation): string {

@@ -6,7 +6,7 @@ import { resendAdvice } from './data-loss.ts'
 const addressAdvice =
   "Use the bootstrap address from the provider's console, and check that DNS, firewalls and private endpoints lead to each broker."
 
-/** The notice's own advice needs no access to a server, or already depends on the service. */
+/** Marks a notice that keeps its own advice, which needs no access to a server, or already depends on the service. */
 const own = undefined
 
 export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>, string | typeof own>> = {

@@ -139,7 +139,7 @@ function explain(state: State, id: number, kind: BrokerCondition['kind'], lag: R
   if (kind === 'not_in_quorum') return { detail: 'Its controller does not follow the quorum leader' }
   if (kind === 'out_of_sync' || kind === 'catching_up') return { detail: outOfSyncText(state, id, lag) }
   const problem = kind === 'disk' ? state.judgement.disks.find(({ broker }) => broker === id) : undefined
-  // The tile shows the word `down` already.
+  // Leave the state out of the detail, because the tile already shows the word `down`.
   if (problem === undefined) return { detail: brokerText(state, id, { omitsState: kind !== 'maintenance' }) }
   if (problem.state === 'filling') return { detail: problem.path }
   return { word: `disk ${problem.state}`, detail: `Log directory ${problem.path} is offline` }

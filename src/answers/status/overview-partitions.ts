@@ -139,7 +139,10 @@ interface PlacedRows {
   readonly replicas: readonly Replica[]
 }
 
-/** Stops at the first partition whose placement is one too many. */
+/**
+ * Groups the partitions by the placement of their replicas. Stops at the first partition that would exceed
+ * `maxPlacements`.
+ */
 function placementsOf(state: State, rows: readonly number[]): readonly PlacedRows[] {
   const placements = new Map<string, PlacedRows>()
   for (const row of rows.slice(0, maxRowsForPlacements)) {

@@ -110,7 +110,10 @@ export interface BrokenPartitions {
   readonly electionLoss?: string | undefined
 }
 
-/** By the number of affected partitions, so that small offline topics do not hide a large one that rejects writes. */
+/**
+ * The affected topics: internal ones first, then by the number of affected partitions, so that small offline topics do
+ * not hide a large one that rejects writes.
+ */
 const mostAffectedTopics = memoize((health: PartitionHealth) =>
   brokenTopics(health).sort(
     (a, b) => Number(b.internal) - Number(a.internal) || b.unavailable + b.underMinIsr - a.unavailable - a.underMinIsr,

@@ -372,7 +372,10 @@ export function partitionsIn(
   return subjectIn(health, state)
 }
 
-/** The first step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
+/**
+ * Says for how many partitions it is enough that running brokers catch up. The first step, to start the brokers that
+ * are down, would otherwise suggest that every partition waits for them.
+ */
 function catchUpSentences(situation: Situation, steps: readonly Step[]): readonly string[] {
   if (downBrokerIds(situation).length === 0) return []
   const { partitions, followers } = awaitingCatchUp(situation)

@@ -49,10 +49,14 @@ function note(text: string, advice = ''): TypedFinding {
   return { kind: 'remark', severity: 'note', text, advice }
 }
 
-/** The advice for maintenance has the same sentences. */
+/**
+ * A note on a stopped server that has shown no start for a minute. There is none during maintenance, whose advice has
+ * the same sentences.
+ */
 function missingStart(state: State): readonly TypedFinding[] {
   if (state.judgement.service.isManaged || maintainedServers(state).length > 0) return []
-  // The process of an unreachable server may never have stopped. ZooKeeper also closes connections at its limit.
+  // Leave out the servers that may never have stopped: unreachable ones, and quorum servers that close connections, as
+  // ZooKeeper also does at its connection limit.
   const stopped = allProcesses(state)
     .filter(
       ({ kind, reason }) => reason !== 'timeout' && reason !== 'no_route' && (reason !== 'closed' || kind === 'broker'),
@@ -62,7 +66,10 @@ function missingStart(state: State): readonly TypedFinding[] {
   return late === undefined ? [] : [note(late.text, late.advice)]
 }
 
-/** Brokers have `cannot_connect`, and an ensemble of which no server responds has `zookeeper_silent`. */
+/**
+ * A note on the quorum servers that only the exporter cannot reach. Such brokers have the fault `cannot_connect`
+ * instead, and an ensemble of which no server responds has `zookeeper_silent`.
+ */
 function unreachableQuorumServers(state: State): readonly TypedFinding[] {
   if (state.judgement.quorums.get('zookeeper')?.isProvenByBroker === true) return []
   const wasConfirmed = (address: string): boolean =>

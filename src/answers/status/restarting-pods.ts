@@ -10,7 +10,7 @@ export interface RestartingPod {
   readonly servers: readonly ServerName[]
 }
 
-/** Undefined if there is none. */
+/** The restarting pods, or undefined if there is none. */
 export function restartingPodsOf({ podRestarts = [] }: Situation): readonly RestartingPod[] | undefined {
   const pods = podRestarts
     .map((restart) => ({
@@ -18,6 +18,6 @@ export function restartingPodsOf({ podRestarts = [] }: Situation): readonly Rest
       servers: maintainedIn(restart).map(({ kind, id }) => ({ kind, id })),
     }))
     .filter(({ servers }) => servers.length > 0)
-  // A pod's successor can be deleted before its server has caught up.
+  // List each name once. It can occur twice, because a pod's successor can be deleted before its server has caught up.
   return pods.length === 0 ? undefined : [...new Map(pods.map((each) => [each.pod, each])).values()]
 }

@@ -43,7 +43,7 @@ export interface StatusSection {
 }
 
 const strong = (text: string): Piece => ({ text, look: 'strong' })
-/** The page links it. */
+/** A consumer group's id, which the page turns into a link. */
 const groupId = (text: string): Piece => ({ text, look: 'group' })
 const quiet = (text: string): Piece => ({ text, look: 'quiet' })
 
@@ -131,7 +131,7 @@ export function sectionsOf(
   return all.filter(({ lines }) => lines.length > 0)
 }
 
-/** Empty if the first line has said it all. */
+/** The items of the section "Next steps". Empty if the verdict's line already says all of them. */
 export function stepTexts({ brief }: Pick<Status, 'brief'>): readonly string[] {
   if (brief === undefined) return []
   const steps = brief.steps.map(({ text, why }) => `${text} ${why}`.trim())
@@ -139,7 +139,10 @@ export function stepTexts({ brief }: Pick<Status, 'brief'>): readonly string[] {
   return texts.join(' ') === brief.action ? [] : texts
 }
 
-/** Stalled groups have their own section, so their finding is shown only for its advice. */
+/**
+ * The findings for the section "Also". Stalled groups have their own section, so their finding is shown only if it has
+ * advice.
+ */
 export function otherProblems({ brief, findings }: Status): readonly Finding[] {
   const others = brief?.also ?? findings.filter(({ severity }) => severity !== 'note').slice(1)
   return others.filter(({ runbook, advice }) => runbook !== stalledRunbook || advice !== '')
@@ -149,7 +152,10 @@ export const stalledRunbook = 'KafkaConsumerGroupsStalled'
 
 type Broken = Pick<Status['broken'][number], 'state' | 'electionLoss'>
 
-/** The topics of each row. What an election would lose differs by topic. */
+/**
+ * Groups the topics into rows by their state. A topic with an `electionLoss` gets a row of its own, because what an
+ * election would lose differs by topic.
+ */
 export function inSameState<Each extends Broken>(broken: readonly Each[]): readonly (readonly Each[])[] {
   return [...groupBy(broken, (each) => (each.electionLoss === undefined ? each.state : each)).values()]
 }

@@ -114,7 +114,7 @@ export function failureText(failure: Failure): string {
   const { reason, detail } = failure
   if (isThrottled(failure) || failure.sign === 'own_certificate') return detail
   if (isClosedInHandshake(failure)) return `${reasons.closed} during the TLS handshake`
-  // The probes of a host that is down alternate between this error and a timeout.
+  // Word EHOSTUNREACH like a timeout, because the probes of a host that is down alternate between the two.
   if (reason === 'no_route' && detail.includes('EHOSTUNREACH')) return reasons.timeout
   const what = failure.isExporterSide === true ? 'no credentials could be obtained' : reasons[reason]
   return reasonsWithDetail.includes(reason) && detail !== '' ? `${what} (${withoutOpensslNoise(detail)})` : what

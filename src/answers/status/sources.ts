@@ -97,7 +97,10 @@ function gapOf(state: State, name: FactName): Health | undefined {
   return { level: 'warning', label: 'incomplete', text, isIncomplete: true }
 }
 
-/** A poll of the logs only collects what has arrived, so it succeeds even if no sidecar responds. */
+/**
+ * Marks the source `logs` as incomplete if some logs cannot be read. Its poll does not show that: it only collects what
+ * has arrived, so it succeeds even if no sidecar responds.
+ */
 function unreadLogsOf(state: State): Health | undefined {
   const unread = followedLogs(state)?.unread ?? []
   if (unread.length === 0) return undefined

@@ -64,7 +64,10 @@ export interface Status {
   readonly reloadFailedAt?: string | undefined
 }
 
-/** For the summary and the action. With the level before them, the first line has at most 45 words. */
+/**
+ * The most words in the summary and the action together. With the level before them, the first line has at most 45
+ * words.
+ */
 export const maxVerdictWords = 44
 
 /** What the terminal and the page show of `advice`, `nextSteps` and `findings`: each thing once. */

@@ -62,7 +62,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
   const logs = followedLogs(state)
   const lagging = groupsBehind(state)
   const { level, summary, advice } = headlineOf(state, findings)
-  // In an outage, the next failure is not what the reader has to deal with.
+  // Name no risk during an outage, when the reader has to deal with the present failure and not with the next.
   const risk = level === 'ok' || level === 'warning' ? highRisk(state) : undefined
   const { nodes, more: moreNodes } = nodesOf(state)
   const { topics: broken, more: moreBrokenTopics } = brokenPartitions(state)

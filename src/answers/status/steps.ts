@@ -36,7 +36,8 @@ export function stepsOf(
   const headline = problems.find(({ text }) => text === summary)
   const { steps = [] } = headline ?? {}
   const ownAdvice = steps.length === 0 ? advice : ''
-  // For example, the wait for the failover of a broker that also has to be started.
+  // The headline's steps that the list lacks, such as the wait for the failover of a broker that also has to be
+  // started.
   const omitted = unlisted(steps, listed)
   // The list has the steps of all problems, so it needs the cautions of all.
   const cautions = unsaid(cautionsBeside(state, [...listed, ...omitted], all), obstaclesOf(state, listed))
@@ -59,10 +60,12 @@ export function stepsOf(
   function unsaidOf(finding: TypedFinding): Finding {
     const { text, rest, steps: own = [] } = finding
     if (finding === headline) return publicFinding({ ...finding, text: rest ?? '', advice: '' })
-    // The list has the order in which to start servers. A finding's own "Start brokers 2 and 3" would blur it.
+    // Leave out the finding's own starts and waits. The list has the order in which to start servers, and a separate
+    // "Start brokers 2 and 3" would blur it.
     const further = unlisted(own, [...listed, ...omitted]).filter((step) => !isRecovery(step) && step.action !== 'wait')
     const todo = own.length === 0 ? finding.advice : adviceOf(further, state, option)
-    // In `check`, a doubt can displace the headline that covered this finding.
+    // In `check`, an uncertainty can displace the headline that covered this finding. The finding then keeps its whole
+    // text.
     const isCovered = rest !== undefined && headline?.rest !== undefined && todo === ''
     return publicFinding({ ...finding, text: isCovered ? rest : text, advice: todo })
   }
@@ -79,7 +82,10 @@ function stepStatus({ step, instruction, explanations, precautions }: Worded): S
   return { action, kind, targets, needed, reason, notBeforeSeconds, text: instruction.text, why }
 }
 
-/** The best first. Nagios shows only the first line, so an action has its cautions, or else points at them. */
+/**
+ * The candidates for the action on the first line, the best first. Nagios shows only that line, so an action includes
+ * its cautions, or else points to them.
+ */
 function firstActions(state: State, worded: readonly Worded[]): readonly string[] {
   const [first] = worded
   if (first === undefined) return []
@@ -89,7 +95,8 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
     : instruction
   const isRisky = justifiedBy[step.action] !== 'any'
-  // A look at a host replaces no disk, but it may start a broker.
+  // A check of a host replaces no disk, but it may start a broker. So it needs the general cautions, and not the step's
+  // own precautions.
   const own = isForHosts ? [] : precautions.filter((each) => isRisky || isCaution(each))
   const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])]
   const cautions = unsaid(withEachCautionOnce([...own, ...others], [instruction].filter(isCaution)), [instruction])

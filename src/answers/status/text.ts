@@ -8,7 +8,7 @@ import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../.
 
 const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
 
-/** More would push the verdict off the screen. */
+/** The most recent changes that the terminal shows. More would push the verdict off the screen. */
 const maxChanges = 5
 
 /** The verdict in one line: `CRITICAL: Partition orders-2 has no leader. Start broker 2 first.` */
@@ -49,7 +49,10 @@ export function serviceLines({ cluster: { service } }: Pick<Status, 'cluster'>):
   return service === undefined ? [] : [withoutControlCharacters(service.text)]
 }
 
-/** A high risk is on the verdict's line, unless that is full or has advice, which may end with a command to copy. */
+/**
+ * The verdict and any high risk. The risk shares the verdict's line, unless that line is full or has advice, which may
+ * end with a command to copy.
+ */
 export function verdictLines(
   status: Pick<Status, 'level' | 'summary' | 'advice' | 'brief' | 'highRisk'>,
 ): readonly string[] {

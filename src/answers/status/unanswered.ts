@@ -57,7 +57,10 @@ function adviceOn(fault: ShownFault<'request_unanswered'>, situation: Situation)
   return `${withQuote(look, situation, [{ kind: 'broker', id: String(fault.brokers[0]) }])} ${asksAgain}`
 }
 
-/** A sentence to append, with its leading space. Empty if these brokers hide no group. */
+/**
+ * Names the consumer groups that are not watched because these brokers cannot be read, with a leading space. Empty if
+ * there is no such group.
+ */
 export function unwatchedText(situation: Situation, unread: readonly number[]): string {
   const { ids, isPartial } = unwatchedGroups(situation, unread)
   if (ids.length === 0) return isPartial ? ` Consumer groups coordinated by ${brokers(unread)} may not be watched.` : ''

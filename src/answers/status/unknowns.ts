@@ -1,4 +1,4 @@
-/** The wording of the faults that consist in a missing fact. */
+/** The wording of the faults that say that the exporter does not know something. */
 import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { slowClause } from '../advice/replication-clauses.ts'
 import { checksByReason as suspectsOfDegraded } from '../advice/replication-text.ts'

@@ -11,7 +11,7 @@ import type { TypedFinding } from './finding.ts'
 
 export const unlistedText = 'ZooKeeper is not listed, so the exporter cannot alert on its quorum.'
 
-/** Empty while a doubt about the quorum has the same advice. */
+/** The note that ZooKeeper is not listed. Empty while a finding about an unproven quorum has the same advice. */
 export function unlistedZookeeperNotes(state: State, option: OptionName): readonly TypedFinding[] {
   const uncertainties = shownFaults(state, ['quorum_suspect', 'quorum_unwatched'])
   if (!needsZookeeperListed(state) || uncertainties.some(({ detail }) => detail.kind === 'zookeeper')) return []

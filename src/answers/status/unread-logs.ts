@@ -13,7 +13,7 @@ export const serversNote = (servers: readonly ServerName[]): string =>
 export function unreadLogsTexts([first, ...others]: readonly UnreadOrigin[]): readonly Wording[] {
   if (first === undefined) return []
   const isPod = first.pod !== undefined || first.name === podsOrigin
-  // Backticks mark the exporter's own commands.
+  // Replace the backticks in the reason, because they mark the exporter's own commands.
   const reason = first.failure?.text.replaceAll('`', "'") ?? ''
   const otherServers = serversNote(others.flatMap(({ servers }) => servers))
   const more =

@@ -21,7 +21,7 @@ export const verdicts = [
 
 export type Verdict = (typeof verdicts)[number]
 
-/** The other critical findings are just `critical`. */
+/** The verdict for each kind of critical finding. Any other critical finding is just `critical`. */
 const outages: Readonly<Partial<Record<TypedFinding['kind'], Verdict>>> = {
   quorum_lost: 'no_failover',
   no_elections: 'no_failover',

@@ -14,10 +14,13 @@ import { downClause, downSentences } from './down-text.ts'
 import type { TypedFinding } from './finding.ts'
 import { subjectOf } from './partitions.ts'
 
-/** Leaves room for the first action. */
+/** The most words in the headline. It leaves room for the first action on the same line. */
 const maxSummaryWords = 36
 
-/** `findings` are sorted, worst first. */
+/**
+ * Makes the first finding's text the headline, and sets `rest` on the findings that it covers. `findings` are sorted,
+ * worst first.
+ */
 export function withWholeImpact(state: State, findings: readonly TypedFinding[]): readonly TypedFinding[] {
   const [first] = findings
   if (first === undefined || first.severity === 'note') return findings
@@ -47,7 +50,8 @@ function headlineSentences(
   impact: string | undefined,
 ): readonly string[] {
   const { claim = first.text, causes = [] } = first.parts ?? {}
-  // These claims would name only the broker of a node that is down as a whole, or only count the voters.
+  // Replace these claims with the clause about all that is down. They would name only the broker of a node that is down
+  // as a whole, or only count the voters.
   const isAboutVoters = first.kind === 'voters_missing'
   const isReplaced = (first.kind === 'broker_down' || isAboutVoters) && first.serves === true
   const whole = isReplaced ? downClause(state, findings, isAboutVoters ? first : undefined) : ''
@@ -60,7 +64,10 @@ function headlineSentences(
   return [opening, ...voters, ...fitting, ...down]
 }
 
-/** A leader that runs and does not serve its partitions needs the words of its own finding. */
+/**
+ * Whether a finding is a partition outage that the headline can add to its count. A leader that runs but does not serve
+ * its partitions needs the words of its own finding.
+ */
 function isCountable(state: State, { problem, severity }: TypedFinding): boolean {
   if (problem === undefined || severity !== 'critical' || affectedRows(state, problem.kind) === undefined) return false
   const { misrouted, refusing } = runningLeaders(state)
@@ -78,7 +85,10 @@ function affectsUsers(state: State, { problem }: TypedFinding): boolean {
   return state.judgement.health?.layout.topicOf.some((_, row) => matches?.(row) === true && isOfUsers(row)) === true
 }
 
-/** Counts the partitions of internal topics only if no other topic is affected. */
+/**
+ * The impact of these outages in one sentence. It counts the partitions of internal topics only if no other topic is
+ * affected.
+ */
 function impactSentence(state: State, outages: readonly TypedFinding[]): string | undefined {
   const { health, stalledGroups = [] } = state.judgement
   if (health === undefined) return undefined
@@ -112,7 +122,10 @@ function impactSentence(state: State, outages: readonly TypedFinding[]): string 
   return `${subject} ${takes} no writes with acks=all${reads}${end}`
 }
 
-/** Counts internal partitions too, so its figures are those of the page's tiles. */
+/**
+ * The clause for a cluster in which no topic takes writes. It counts internal partitions too, so that its figures match
+ * those of the page's tiles.
+ */
 function noTopicClause(state: State): string {
   const shares = unwritableCauses(state)
   const countOf = (...causes: UnwritableCause[]): number =>
