@@ -5,7 +5,7 @@ import { IncidentRecorder } from '../../../src/answers/incidents/recorder.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
 import { statusText, verdictLine } from '../../../src/answers/status/text.ts'
 import { unreachableHosts } from '../../../src/engine/questions/servers/hosts.ts'
-import { reachabilityVerdictOf } from '../../../src/engine/questions/servers/reachability.ts'
+import { serverPresenceOf } from '../../../src/engine/questions/servers/reachability.ts'
 import { isFiring, nextAlerts, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../../src/model/facts/liveness.ts'
 import type { EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
@@ -168,16 +168,16 @@ describe('a broker whose probes hang', () => {
 
 describe('one ZooKeeper server', () => {
   it.each([
-    ['the leader counts it', [dead('timeout'), follows(), leads(2)], 'contradicted', []],
-    ['it leads the others', [dead('refused'), follows(), follows()], 'contradicted', []],
-    ['the leader misses it', [dead('timeout'), follows(), leads(1)], 'confirmed', ['bring_back quorum']],
-    ['the leader does not count', [dead('refused'), follows(), leads()], 'unwitnessed', ['start quorum']],
-  ])('if %s', (_, zookeeper, verdict, steps) => {
+    ['the leader counts it', [dead('timeout'), follows(), leads(2)], 'running', []],
+    ['it leads the others', [dead('refused'), follows(), follows()], 'running', []],
+    ['the leader misses it', [dead('timeout'), follows(), leads(1)], 'down', ['bring_back quorum']],
+    ['the leader does not count', [dead('refused'), follows(), leads()], 'unknown', ['start quorum']],
+  ])('if %s', (_, zookeeper, presence, steps) => {
     const scene = new Scene().run(30, { zookeeper })
-    expect([reachabilityVerdictOf(scene.state, zk1), scene.steps]).toEqual([verdict, steps])
-    expect(statusText(scene.status).includes('The exporter cannot reach ZooKeeper')).toBe(verdict === 'contradicted')
+    expect([serverPresenceOf(scene.state, zk1), scene.steps]).toEqual([presence, steps])
+    expect(statusText(scene.status).includes('The exporter cannot reach ZooKeeper')).toBe(presence === 'running')
     const unconfirmed = scene.run(10).status.failovers.map(({ isUnconfirmed }) => isUnconfirmed)
-    expect(unconfirmed).toEqual([verdict === 'contradicted' || undefined])
+    expect(unconfirmed).toEqual([presence === 'running' || undefined])
   })
 
   it('that closes connections is not called down', () => {

@@ -9,7 +9,7 @@ import { brokerFailure, type Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
-import { isContradicted, reachabilityVerdictOf } from './reachability.ts'
+import { isContradicted, serverPresenceOf } from './reachability.ts'
 
 /** `id` is a broker's id, or the `host:port` of another server. */
 type Named = Pick<Server, 'kind' | 'id'>
@@ -68,7 +68,7 @@ export const isOwnHostAlone = memoize((situation: Situation): boolean => {
   if (others.length === 0 || others.length === all.length || !others.every(({ isUnreachable }) => isUnreachable))
     return false
   const hasOtherObservers = [...judgement.quorums.values()].every(({ available }) => available === true)
-  return !hasOtherObservers || !others.some((server) => reachabilityVerdictOf(situation, server) === 'confirmed')
+  return !hasOtherObservers || !others.some((server) => serverPresenceOf(situation, server) === 'down')
 })
 
 function listenersOf(situation: Situation): readonly HostListener[] {

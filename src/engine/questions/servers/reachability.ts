@@ -1,77 +1,94 @@
 /**
- * The one verdict on a server that does not respond to the exporter: what the other servers have seen of it.
+ * The `Presence` of any server that does not respond to the exporter: what the other servers show of it at this moment.
+ * It is evidence for the verdict on a failure, which tracking/failovers/confirmation.ts follows over time.
  *
- * | verdict        | a broker                                | a ZooKeeper server or a controller              |
- * | -------------- | --------------------------------------- | ----------------------------------------------- |
- * | `confirmed`    | has lost its session, or logged an exit | is missed by the quorum's leader                |
- * | `contradicted` | keeps its session, or keeps replicating | is counted by the leader, or see `runningUnreachableVoters` |
- * | `unwitnessed`  | neither, so far                         | neither, as with ZooKeeper's default whitelist  |
+ * | presence  | a broker or a combined node             | a ZooKeeper server or a controller                 |
+ * | --------- | --------------------------------------- | -------------------------------------------------- |
+ * | `down`    | has lost its session, or logged an exit | is missed by the quorum's leader                   |
+ * | `running` | keeps its session, or keeps replicating | is not missed (see `runningUnreachableVoters`)     |
+ * | `unknown` | neither, so far                         | neither, as with ZooKeeper's default whitelist     |
  */
 import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
 import { downReasonOf, probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
+import type { Presence } from '../../subjects/brokers/presence.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
+import { presenceOf } from '../brokers/presence.ts'
 import { controllerIdAt } from './controllers.ts'
 import { outageOf } from './exits.ts'
 
-export type ReachabilityVerdict = 'confirmed' | 'contradicted' | 'unwitnessed'
+/** `id` is a broker's id, or the `host:port` of another server. */
+type NamedServer = Pick<Server, 'kind' | 'id'>
 
-/** A leader still counts a lost follower for a while: with ZooKeeper for `syncLimit` ticks, which is 4 to 15 s. */
+/** A leader notices a failed follower within this time. With ZooKeeper it takes `syncLimit` ticks, which is 4 to 15 s. */
 const leaderNoticesWithinMs = 15_000
 
-/** `id` is a broker's id, or the `host:port` of another server. undefined if the server's probes do not fail. */
-export function reachabilityVerdictOf(
-  situation: Situation,
-  { kind, id }: Pick<Server, 'kind' | 'id'>,
-): ReachabilityVerdict | undefined {
-  if (kind === 'broker') return ofBroker(situation, Number(id))
-  const servers = serversOf(situation.view, kind === 'zookeeper' ? kind : 'kraft')
-  if (servers.find((server) => server.id === id)?.state !== 'down') return undefined
-  return kind === 'zookeeper' ? ofZookeeper(situation, id) : ofController(situation, id)
+/** undefined if the server's probes do not fail. */
+export function serverPresenceOf(situation: Situation, server: NamedServer): Presence | undefined {
+  if (!failsProbes(situation, server)) return undefined
+  const broker = unresponsiveBrokerOf(situation, server)
+  if (broker !== undefined) return presenceOf(situation, broker)
+  return server.kind === 'zookeeper' ? ofZookeeper(situation, server.id) : ofController(situation, server.id)
 }
 
-export function isContradicted(situation: Situation, server: Pick<Server, 'kind' | 'id'>): boolean {
-  return reachabilityVerdictOf(situation, server) === 'contradicted'
+/** Whether the other servers show that an unresponsive server works, so that only the exporter cannot reach it. */
+export function isContradicted(situation: Situation, server: NamedServer): boolean {
+  if (serverPresenceOf(situation, server) !== 'running') return false
+  const { judgement, view, history } = situation
+  const broker = unresponsiveBrokerOf(situation, server)
+  if (broker === undefined) return true
+  // A live session does not disprove a hang, because heartbeats go on while the request handlers are deadlocked.
+  const mayHang = downReasonOf(judgement, broker) === 'hung'
+  const isReplaced = judgement.brokers.get(broker)?.state === 'unknown' && mayBeNextProcess(view, history, broker)
+  return !mayHang && !isReplaced
 }
 
-/** The other ZooKeeper servers do not miss this one, although it may be too early for `contradicted`. */
+/** Whether the other ZooKeeper servers do not miss this server. It may be too early to conclude that it is `running`. */
 export function isStillInEnsemble({ judgement }: Situation, address: string): boolean {
   return judgement.quorums.get('zookeeper')?.runningUnreachable?.includes(address) === true
 }
 
-function ofBroker({ judgement, view, history }: Situation, id: number): ReachabilityVerdict | undefined {
-  const broker = judgement.brokers.get(id)
-  if (broker === undefined || (broker.state !== 'down' && probeFailureIfRunning(broker) === undefined)) return undefined
-  if (broker.presence === 'down') return 'confirmed'
-  // Heartbeats go on while the request handlers are deadlocked.
-  const mayHang = downReasonOf(judgement, id) === 'hung'
-  const isReplaced = broker.state === 'unknown' && mayBeNextProcess(view, history, id)
-  return broker.presence === 'running' && !mayHang && !isReplaced ? 'contradicted' : 'unwitnessed'
+function failsProbes({ judgement, view }: Situation, { kind, id }: NamedServer): boolean {
+  if (kind === 'broker') {
+    const broker = judgement.brokers.get(Number(id))
+    return broker?.state === 'down' || probeFailureIfRunning(broker) !== undefined
+  }
+  return serversOf(view, kind === 'zookeeper' ? kind : 'kraft').find((server) => server.id === id)?.state === 'down'
 }
 
-function ofZookeeper(situation: Situation, address: string): ReachabilityVerdict {
+/**
+ * The id of the broker in this server's process, if that broker's probes fail. A combined node is judged by its broker,
+ * because its voter counts as absent as soon as the exporter finds the broker's port closed, which confirms nothing.
+ */
+function unresponsiveBrokerOf(situation: Situation, { kind, id }: NamedServer): number | undefined {
+  if (kind === 'zookeeper') return undefined
+  const nodeId = kind === 'broker' ? Number(id) : controllerIdAt(situation, id)
+  return nodeId !== undefined && failsProbes(situation, { kind: 'broker', id: String(nodeId) }) ? nodeId : undefined
+}
+
+function ofZookeeper(situation: Situation, address: string): Presence {
   const { judgement, history } = situation
   const { available, isCountedByProbes } = judgement.quorums.get('zookeeper') ?? {}
   if (isStillInEnsemble(situation, address))
-    return isCountedByProbes === false ? ifCounted(situation, 'zookeeper', address) : 'contradicted'
+    return isCountedByProbes === false ? ifCounted(situation, 'zookeeper', address) : 'running'
   const isVoter = history.quorums.zookeeper?.voters.nonVoters.has(address) === false
-  return isVoter && available === true && isCountedByProbes === false ? 'confirmed' : 'unwitnessed'
+  return isVoter && available === true && isCountedByProbes === false ? 'down' : 'unknown'
 }
 
-function ofController(situation: Situation, address: string): ReachabilityVerdict {
+function ofController(situation: Situation, address: string): Presence {
   const { available, isCountedByProbes, isUnconfirmed, absent = [] } = situation.judgement.quorums.get('kraft') ?? {}
+  if (available !== true || isCountedByProbes === true || isUnconfirmed === true) return 'unknown'
   const id = controllerIdAt(situation, address)
-  // A combined node is one process. Its voter counts as absent as soon as the exporter finds the broker's port closed.
-  const ofProcess = id === undefined ? undefined : ofBroker(situation, id)
-  if (ofProcess !== undefined) return ofProcess
-  if (available !== true || isCountedByProbes === true || isUnconfirmed === true) return 'unwitnessed'
-  if (id === undefined && absent.length > 0) return 'unwitnessed'
-  return absent.includes(String(id)) ? 'confirmed' : ifCounted(situation, 'controller', address)
+  if (id === undefined && absent.length > 0) return 'unknown'
+  return absent.includes(String(id)) ? 'down' : ifCounted(situation, 'controller', address)
 }
 
-/** For a voter that its leader counts. One that was seen to exit or to start votes before its port responds. */
-function ifCounted(situation: Situation, kind: Server['kind'], address: string): ReachabilityVerdict {
+/**
+ * The presence of a voter that its leader still counts. The count proves nothing until the leader has had time to notice
+ * a failure. Nor does it after an exit or during a start, because a new process votes before its port responds.
+ */
+function ifCounted(situation: Situation, kind: Server['kind'], address: string): Presence {
   const { since = -Infinity, attempt, cause } = outageOf(situation, kind, address) ?? {}
   const isTooEarly = situation.at.mono - since < leaderNoticesWithinMs
-  return isTooEarly || attempt !== undefined || cause !== undefined ? 'unwitnessed' : 'contradicted'
+  return isTooEarly || attempt !== undefined || cause !== undefined ? 'unknown' : 'running'
 }

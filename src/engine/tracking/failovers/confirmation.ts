@@ -15,7 +15,7 @@ import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import { isMetadataCurrent } from '../../history.ts'
 import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
-import { isContradicted, reachabilityVerdictOf } from '../../questions/servers/reachability.ts'
+import { isContradicted, serverPresenceOf } from '../../questions/servers/reachability.ts'
 import type { Confirmation, Failover, FailedServer, AllUnresponsivePeriod } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
@@ -137,12 +137,12 @@ function withConfirmationOf(
 function ofQuorumServer(member: FailedServer, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
   if (member.reason !== undefined) return 'confirmed'
   if (!isStillDown(member)) return isOnlySeenByExporter(member) ? 'refuted' : 'probable'
-  const period = reachabilityVerdictOf(situation, member)
-  if (period === 'confirmed') return 'confirmed'
+  const presence = serverPresenceOf(situation, member)
+  if (presence === 'down') return 'confirmed'
   // A server at its connection limit closes connections.
   const isQuorumCalm = quorumElectedAt === undefined && !isQuorumLost(situation)
-  const mayBeFull = period !== undefined && member.lastReason === 'closed' && isQuorumCalm
-  return period === 'contradicted' || mayBeFull ? 'improbable' : 'probable'
+  const mayBeFull = presence !== undefined && member.lastReason === 'closed' && isQuorumCalm
+  return isContradicted(situation, member) || mayBeFull ? 'improbable' : 'probable'
 }
 
 function ofBroker(member: FailedServer, members: readonly FailedServer[], situation: Situation): Confirmation {
