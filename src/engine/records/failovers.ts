@@ -109,7 +109,7 @@ export interface Failover {
 
 export const allUnresponsiveOutcomes = ['new_epoch', 'same_epoch', 'unknown'] as const
 
-/** A time in which no server at all responded. See tracking/failovers/total-silence.ts. */
+/** A time in which no server at all responded. See tracking/failovers/confirmation.ts. */
 export interface AllUnresponsivePeriod {
   /** The quorum's last epoch before the silence. */
   readonly epoch?: number | undefined

@@ -1,45 +1,89 @@
 /**
- * Decides whether a loss was real, or a fault between the exporter and the cluster. The two look the same at first, so
- * the verdict of reachability.ts is followed over time. Failovers and incidents take back the impact of a loss that is refuted.
+ * The verdict on whether a server's failure is real, or a fault between the exporter and the cluster. The two look the
+ * same at first, so each failed server has a `Confirmation`, which begins as `probable`. Only this file decides it.
  *
- * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. Its failure is `probable`.
- * - If its session expires at 18 s, or it leaves an ISR, the failure is `confirmed`.
- * - If Kafka has not reacted by 30 s, the failure is `improbable`, and the impact is hidden.
- * - If it responds at 50 s and Kafka never reacted, the failure is `refuted`.
+ * | verdict       | meaning                                            | final | impact in incidents | "not confirmed" |
+ * | ------------- | -------------------------------------------------- | ----- | ------------------- | --------------- |
+ * | `confirmed`   | Kafka has shown the failure                        | yes   | shown               |                 |
+ * | `probable`    | Kafka may still show it                            |       | shown               |                 |
+ * | `one_sided`   | only servers on the exporter's host have shown it  |       | shown               |                 |
+ * | `unwitnessed` | no server that could show it responds              |       | hidden              |                 |
+ * | `improbable`  | Kafka contradicts it, or should have shown it      |       | hidden              | yes             |
+ * | `refuted`     | the server is back, and Kafka has never shown it   | yes   | taken back          | yes             |
  *
- * A failure is `unwitnessed` while no broker responds. If no other server responds either, the verdict afterwards waits for
- * the quorum (total-silence.ts). A failure is `one_sided` if only the exporter's own host confirms it, while no other host
- * responds.
+ * At each judgement, the first of the rows 1 to 19 that applies gives the next verdict, unless the verdict is final.
+ * Rows 20 and 21 then align the servers of one failover. "Exited" means that the server's port was closed, and that the
+ * other servers have never contradicted the failure.
+ *
+ * |    | if                                                             | the verdict becomes                        |
+ * | -- | -------------------------------------------------------------- | ------------------------------------------ |
+ * |    | **All servers were unresponsive; this port was never closed**  |                                            |
+ * |  1 | the quorum has a new epoch                                     | `confirmed`                                |
+ * |  2 | the wait for the epoch is over, or this server shows a failure | that of rows 5 to 19                       |
+ * |  3 | the server is back                                             | `improbable`                               |
+ * |  4 | the period lasts, or ended less than 30 s ago                  | `unwitnessed`; all brokers back: as row 3  |
+ * |    | **A broker**                                                   |                                            |
+ * |  5 | Kafka has deregistered it                                      | `confirmed`                                |
+ * |  6 | `one_sided`, and back with current metadata                    | `confirmed`; if it took over: `refuted`    |
+ * |  7 | `one_sided`                                                    | unchanged                                  |
+ * |  8 | Kafka has noticed the failure (`isNoticedByKafka`)             | `confirmed`; own host alone: `one_sided`   |
+ * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
+ * | 10 | back with current metadata                                     | `refuted`; if it restarted: `confirmed`    |
+ * | 11 | it has exited                                                  | `probable`                                 |
+ * | 12 | back, without current metadata                                 | unchanged                                  |
+ * | 13 | the other servers have contradicted the failure                | `improbable`                               |
+ * | 14 | no broker responds                                             | `unwitnessed`                              |
+ * | 15 | otherwise                                                      | `probable`; `improbable` once overdue      |
+ * |    | **A ZooKeeper server or a controller**                         |                                            |
+ * | 16 | its exit cause is known                                        | `confirmed`                                |
+ * | 17 | it is back                                                     | `probable`; from `improbable`: `refuted`   |
+ * | 18 | the other servers miss it                                      | `confirmed`                                |
+ * | 19 | otherwise                                                      | `probable`; if it may run: `improbable`    |
+ * |    | **The failover, except in the 30 s of waiting for the epoch**  |                                            |
+ * | 20 | the quorum was lost, and one broker is `confirmed`             | `confirmed` for all uncontradicted brokers |
+ * | 21 | no broker's failure is presumed real                           | the brokers' verdict for `probable` voters |
+ *
+ * Row 20 is the only one that changes a final verdict. `lastConfirmationOf` closes a verdict that is no longer followed.
+ *
+ * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. If its session expires at 18 s, the
+ * failure is `confirmed` (row 5). If Kafka has not reacted by 30 s, it is `improbable` (row 15), and if the broker then
+ * responds at 50 s, it is `refuted` (row 10).
  */
-import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
-import { maxResponseMs } from '../../../model/facts/response-times.ts'
 import { isMetadataCurrent } from '../../history.ts'
 import { isOwnHostAlone } from '../../questions/servers/hosts.ts'
 import { isContradicted, serverPresenceOf } from '../../questions/servers/reachability.ts'
-import type { Confirmation, Failover, FailedServer, AllUnresponsivePeriod } from '../../records/failovers.ts'
+import type { AllUnresponsivePeriod, Confirmation, FailedServer, Failover } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
-import { downReasonOf } from '../../subjects/brokers/brokers.ts'
-import { writeStates } from '../../subjects/partitions/health.ts'
+import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { isQuorumLost } from './departure.ts'
+import {
+  epochOutcomeOf,
+  hasKeptHanging,
+  hasKeptLeadership,
+  hasLeftAnIsr,
+  haveTakenOver,
+  isNoticedByKafka,
+} from './failure-evidence.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { causeByProbe } from './server-loss.ts'
 
 /**
- * An ordinary failure is confirmed within this time. It is a margin over the 18 to 25.5 s that failovers took on real
- * clusters with the default zookeeper.session.timeout.ms of 18 s. More would show a false outage for longer.
+ * Kafka confirms an ordinary failure within this time. Failovers on real clusters took 18 to 25.5 s with the default
+ * zookeeper.session.timeout.ms of 18 s. A longer time would show a false outage for longer.
  */
 const confirmedWithinMs = 30_000
 
-export const isFinal = ({ confirmation }: FailedServer): boolean =>
-  confirmation === 'confirmed' || confirmation === 'refuted'
+type Judged = Pick<FailedServer, 'confirmation'>
 
-export const isStillDown = ({ backAt, overAt }: FailedServer): boolean => backAt === undefined && overAt === undefined
+export const isFinal = ({ confirmation }: Judged): boolean => confirmation === 'confirmed' || confirmation === 'refuted'
 
-export const isOnlyUnresponsive = ({ hasEnded, lastReason }: FailedServer): boolean =>
-  !hasEnded && lastReason !== 'hung'
+/** Whether incidents show the failure's impact. A failure that an earlier release recorded without a verdict is real. */
+export function isPresumedReal({ confirmation = 'probable' }: Judged): boolean {
+  return confirmation === 'confirmed' || confirmation === 'probable' || confirmation === 'one_sided'
+}
 
-/** Whether all that is known is that the server did not respond to the exporter. */
-export function isOnlySeenByExporter({ confirmation }: Pick<FailedServer, 'confirmation'>): boolean {
+/** Whether the outputs call the failure "not confirmed", and say only that the server did not respond to the exporter. */
+export function isOnlySeenByExporter({ confirmation }: Judged): boolean {
   return confirmation === 'refuted' || confirmation === 'improbable'
 }
 
@@ -47,197 +91,172 @@ export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failov
   return isConfirmed !== true && dataLoss === undefined && members.every(isOnlySeenByExporter)
 }
 
-/** Whether a loss has to wait for a verdict, or has been refuted, so that the metrics must not count it. */
+/** Whether the metrics must not count a failure, because it may still be refuted, or has been. */
 export function isPendingOrRefuted(member: FailedServer, members: readonly FailedServer[]): boolean {
-  if (isOnlySeenByExporter(member) || member.confirmation === 'unwitnessed') return true
+  if (!isPresumedReal(member)) return true
   const isUndecided = ({ confirmation, hasEnded }: FailedServer): boolean => confirmation === 'probable' && !hasEnded
-  // A controller's or ZooKeeper server's failure may never be confirmed, so it is in doubt only while a broker's is.
+  // A controller's or ZooKeeper server's failure may never be confirmed, so it waits only while a broker's does.
   return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
 }
 
-/** Whether a total silence ended so recently that the quorum and the other servers may still be about to respond. */
-export function isWithinQuorumWait({ until }: AllUnresponsivePeriod, { at }: Situation): boolean {
-  return at.wall - until < confirmedWithinMs
-}
+export const isStillDown = ({ backAt, overAt }: FailedServer): boolean => backAt === undefined && overAt === undefined
 
-/** For a loss that is no longer followed: its server is lost again, or its failover was dropped as a false alarm. */
+/** Whether the probes show neither a closed port nor a hang, so that the network may be at fault. */
+export const isOnlyUnresponsive = ({ hasEnded, lastReason }: FailedServer): boolean =>
+  !hasEnded && lastReason !== 'hung'
+
+export const awaitsEpoch = ({ totalSilence }: Failover): boolean =>
+  totalSilence !== undefined && totalSilence.outcome === undefined
+
+/** The verdict on a failure that is no longer followed: its server failed again, or its failover was a false alarm. */
 export function lastConfirmationOf(member: FailedServer): Confirmation | undefined {
-  const { kind, confirmation, hasEnded, wasAlive } = member
+  const { kind, confirmation } = member
   if (confirmation === undefined || isFinal(member)) return confirmation
   if (isOnlySeenByExporter(member)) return 'refuted'
   if (kind !== 'broker') return confirmation
-  return confirmation === 'one_sided' || (hasEnded && wasAlive !== true) ? 'confirmed' : 'refuted'
+  return confirmation === 'one_sided' || hasExited(member) ? 'confirmed' : 'refuted'
 }
 
-export function withConfirmations(record: Failover, situation: Situation): readonly FailedServer[] {
-  const { members, quorumLostMs, totalSilence } = record
-  const judged = members.map((member): FailedServer => {
-    if (isFinal(member)) return member
-    const byQuorum = totalSilence && afterAllUnresponsive(member, members, totalSilence, situation)
-    if (byQuorum !== undefined) return byQuorum
-    if (member.kind !== 'broker') return { ...member, confirmation: ofQuorumServer(member, record, situation) }
-    const next = isContradicted(situation, member) ? { ...member, wasAlive: true } : member
-    return { ...next, confirmation: ofBroker(next, members, situation) }
-  })
-  if (totalSilence !== undefined && totalSilence.outcome === undefined && isWithinQuorumWait(totalSilence, situation))
-    return judged
-  const brokers = judged.filter(({ kind }) => kind === 'broker')
-  // Without a quorum, Kafka cannot react to every failure, so one that is confirmed stands for the others.
-  if (quorumLostMs > 0 && brokers.some(({ confirmation }) => confirmation === 'confirmed'))
-    return judged.map((member) =>
-      brokers.includes(member) && member.wasAlive !== true ? { ...member, confirmation: 'confirmed' } : member,
-    )
-  const isOpen = (broker: FailedServer): boolean =>
-    isOnlySeenByExporter(broker) || broker.confirmation === 'unwitnessed'
-  return brokers.length > 0 && brokers.every(isOpen) ? withConfirmationOf(brokers, judged) : judged
+/** Gives each server of an open failover its next verdict. */
+export function withConfirmations(before: Failover, situation: Situation): Failover {
+  const record = withAllUnresponsivePeriod(before, situation)
+  const judged = record.members.map((member) => (isFinal(member) ? member : judge(member, record, situation)))
+  const isWaiting = awaitsEpoch(record) && isWithinQuorumWait(record.totalSilence, situation)
+  const members = isWaiting ? judged : align(judged, record)
+  const isConfirmed = members.some(({ confirmation }) => confirmation === 'confirmed')
+  return { ...record, members, ...(isConfirmed && { isConfirmed }) }
 }
 
-/**
- * Judges a server that was lost in a total silence. Returns undefined if the usual rules decide. They do so after the
- * same epoch, and refute the loss unless Kafka shows that this very server has failed.
- */
+const hasExited = ({ hasEnded, wasAlive }: FailedServer): boolean => hasEnded && wasAlive !== true
+
+const isBroker = ({ kind }: FailedServer): boolean => kind === 'broker'
+
+function judge(member: FailedServer, record: Failover, situation: Situation): FailedServer {
+  const byEpoch = afterAllUnresponsive(member, record, situation)
+  if (byEpoch === 'confirmed' && member.cause === 'unknown' && !member.isFoundLost)
+    return { ...member, cause: causeByProbe(member), confirmation: byEpoch }
+  if (byEpoch !== undefined) return { ...member, confirmation: byEpoch }
+  if (!isBroker(member)) return { ...member, confirmation: ofQuorumServer(member, record, situation) }
+  const broker = isContradicted(situation, member) ? { ...member, wasAlive: true } : member
+  return { ...broker, confirmation: ofBroker(broker, record, situation) }
+}
+
+/** Rows 1 to 4. Returns undefined if the later rows decide. */
 function afterAllUnresponsive(
   member: FailedServer,
-  members: readonly FailedServer[],
-  period: AllUnresponsivePeriod,
+  { members, totalSilence: period }: Failover,
   situation: Situation,
-): FailedServer | undefined {
-  if (member.hasEnded || member.lostAt > period.until) return undefined
-  if (period.outcome === 'new_epoch') {
-    const cause = member.cause === 'unknown' && !member.isFoundLost ? causeByProbe(member) : member.cause
-    return { ...member, cause, confirmation: 'confirmed' }
-  }
-  if (period.outcome !== undefined || member.reason !== undefined || member.givenUpAt !== undefined) return undefined
-  if (member.kind === 'broker' && (hasLeftAnIsr(member, situation) || hasKeptHanging(member, situation)))
-    return undefined
-  if (!isStillDown(member)) return { ...member, confirmation: 'improbable' }
+): Confirmation | undefined {
+  if (period === undefined || member.hasEnded || member.lostAt > period.until) return undefined
+  if (period.outcome === 'new_epoch') return 'confirmed' // 1
+  if (period.outcome !== undefined || showsOwnFailure(member, situation)) return undefined // 2
+  if (!isStillDown(member)) return 'improbable' // 3
   if (!isWithinQuorumWait(period, situation)) return undefined
-  const brokers = members.filter(({ kind }) => kind === 'broker')
-  const areBrokersBack = brokers.length > 0 && !brokers.some(isStillDown)
-  return { ...member, confirmation: areBrokersBack ? 'improbable' : 'unwitnessed' }
+  const brokers = members.filter(isBroker)
+  return brokers.length > 0 && !brokers.some(isStillDown) ? 'improbable' : 'unwitnessed' // 4
 }
 
-/** A server without a witness shares the verdict on the brokers that fell silent with it. */
-function withConfirmationOf(
-  brokers: readonly FailedServer[],
-  members: readonly FailedServer[],
-): readonly FailedServer[] {
-  const failedAlike = ({ hasEnded, host }: FailedServer): boolean =>
-    !hasEnded || brokers.some((broker) => broker.host === host && broker.hasEnded)
-  const verdictOf = (member: FailedServer): Confirmation => {
-    if (!brokers.every(isOnlySeenByExporter)) return 'unwitnessed'
-    return brokers.every(isFinal) && !isStillDown(member) ? 'refuted' : 'improbable'
-  }
-  return members.map((member) =>
-    member.confirmation === 'probable' && failedAlike(member) ? { ...member, confirmation: verdictOf(member) } : member,
-  )
+function showsOwnFailure(member: FailedServer, situation: Situation): boolean {
+  if (member.reason !== undefined || member.givenUpAt !== undefined) return true
+  return isBroker(member) && (hasLeftAnIsr(member, situation) || hasKeptHanging(member, situation))
 }
 
-/** ZooKeeper's leader counts its followers only with `mntr`, so a real loss can stay `probable`. */
-function ofQuorumServer(member: FailedServer, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
-  if (member.reason !== undefined) return 'confirmed'
-  if (!isStillDown(member)) return isOnlySeenByExporter(member) ? 'refuted' : 'probable'
-  const presence = serverPresenceOf(situation, member)
-  if (presence === 'down') return 'confirmed'
-  // A server at its connection limit closes connections.
-  const isQuorumCalm = quorumElectedAt === undefined && !isQuorumLost(situation)
-  const mayBeFull = presence !== undefined && member.lastReason === 'closed' && isQuorumCalm
-  return isContradicted(situation, member) || mayBeFull ? 'improbable' : 'probable'
-}
-
-function ofBroker(member: FailedServer, members: readonly FailedServer[], situation: Situation): Confirmation {
-  const { confirmation: last = 'probable', givenUpAt, wasAlive = false, lostAt, lastReason } = member
-  if (givenUpAt !== undefined) return 'confirmed'
+/** Rows 5 to 15. */
+function ofBroker(member: FailedServer, { members }: Failover, situation: Situation): Confirmation {
+  const { confirmation: last = 'probable', wasAlive = false } = member
   const isBack = !isStillDown(member)
   const isBackInMetadata = isBack && (isMetadataCurrent(situation) || member.overAt !== undefined)
-  if (last === 'one_sided') {
-    if (isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed'
-    return last
+  const hangs = member.lastReason === 'hung' && !wasAlive && !isBack
+
+  if (member.givenUpAt !== undefined) return 'confirmed' // 5
+  if (last === 'one_sided' && isBackInMetadata) return haveTakenOver(members, situation) ? 'refuted' : 'confirmed' // 6
+  if (last === 'one_sided') return last // 7
+  if (isNoticedByKafka(member, failedAlike(member, members), situation))
+    return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed' // 8
+  if (hangs) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable' // 9
+  if (isBackInMetadata) return hasExited(member) && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted' // 10
+  if (hasExited(member)) return 'probable' // 11
+  if (isBack) return last // 12
+  if (wasAlive) return 'improbable' // 13
+  if (situation.judgement.reachable !== true) return 'unwitnessed' // 14
+  return isConfirmationOverdue(member, situation) ? 'improbable' : 'probable' // 15
+}
+
+/**
+ * The ids of this broker and of the undecided brokers that share the blame for a stall with it. A broker that has exited
+ * or hangs explains a stall by itself, so it shares the blame with no other.
+ */
+function failedAlike(member: FailedServer, members: readonly FailedServer[]): readonly number[] {
+  const isAlike = (other: FailedServer): boolean =>
+    other.id === member.id || (isOnlyUnresponsive(other) && isOnlyUnresponsive(member))
+  return members.filter((other) => isBroker(other) && !isFinal(other) && isAlike(other)).map(({ id }) => Number(id))
+}
+
+/** Whether Kafka should have noticed the failure by now. Without a quorum it cannot, because no session expires. */
+function isConfirmationOverdue({ lostAt }: FailedServer, situation: Situation): boolean {
+  const { at, history } = situation
+  return at.wall - lostAt >= confirmedWithinMs && !isQuorumStillLost(situation, history.coordinator ?? 'zookeeper')
+}
+
+/** Rows 16 to 19. ZooKeeper's leader reports its followers only with `mntr`, so a real failure can stay `probable`. */
+function ofQuorumServer(member: FailedServer, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
+  if (member.reason !== undefined) return 'confirmed' // 16
+  if (!isStillDown(member)) return isOnlySeenByExporter(member) ? 'refuted' : 'probable' // 17
+  const presence = serverPresenceOf(situation, member)
+  if (presence === 'down') return 'confirmed' // 18
+  // A server at its connection limit closes new connections, and the quorum is not affected by that.
+  const isQuorumCalm = quorumElectedAt === undefined && !isQuorumLost(situation)
+  const mayBeFull = presence !== undefined && member.lastReason === 'closed' && isQuorumCalm
+  return mayBeFull || isContradicted(situation, member) ? 'improbable' : 'probable' // 19
+}
+
+/** Rows 20 and 21. */
+function align(members: readonly FailedServer[], { quorumLostMs }: Failover): readonly FailedServer[] {
+  const brokers = members.filter(isBroker)
+  // Without a quorum, Kafka cannot react to every failure, so one confirmed failure stands for the others.
+  if (quorumLostMs > 0 && brokers.some(({ confirmation }) => confirmation === 'confirmed'))
+    return members.map((member) =>
+      isBroker(member) && member.wasAlive !== true ? { ...member, confirmation: 'confirmed' } : member,
+    )
+  if (brokers.length === 0 || brokers.some(isPresumedReal)) return members
+  return members.map((member) =>
+    member.confirmation === 'probable' ? { ...member, confirmation: sharedWith(brokers, member) } : member,
+  )
+}
+
+/** Row 21. A voter's closed port is a failure of its own, unless a broker's port on the same host is closed too. */
+function sharedWith(brokers: readonly FailedServer[], voter: FailedServer): Confirmation {
+  if (voter.hasEnded && !brokers.some(({ host, hasEnded }) => host === voter.host && hasEnded)) return 'probable'
+  if (!brokers.every(isOnlySeenByExporter)) return 'unwitnessed'
+  return brokers.every(isFinal) && !isStillDown(voter) ? 'refuted' : 'improbable'
+}
+
+/**
+ * Follows a period in which no server at all responds. A cut of the exporter's own network then looks the same as a
+ * failed switch between the servers. Afterwards the quorum's epoch distinguishes the two, because voters that lose each
+ * other have to elect a leader again.
+ */
+function withAllUnresponsivePeriod(record: Failover, situation: Situation): Failover {
+  const { view, history, judgement, at } = situation
+  const kind = history.coordinator ?? 'zookeeper'
+  const voters = serversOf(view, kind)
+  const pending = awaitsEpoch(record) ? record.totalSilence : undefined
+  if (judgement.reachable === false && !voters.some(({ state }) => state === 'up')) {
+    const epoch = pending === undefined ? history.quorums[kind]?.newest?.epoch : pending.epoch
+    const isWatched = epoch !== undefined || voters.length > 0
+    const isUndecided = pending !== undefined || record.members.some((member) => !member.hasEnded && !isFinal(member))
+    return isWatched && isUndecided ? { ...record, totalSilence: { epoch, until: at.wall } } : record
   }
-  // A broker that has exited or hangs explains a stall by itself.
-  const isAlike = (each: FailedServer): boolean =>
-    each.id === member.id || (isOnlyUnresponsive(each) && isOnlyUnresponsive(member))
-  const suspects = members.flatMap((each) =>
-    each.kind === 'broker' && !isFinal(each) && isAlike(each) ? Number(each.id) : [],
-  )
-  if (isNoticedByKafka(member, suspects, situation)) return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed'
-  const isLate = situation.at.wall - lostAt >= confirmedWithinMs
-  if (lastReason === 'hung' && !wasAlive && !isBack) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable'
-  const hasExited = member.hasEnded && !wasAlive
-  if (isBackInMetadata) return hasExited && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted'
-  if (hasExited) return 'probable'
-  if (isBack) return last
-  if (situation.judgement.reachable !== true && !wasAlive) return 'unwitnessed'
-  // Without a quorum no session expires, so a failure stays unconfirmed for as long as it lasts.
-  const isTooEarly = !isLate || isQuorumStillLost(situation, situation.history.coordinator ?? 'zookeeper')
-  return isTooEarly && !wasAlive ? 'probable' : 'improbable'
+  if (pending === undefined) return record
+  const mayStillRespond =
+    isWithinQuorumWait(pending, situation) || record.members.some(isStillDown) || isQuorumStillLost(situation, kind)
+  const outcome = epochOutcomeOf(pending, situation) ?? (mayStillRespond ? undefined : 'unknown')
+  // A quorum that has kept its epoch only seemed to be lost.
+  const hasKeptQuorum = outcome === 'same_epoch' && record.quorumElectedAt === undefined
+  return { ...record, totalSilence: { ...pending, outcome }, ...(hasKeptQuorum && { quorumLostMs: 0 }) }
 }
 
-/**
- * Whether a broker has accepted connections and answered nothing for as long as a client waits. Kafka does not notice a
- * hung listener. A shorter hang needs Kafka's confirmation like any silence, because an overload begins in the same way.
- */
-function hasKeptHanging({ id, lostAt, backAt }: FailedServer, { judgement, at }: Situation): boolean {
-  return backAt === undefined && downReasonOf(judgement, Number(id)) === 'hung' && at.wall - lostAt >= maxResponseMs
-}
-
-/** Brokers that have gained partitions were on the side that kept the quorum. */
-function haveTakenOver(members: readonly FailedServer[], { judgement }: Situation): boolean {
-  const gainOf = ({ id, leadersBefore = Infinity }: FailedServer): number =>
-    (judgement.replication?.perBroker.get(Number(id))?.leaders ?? 0) - leadersBefore
-  return members.filter(({ kind }) => kind === 'broker').reduce((sum, member) => sum + gainOf(member), 0) > 0
-}
-
-/**
- * Whether a broker that is back still leads a partition with other in-sync replicas. A restart would have moved that
- * leadership, so a proxy or a firewall had refused the connections. After a restart of the whole cluster any broker may
- * lead, so this needs `neededAt`, which shows that Kafka was running during the loss.
- */
-function hasKeptLeadership({ id, neededAt }: FailedServer, { judgement }: Situation): boolean {
-  if (neededAt === undefined || !judgement.hasMetadata || judgement.partitions === undefined) return false
-  const { leader, isr } = judgement.partitions
-  const broker = Number(id)
-  return leader.some((other, row) => other === broker && listLength(isr, row) > 1)
-}
-
-function isNoticedByKafka(member: FailedServer, suspects: readonly number[], situation: Situation): boolean {
-  const { degradation, awaited } = situation.judgement
-  const id = Number(member.id)
-  const degraded = degradation?.brokers.get(id)
-  return (
-    hasLeftAnIsr(member, situation) ||
-    awaited?.has(id) === true ||
-    // Only the exporter has seen a broker's slow responses.
-    (degraded !== undefined && degraded.times === undefined) ||
-    hasCostQuorum(member, situation) ||
-    stallsWrites(id, suspects, situation)
-  )
-}
-
-function hasLeftAnIsr({ id, inSyncBefore = Infinity }: FailedServer, { judgement }: Situation): boolean {
-  const { inSync = Infinity, replicas = 0 } = judgement.replication?.perBroker.get(Number(id)) ?? {}
-  return inSync < Math.min(replicas, inSyncBefore)
-}
-
-/** Closed ports alone make a quorum look lost. Silent hosts do so only if a responding server has no quorum. */
-function hasCostQuorum({ hasEnded, backAt }: FailedServer, { judgement, conditions }: Situation): boolean {
-  const isLost = conditions.some(({ condition, isOverdue }) => condition === 'quorum_lost' && isOverdue === true)
-  return isLost && judgement.reachable === true && !hasEnded && backAt === undefined
-}
-
-/** Whether writes wait in an ISR with this broker, and no member but the suspects is known to be at fault. */
-function stallsWrites(id: number, suspects: readonly number[], { judgement }: Situation): boolean {
-  const { stalls, partitions, degradation, brokers, health } = judgement
-  if (partitions === undefined || stalls?.layout !== partitions.layout) return false
-  const stuck = new Set(
-    [...(degradation?.links ?? []), ...(degradation?.replicas ?? [])].map(({ follower }) => follower),
-  )
-  const isOtherSuspect = (other: number): boolean =>
-    !suspects.includes(other) &&
-    (brokers.get(other)?.state === 'down' || degradation?.brokers.has(other) === true || stuck.has(other))
-  return stalls.rows.some((row) => {
-    if (health?.writes[row] === writeStates.rejected) return false
-    const members = listOf(partitions.isr, row)
-    return members.includes(id) && !members.some(isOtherSuspect)
-  })
+/** Whether the period lasts, or ended so recently that the quorum and the other servers may be about to respond. */
+function isWithinQuorumWait(period: AllUnresponsivePeriod | undefined, { at }: Situation): boolean {
+  return period !== undefined && at.wall - period.until < confirmedWithinMs
 }

@@ -27,10 +27,9 @@ import {
   sourceOfKind,
   withCauseOfProcess,
 } from './server-loss.ts'
-import { isPendingOrRefuted, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { awaitsEpoch, isPendingOrRefuted, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
-import { nextAllUnresponsivePeriod } from './total-silence.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
 import {
   serverFailureCauses,
@@ -338,28 +337,23 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const known = record.members.map((member) => followMember(member, servers.get(serverKey(member)), current))
   const voters = current.history.quorums.kraft?.voters ?? []
   const caused = known.map((member) => withCauseOfProcess(member, known, voters))
-  const totalSilence = nextAllUnresponsivePeriod({ ...record, members: caused }, current)
-  // A quorum that has kept its epoch only seemed to be lost.
-  const hasKeptQuorum = totalSilence?.outcome === 'same_epoch' && record.totalSilence?.outcome === undefined
-  const quorumLostMs = hasKeptQuorum && record.quorumElectedAt === undefined ? 0 : record.quorumLostMs
-  const judged = withConfirmations({ ...record, members: caused, totalSilence, quorumLostMs }, current)
-  const members = withUncounted(judged, record.members)
+  const judged = withConfirmations({ ...record, members: caused }, current)
+  const { quorumLostMs } = judged
+  const members = withUncounted(judged.members, record.members)
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
   // A controller responds before the election that restores the quorum. An exporter that has just restarted has not yet
   // seen that the quorum is still lost.
   const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
-  const mayStillBeDown = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
-  const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeDown && seemsAvailable(quorum) !== true))
-  const awaitsEpoch = totalSilence !== undefined && totalSilence.outcome === undefined
-  const isOver = !isLoading && !awaitsQuorum && !awaitsEpoch && members.every(({ overAt }) => overAt !== undefined)
+  const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
+  const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
+  const isOver =
+    !isLoading && !awaitsQuorum && !awaitsEpoch(judged) && members.every(({ overAt }) => overAt !== undefined)
   const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
   return {
-    ...record,
+    ...judged,
     members,
-    ...(members.some(({ confirmation }) => confirmation === 'confirmed') && { isConfirmed: true }),
-    ...(totalSilence && { totalSilence }),
     ...(!current.ledger.isKnown && current.ledger.unwritable.count > 0 && { hasGap: true }),
     quorumLostMs: quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
     ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
