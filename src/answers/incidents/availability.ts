@@ -14,7 +14,8 @@ import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledg
 import { emptyLedger, unwritableSecondsOf, type Ledger } from '../../engine/tracking/ledger/ledger.ts'
 import { noUnprovenTopics, unprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
-import type { ImpactConfirmation } from './confirmation.ts'
+import type { Confirmation } from '../../engine/records/failovers.ts'
+import { isFinal, isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
 import type { ObservedSituation } from './sample.ts'
 import { hasLostWrites, shared, withDay, withoutUnconfirmed, type TopicDay, type TopicDays } from './topic-days.ts'
 
@@ -77,11 +78,13 @@ export class AvailabilityRecorder {
   /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
   observe(
     { at, ledger, judgement }: ObservedSituation,
-    confirmation: ImpactConfirmation | undefined,
+    confirmation: Confirmation | undefined,
     confirmed = nothingAffected,
   ): void {
     if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
-    const unconfirmed = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
+    const isPending = confirmation !== undefined && !isFinal({ confirmation })
+    const presumption = isPresumedReal({ confirmation }) ? 'probable' : 'improbable'
+    const unconfirmed = isPending ? presumption : undefined
     const unconfirmedBefore = this.#calendar?.doubt
     // Downtime is counted as unconfirmed while a broker's failure is unconfirmed. When such a failure begins, or the
     // confirmed topics change, first add the elapsed time to the daily totals, so that it keeps the certainty that it

@@ -1,7 +1,7 @@
 /** Puts all candidate causes of an incident into one form: failed servers, degraded brokers and the other faults. */
 import { isSameServer } from '../../model/records/turns.ts'
 import { sources } from '../../model/sources.ts'
-import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
+import { isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
 import { causeKinds, isOfCertificate, type CauseKind } from './cause-kinds.ts'
 import type { CauseTraits } from './cause-traits.ts'
 import { isOwnFailure } from './confirmation.ts'
@@ -116,7 +116,7 @@ const probeTimeoutMs = 10_000
  * incident's unconfirmed periods decide for it.
  */
 export function isUnconfirmed(failure: ServerFailure, { unconfirmed, losses }: RecordFacts): boolean {
-  if (failure.confirmation !== undefined) return isOnlySeenByExporter(failure) || failure.confirmation === 'unwitnessed'
+  if (failure.confirmation !== undefined) return !isPresumedReal(failure)
   if (failure.givenUpAt !== undefined) return false
   if (failure.kind === 'broker')
     return unconfirmed.some(

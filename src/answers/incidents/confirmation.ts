@@ -2,7 +2,7 @@
  * A doubt: brokers are unreachable, and their impact is counted with reservation. The engine judges each loss
  * (engine/tracking/failovers/confirmation.ts). This file finds the losses that belong to a doubt, and sums up their verdicts.
  */
-import type { Confirmation as OfLoss } from '../../engine/records/failovers.ts'
+import type { Confirmation } from '../../engine/records/failovers.ts'
 import { isOnlyUnresponsive } from '../../engine/tracking/failovers/confirmation.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
 import type { ServerFailure } from './record.ts'
@@ -16,15 +16,8 @@ export interface UnconfirmedFailure {
   readonly wasAlive: boolean
 }
 
-/**
- * - `confirmed`, `refuted`: the doubt is over.
- * - `probable`, `improbable`: the doubt lasts, and the impact is shown only if it is probable.
- */
-export type ImpactConfirmation = Exclude<OfLoss, 'unwitnessed' | 'one_sided'>
-
-/** Without a responding broker there is no metadata either, so the impact is not known. */
-const toImpactConfirmation = (verdict: OfLoss): ImpactConfirmation =>
-  verdict === 'unwitnessed' ? 'improbable' : verdict === 'one_sided' ? 'probable' : verdict
+/** The verdict that speaks most for a real failure comes first. */
+const byStrength: readonly Confirmation[] = ['confirmed', 'probable', 'one_sided', 'unwitnessed', 'improbable']
 
 /**
  * Whether a loss is separate from the doubt that began at `from`. Broker 1 times out from 0 s on, and broker 2 crashes
@@ -54,13 +47,10 @@ export function unconfirmedBrokers(
   return new Set(brokersOf(unconfirmed, failures).map(({ id }) => Number(id)))
 }
 
-export function confirmationOf(
-  unconfirmed: UnconfirmedFailure,
-  failures: readonly ServerFailure[],
-): ImpactConfirmation {
+export function confirmationOf(unconfirmed: UnconfirmedFailure, failures: readonly ServerFailure[]): Confirmation {
   const brokers = brokersOf(unconfirmed, failures)
   // A broker that shuts down cleanly was running until then, although the exporter could not reach it.
   if (brokers.every((failure) => failure.cause === 'clean_stop' && wasStillNeeded(failure))) return 'refuted'
-  const verdicts = brokers.map(({ confirmation = 'probable' }) => toImpactConfirmation(confirmation))
-  return (['confirmed', 'probable', 'improbable'] as const).find((verdict) => verdicts.includes(verdict)) ?? 'refuted'
+  const verdicts = brokers.map(({ confirmation = 'probable' }) => confirmation)
+  return byStrength.find((verdict) => verdicts.includes(verdict)) ?? 'refuted'
 }

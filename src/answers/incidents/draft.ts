@@ -10,9 +10,10 @@ import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-even
 import { dataLossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { certainImpactOf } from './certain-impact.ts'
 import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, type ImpactConfirmation, type UnconfirmedFailure } from './confirmation.ts'
+import { confirmationOf, type UnconfirmedFailure } from './confirmation.ts'
 import { crashLoopStart } from './crash-loop.ts'
-import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
+import type { Confirmation } from '../../engine/records/failovers.ts'
+import { isFinal, isPresumedReal, isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
@@ -114,7 +115,7 @@ export class IncidentDraft {
   #impact: ClientImpact
   #unconfirmed: SavedDraft['doubt']
   #overlap: OverlappingUnconfirmedFailure | undefined
-  #confirmation: ImpactConfirmation | undefined
+  #confirmation: Confirmation | undefined
   #last: ImpactSample | undefined
   #hasChangedSinceGap = false
 
@@ -143,7 +144,7 @@ export class IncidentDraft {
   }
 
   /** Whether the newest failure of brokers is real. undefined if there was none. */
-  get confirmation(): ImpactConfirmation | undefined {
+  get confirmation(): Confirmation | undefined {
     if (this.#unconfirmed === undefined) return this.#confirmation
     return this.#unconfirmed.isProbable ? 'probable' : 'improbable'
   }
@@ -385,8 +386,8 @@ export class IncidentDraft {
     if (unconfirmed === undefined) return undefined
     const confirmation = confirmationOf(unconfirmed, this.#facts.losses)
     this.#confirmation = confirmation
-    const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
-    this.#unconfirmed = isOver ? undefined : { ...unconfirmed, isProbable: confirmation === 'probable' }
+    const isProbable = isPresumedReal({ confirmation })
+    this.#unconfirmed = isFinal({ confirmation }) ? undefined : { ...unconfirmed, isProbable }
     if (confirmation !== 'refuted') return undefined
     return {
       period: this.#takeBack(unconfirmed.from, sample.at, new ClientImpact(unconfirmed.impactBefore)),

@@ -9,10 +9,12 @@
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
+import type { Confirmation } from '../../engine/records/failovers.ts'
+import { isFinal } from '../../engine/tracking/failovers/confirmation.ts'
 import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { CertainImpact } from './certain-impact.ts'
 import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, type ImpactConfirmation, type UnconfirmedFailure } from './confirmation.ts'
+import { confirmationOf, type UnconfirmedFailure } from './confirmation.ts'
 import { maxItems, type ServerFailure, type ImpactRun } from './record.ts'
 import type { ImpactSample } from './sample.ts'
 
@@ -67,8 +69,8 @@ export class OverlappingUnconfirmedFailure {
    * Whether the failure is real. It is never called improbable, because a second failure is likely in a failing
    * cluster. So its impact stays shown until it is refuted.
    */
-  judge(failures: readonly ServerFailure[]): Exclude<ImpactConfirmation, 'improbable'> {
+  judge(failures: readonly ServerFailure[]): Confirmation {
     const confirmation = confirmationOf(this.#unconfirmed, failures)
-    return confirmation === 'improbable' ? 'probable' : confirmation
+    return isFinal({ confirmation }) ? confirmation : 'probable'
   }
 }
