@@ -5,7 +5,7 @@
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { isOfCertificate } from './cause-kinds.ts'
 import { evidenceRanks } from './cause-traits.ts'
-import { briefMs, isConfirmed, isPlanned, lengthOf, type RecordFacts } from './record.ts'
+import { briefMs, hasExplanation, isPlanned, lengthOf, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
 import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './candidate-causes.ts'
 
@@ -154,7 +154,7 @@ const bystanderRules = {
   /** Only the exporter's own connections showed the fault. */
   onlyOurs: ({ kind, serverFailure, from, until }) =>
     kind === 'unconfirmed' ||
-    (serverFailure !== undefined && !isConfirmed(serverFailure) && until - from < minOutageMs),
+    (serverFailure !== undefined && !hasExplanation(serverFailure) && until - from < minOutageMs),
 
   /** Clients did not need the broker: it had no replicas, or was being decommissioned. */
   notNeeded: ({ serverFailure }) =>

@@ -19,7 +19,7 @@ import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
 import { OverlappingUnconfirmedFailure } from './overlapping-unconfirmed-failure.ts'
 import {
-  isConfirmed,
+  hasExplanation,
   keepEnds,
   lengthOf,
   maxItems,
@@ -415,7 +415,7 @@ export class IncidentDraft {
     // Wait for the cause, so that the next stop of a rolling restart is never listed as an incident of its own.
     const isDown = losses.some(
       (failure) =>
-        isConfirmed(failure) &&
+        hasExplanation(failure) &&
         (failure.cause !== 'unknown' || failure.overAt !== undefined || now - failure.lostAt >= minOutageMs),
     )
     const observedMs = now - from - gaps.reduce((sum, gap) => sum + lengthOf(gap), 0)

@@ -11,7 +11,7 @@ import { diagnose } from './causes.ts'
 import { serversByKindText, serversWere } from './failure-text.ts'
 import {
   briefMs,
-  isConfirmed,
+  hasExplanation,
   isPlanned,
   lengthOf,
   type ServerFailure,
@@ -185,7 +185,7 @@ function serverChange(record: RecordFacts, period: Period, beforeMs: number): En
 function realFailures(record: RecordFacts, { until }: Period): readonly ServerFailure[] {
   return diagnose(record)
     .candidates.flatMap(({ kind, serverFailure }) => (kind === 'unconfirmed' ? [] : (serverFailure ?? [])))
-    .filter((failure) => isConfirmed(failure) && failure.lostAt < until + seenLateMs)
+    .filter((failure) => hasExplanation(failure) && failure.lostAt < until + seenLateMs)
 }
 
 /** The servers that came back during the impact. One that was in sync over 10 s before its end did not end it. */

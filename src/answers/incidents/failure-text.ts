@@ -7,7 +7,7 @@ import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/departure.ts'
 import { isOnlySeenByExporter } from '../../engine/tracking/failovers/confirmation.ts'
 import { exitCauseText } from './exit-cause-text.ts'
-import { isConfirmed, isPlanned, type ServerFailure } from './record.ts'
+import { hasExplanation, isPlanned, type ServerFailure } from './record.ts'
 
 export const failureVerbs: Readonly<Record<ServerFailureCause, string>> = {
   clean_stop: 'stopped cleanly',
@@ -27,7 +27,7 @@ export const unconfirmedVerb = 'did not respond to the exporter'
  * not closed, may only be unreachable.
  */
 const isFoundDown = (failure: ServerFailure): boolean =>
-  failure.isFoundLost && (isConfirmed(failure) || failure.neededAt === undefined)
+  failure.isFoundLost && (hasExplanation(failure) || failure.neededAt === undefined)
 
 /** Whether the broker was unreachable while it still served, so that its failure is older than its shutdown. */
 const wasUnresponsiveBeforeStop = (failure: ServerFailure): boolean =>
@@ -38,7 +38,7 @@ export function failureVerbOf(failure: ServerFailure): string {
   if (wasUnresponsiveBeforeStop(failure)) return `${unresponsiveVerb} and later ${failureVerbs.clean_stop}`
   if (isPlanned(failure)) return failureVerbs.clean_stop
   if (isOnlySeenByExporter(failure)) return unconfirmedVerb
-  if (!isConfirmed(failure) && !isFoundDown(failure)) return unresponsiveVerb
+  if (!hasExplanation(failure) && !isFoundDown(failure)) return unresponsiveVerb
   // A closed connection does not prove an exit: a server at its connection limit closes connections too.
   if (cause === 'unknown' && lastReason === 'closed') return unresponsiveVerb
   // Do not call an unregistered broker unreachable: Kafka cannot reach it, but the exporter and clients still can.

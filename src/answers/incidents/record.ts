@@ -47,8 +47,11 @@ export function hasOutlastedTurn(
   return overAt > turnUntil && isRemoved !== true && !isUnobserved
 }
 
-/** Whether anything but the exporter's failed connections shows that the server failed. */
-export function isConfirmed(failure: ServerFailure): boolean {
+/**
+ * Whether a closed port, a deregistration, a known cause or a turn explains why the server does not respond. Whether the
+ * failure is real is another question, which `confirmation` answers: a firewall can close a port too.
+ */
+export function hasExplanation(failure: ServerFailure): boolean {
   return failure.hasEnded || failure.givenUpAt !== undefined || failure.cause !== 'unknown' || failure.isInTurn === true
 }
 
