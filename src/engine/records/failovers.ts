@@ -16,69 +16,104 @@ export type Confirmation = (typeof confirmations)[number]
 export type MemberKind = Server['kind']
 
 /**
- * A server that was lost, and its progress since. Times are Unix ms, and absent if the event has not happened or was
- * not observed. The field names are keys of the state file.
+ * A server that has failed, and its progress since. Times are Unix ms, and absent if the event has not happened or was
+ * not observed.
+ *
+ * The phases overlap, and each keeps its fields to the end. For example, a broker that restarts within its session
+ * timeout can be back before its partitions have new leaders, and without any deregistration.
  */
-export interface FailedServer {
+export interface FailedServer
+  extends OnsetPhase, ExitPhase, DeregistrationPhase, ElectionPhase, RecoveryPhase, FailureVerdict {
   readonly kind: MemberKind
   /** A broker's id, or `host:port` for other servers. */
   readonly id: string
   readonly host: string
-  readonly cause: ServerFailureCause
-  /** Why the process exited or cannot start, if its disks or its log show that. */
-  readonly reason?: ExitCause | undefined
-  /** Identifies the last start that failed. It may be a time of the log's clock. */
-  readonly failedStartAt?: number | undefined
-  /** When the exporter learned of that start. */
-  readonly failedStartSeenAt?: number | undefined
-  /** Identifies the last start that came too early to succeed. Its error stays in the log after the obstacle is gone. */
-  readonly earlyStartAt?: number | undefined
-  /** The message, path or port that the broker logged for that start. */
-  readonly startError?: string | undefined
-  /** The process that was lost had only registered, or only responded. */
-  readonly hasNeverServed?: boolean | undefined
-  /** The distinct causes of the server's earlier losses in this failover. */
-  readonly earlierCauses?: readonly ServerFailureCause[] | undefined
-  /** How many times the server went down in this failover. The times below refer to the last time. */
-  readonly losses: number
+}
+
+/** What is known at the moment at which the server goes down. */
+export interface OnsetPhase {
+  readonly lostAt: number
   /** The server was already down when the exporter started or resumed, so the real time of the failure is unknown. */
   readonly isFoundLost: boolean
-  readonly lostAt: number
-  /** The last time at which Kafka was seen still treating the lost broker as alive. */
+  /** How many times the server went down in this failover. All phases describe the last time. */
+  readonly losses: number
+  /** The distinct causes of the server's earlier failures in this failover. */
+  readonly earlierCauses?: readonly ServerFailureCause[] | undefined
+  /** The process had not completed its start: it had registered without responding, or responded without registering. */
+  readonly hasNeverServed?: boolean | undefined
+  /** The broker still responded, but Kafka had deregistered it. */
+  readonly isUnregistered?: boolean | undefined
+  /** There was no other broker to hand over to, or to catch up with. */
+  readonly isOnlyBroker?: boolean | undefined
+  /** How many partitions the broker led, and in how many ISRs it was, before the failure. */
+  readonly leadersBefore?: number | undefined
+  readonly inSyncBefore?: number | undefined
+}
+
+/** How the server went down, and how its attempts to start have ended. */
+export interface ExitPhase {
+  readonly cause: ServerFailureCause
+  /** A connection was refused or closed after the server went down, which suggests that its process has exited. */
+  readonly hasEnded: boolean
+  /** Why the last probe failed. */
+  readonly lastReason: FailureReason | undefined
+  /** Why the process exited or cannot start, if its disks, its log or its pod show that. */
+  readonly reason?: ExitCause | undefined
+  /** The detail of `reason`, such as the logged message, path or port. */
+  readonly startError?: string | undefined
+  /** Identifies the last start that failed. It may be a time of the log's clock. */
+  readonly failedStartAt?: number | undefined
+  /** When the exporter learned of the last failed start. */
+  readonly failedStartSeenAt?: number | undefined
+  /**
+   * Identifies the last start that failed only because it came too early. It is saved so that a restarted exporter,
+   * which finds the error in the log again, does not take it for a lasting one.
+   */
+  readonly earlyStartAt?: number | undefined
+}
+
+/** How Kafka noticed a broker's failure. */
+export interface DeregistrationPhase {
+  /** The last time at which Kafka was seen still treating the broker as alive. */
   readonly neededAt?: number | undefined
   /** When the broker's session ended, or Kafka stopped listing the broker. */
   readonly givenUpAt?: number | undefined
   /** The broker's session timeout. */
   readonly sessionMs?: number | undefined
-  /** The peak number of partitions without a working leader after the server went down. */
+  /** The quorum was lost before this server went down. Without a quorum, even a clean stop deregisters no broker. */
+  readonly hadNoQuorum?: boolean | undefined
+}
+
+/** The elections of new partition leaders after a broker's failure. */
+export interface ElectionPhase {
+  /** The peak number of partitions without a working leader. */
   readonly led?: number | undefined
-  /** When the elections finished. `leaderless` counts the partitions for which no leader could be elected. */
+  /** When the elections finished. */
   readonly electedAt?: number | undefined
+  /** For how many partitions no leader could be elected at `electedAt`. */
   readonly leaderless?: number | undefined
+}
+
+/** The server's return, or its decommissioning. */
+export interface RecoveryPhase {
   /** When Kafka listed the restarted broker again, before it responded to the exporter. */
   readonly relistedAt?: number | undefined
+  /** When the server responded again, or was shown to run. It is `relistedAt` if the new process failed before that. */
   readonly backAt?: number | undefined
   /** When the server was back with all replicas in sync, or was decommissioned. */
   readonly overAt?: number | undefined
+  /** The server was decommissioned. */
   readonly isRemoved?: boolean | undefined
-  /** A connection was refused or closed after the server went down, so its process had exited. */
-  readonly hasEnded: boolean
-  readonly lastReason: FailureReason | undefined
-  /** The broker still responded when it was lost, but Kafka had dropped it. */
-  readonly isUnregistered?: boolean | undefined
-  /** There was no other broker to hand over to, or to catch up with. */
-  readonly isOnlyBroker?: boolean | undefined
-  /** The quorum was lost before this server went down. Even a cleanly stopped broker cannot deregister then. */
-  readonly hadNoQuorum?: boolean | undefined
+}
+
+/** Whether the failure is real. It can change in every phase. */
+export interface FailureVerdict {
   /** Absent in the records of releases before 1.7.0. */
   readonly confirmation?: Confirmation | undefined
-  /** The other servers have contradicted the loss at some time. */
+  /** The other servers have contradicted the failure at some time. */
   readonly wasAlive?: boolean | undefined
-  /** The metrics have not counted this loss, because it is not confirmed. */
+  /** The metrics have not counted this failure, because it is not confirmed. */
   readonly isUncounted?: boolean | undefined
-  /** How many partitions the broker led, and in how many ISRs it was, before the loss. */
-  readonly leadersBefore?: number | undefined
-  readonly inSyncBefore?: number | undefined
 }
 
 /** Servers that were lost together. Times are Unix ms, and `until` is absent while the failover lasts. */

@@ -20,7 +20,13 @@ import type { Situation } from '../../situation.ts'
 import { hasFailedAgain, reregisteredAtOf } from '../server-lifecycle/reregistration.ts'
 import { controllerIdAt } from '../../questions/servers/controllers.ts'
 import { outageOf } from '../../questions/servers/exits.ts'
-import type { FailedServer, ServerFailureCause } from '../../records/failovers.ts'
+import type {
+  ElectionPhase,
+  ExitPhase,
+  FailedServer,
+  RecoveryPhase,
+  ServerFailureCause,
+} from '../../records/failovers.ts'
 import {
   isQuorumLost,
   leavesWithinMs,
@@ -104,7 +110,7 @@ function isExplained(member: FailedServer, situation: Situation): boolean {
 }
 
 /** Copies the cause and the last failed start from the server's record, which forgets them when the server is back. */
-function causeFields(member: FailedServer, situation: Situation): Partial<FailedServer> {
+function causeFields(member: FailedServer, situation: Situation): Partial<ExitPhase> {
   const { cause: exit, failedStart } = outageOf(situation, member.kind, member.id) ?? {}
   if (failedStart?.isEarly === true && exit?.failedStartAt !== undefined) return { earlyStartAt: failedStart.id }
   const start = failedStart?.isEarly === false &&
@@ -136,14 +142,9 @@ function followBroker(before: FailedServer, situation: Situation): FailedServer 
   const member = withDeregistration(before, situation)
   const id = Number(member.id)
   const metadata = metadataAfterFailure(member, situation)
-  const listedAt = reregisteredAtOf(id, situation) ?? -Infinity
-  // An earlier listing belongs to the start that this loss ended.
-  const relistedAt = member.relistedAt ?? (listedAt > (member.givenUpAt ?? Infinity) ? listedAt : undefined)
   const updated = {
     ...member,
-    relistedAt,
-    // A broker that is back and down is a new loss.
-    backAt: member.backAt ?? (relistedAt !== undefined && hasFailedAgain(id, situation) ? relistedAt : undefined),
+    ...reregistrationProgress(member, situation),
     ...electionProgress(member, metadata, situation),
     ...causeFields(member, situation),
     sessionMs: member.sessionMs ?? knownSessionTimeoutMs(situation, id),
@@ -152,12 +153,22 @@ function followBroker(before: FailedServer, situation: Situation): FailedServer 
   return { ...updated, cause: causeOf(updated, situation) }
 }
 
+function reregistrationProgress(member: FailedServer, situation: Situation): RecoveryPhase {
+  const id = Number(member.id)
+  const listedAt = reregisteredAtOf(id, situation) ?? -Infinity
+  // A registration from before the deregistration belongs to the process that has failed.
+  const relistedAt = member.relistedAt ?? (listedAt > (member.givenUpAt ?? Infinity) ? listedAt : undefined)
+  // If the new process fails before it has responded, the broker counts as back, so that a new failure is recorded.
+  const backAt = member.backAt ?? (relistedAt !== undefined && hasFailedAgain(id, situation) ? relistedAt : undefined)
+  return { relistedAt, backAt }
+}
+
 /** Tracks the partitions without a working leader, until each has a new leader or no leader can be elected for it. */
 function electionProgress(
   member: FailedServer,
   metadata: MetadataAfterFailure | undefined,
   { judgement, at }: Situation,
-): Pick<FailedServer, 'led' | 'electedAt' | 'leaderless'> {
+): ElectionPhase {
   const { led: peak = 0 } = member
   if (metadata === undefined || member.electedAt !== undefined) return { led: peak }
   const { unreachableLeader = 0, leaderless = 0 } = judgement.health ?? {}
@@ -230,7 +241,7 @@ function hasStayedUnresponsive(member: FailedServer, situation: Situation): bool
 }
 
 /** The cause that the last failed probe suggests, for a server that did not stop cleanly. */
-export function causeByProbe({ hasEnded: hasExited, lastReason }: FailedServer): ServerFailureCause {
+export function causeByProbe({ hasEnded: hasExited, lastReason }: ExitPhase): ServerFailureCause {
   if (hasExited) return 'crash'
   if (lastReason === 'hung') return 'hung'
   return lastReason === 'timeout' || lastReason === 'no_route' ? 'unreachable' : 'unknown'
