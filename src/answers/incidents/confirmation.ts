@@ -1,6 +1,7 @@
 /**
- * A doubt: brokers are unreachable, and their impact is counted with reservation. The engine judges each loss
- * (engine/tracking/failovers/confirmation.ts). This file finds the losses that belong to a doubt, and sums up their verdicts.
+ * An incident counts the impact of unresponsive brokers provisionally, until their failure is confirmed or refuted. The
+ * engine judges each broker (engine/tracking/failovers/confirmation.ts). This file finds the brokers that belong to one
+ * unconfirmed failure, and combines their verdicts.
  */
 import type { Confirmation } from '../../engine/records/failovers.ts'
 import { isOnlyUnresponsive } from '../../engine/tracking/failovers/confirmation.ts'
@@ -11,7 +12,7 @@ import { simultaneousWithinMs } from './story.ts'
 /** Brokers have been unreachable since `from`, and nothing has confirmed a failure yet. */
 export interface UnconfirmedFailure {
   readonly from: number
-  /** These two are saved only so that releases before 1.7.0 can read the state file. */
+  /** This field and `wasAlive` are saved only so that releases before 1.7.0 can read the state file. */
   readonly underReplicated: number
   readonly wasAlive: boolean
 }
@@ -20,8 +21,9 @@ export interface UnconfirmedFailure {
 const byStrength: readonly Confirmation[] = ['confirmed', 'probable', 'one_sided', 'unwitnessed', 'improbable']
 
 /**
- * Whether a loss is separate from the doubt that began at `from`. Broker 1 times out from 0 s on, and broker 2 crashes
- * at 10 s. The crash does not confirm that broker 1 failed, and it still counts if broker 1 proves to have worked.
+ * Whether a broker's failure is separate from the unconfirmed failure that began at `from`. Example: broker 1 times out
+ * from 0 s on, and broker 2 crashes at 10 s. The crash does not confirm that broker 1 failed, and it still counts if
+ * broker 1 proves to have worked.
  */
 export function isOwnFailure(failure: ServerFailure, from: number, failures: readonly ServerFailure[]): boolean {
   return !isOnlyUnresponsive(failure) && beganWithUnresponsiveBroker(from, failures)
@@ -34,7 +36,7 @@ function beganWithUnresponsiveBroker(from: number, failures: readonly ServerFail
   return first.length > 0 && first.every(isOnlyUnresponsive)
 }
 
-/** The broker losses since the doubt began, without those for which `isOwnFailure` holds. */
+/** The broker failures since the unconfirmed failure began, without those for which `isOwnFailure` holds. */
 function brokersOf({ from }: UnconfirmedFailure, failures: readonly ServerFailure[]): readonly ServerFailure[] {
   const since = failures.filter(({ kind, lostAt }) => kind === 'broker' && lostAt >= from)
   return beganWithUnresponsiveBroker(from, failures) ? since.filter(isOnlyUnresponsive) : since
@@ -49,7 +51,7 @@ export function unconfirmedBrokers(
 
 export function confirmationOf(unconfirmed: UnconfirmedFailure, failures: readonly ServerFailure[]): Confirmation {
   const brokers = brokersOf(unconfirmed, failures)
-  // A broker that shuts down cleanly was running until then, although the exporter could not reach it.
+  // A broker that Kafka kept using until it shut down cleanly was working, although the exporter could not reach it.
   if (brokers.every((failure) => failure.cause === 'clean_stop' && wasStillNeeded(failure))) return 'refuted'
   const verdicts = brokers.map(({ confirmation = 'probable' }) => confirmation)
   return byStrength.find((verdict) => verdicts.includes(verdict)) ?? 'refuted'

@@ -9,7 +9,7 @@ import type { ExitCause } from '../../model/facts/exit-lines.ts'
 export const serverFailureCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
 export type ServerFailureCause = (typeof serverFailureCauses)[number]
 
-/** Whether a loss was real, or a fault in the exporter's own connection. See tracking/failovers/confirmation.ts. */
+/** Whether a failure is real, or a fault in the exporter's own connection. See tracking/failovers/confirmation.ts. */
 export const confirmations = ['confirmed', 'refuted', 'probable', 'improbable', 'unwitnessed', 'one_sided'] as const
 export type Confirmation = (typeof confirmations)[number]
 
@@ -116,7 +116,7 @@ export interface FailureVerdict {
   readonly isUncounted?: boolean | undefined
 }
 
-/** Servers that were lost together. Times are Unix ms, and `until` is absent while the failover lasts. */
+/** Servers that failed together. Times are Unix ms, and `until` is absent while the failover lasts. */
 export interface Failover {
   readonly from: number
   readonly until?: number | undefined
@@ -134,9 +134,12 @@ export interface Failover {
   readonly earlierImpactMs?: number | undefined
   /** The exporter restarted or got no metadata during the failover, so the totals lack that time. */
   readonly hasGap?: boolean | undefined
-  /** A loss in this failover was confirmed. The members keep only their last loss. */
+  /**
+   * A failure in this failover was confirmed at some time. `members` may not show that, because it keeps only each
+   * server's last failure.
+   */
   readonly isConfirmed?: boolean | undefined
-  /** The last time during the failover in which no server at all responded. */
+  /** The last period during the failover in which no server at all responded. */
   readonly totalSilence?: AllUnresponsivePeriod | undefined
   /** Absent if no data loss was detected. */
   readonly dataLoss?: FailoverDataLoss | undefined
@@ -144,11 +147,11 @@ export interface Failover {
 
 export const allUnresponsiveOutcomes = ['new_epoch', 'same_epoch', 'unknown'] as const
 
-/** A time in which no server at all responded. See tracking/failovers/confirmation.ts. */
+/** A period in which no server at all responded. See tracking/failovers/confirmation.ts. */
 export interface AllUnresponsivePeriod {
-  /** The quorum's last epoch before the silence. */
+  /** The quorum's last epoch before the period. */
   readonly epoch?: number | undefined
-  /** When no server was last seen to respond, in Unix ms. */
+  /** The last time (Unix ms) at which all servers were seen to be unresponsive. */
   readonly until: number
   /** What the quorum reported afterwards. Absent while its response is awaited. */
   readonly outcome?: (typeof allUnresponsiveOutcomes)[number] | undefined
@@ -180,11 +183,11 @@ export interface FailoverCost {
   readonly groups: readonly string[]
 }
 
-/** Times are Unix ms. */
+/** The consecutive failures of one broker, which may be a crash loop. Times are Unix ms. */
 export interface FailureRun {
   readonly broker: number
   readonly failures: number
-  /** How many of them are failed starts whose cause a successful start disproves. */
+  /** How many of the failures are failed starts whose cause a successful start disproves. */
   readonly disprovable?: number | undefined
   readonly firstAt: number
   readonly lastAt: number

@@ -1,4 +1,4 @@
-/** The schema of a lost server, for the records of both failovers and incidents. */
+/** The schema of a failed server, for the records of both failovers and incidents. */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
@@ -35,7 +35,7 @@ const member: Shape<FailedServer> = {
   overAt: time.optional(),
   isRemoved: flag,
   hasEnded: z.boolean(),
-  // A later release may know more reasons.
+  // Accept any string, because a later release may have written a reason that this one does not know.
   lastReason: z
     .string()
     .transform((reason) => reason as FailureReason)

@@ -83,7 +83,7 @@ export function failoverSection(store: Store): Section {
     },
     read(found, writtenAt) {
       const { records, served, runs = [] } = failovers.parse(found['failovers'] ?? { records: [], served: [] })
-      // A later release may have more causes, for which this one has no words.
+      // Skip a record that does not parse. A later release may have written a cause that this one cannot describe.
       const known = records.flatMap((row) => record.safeParse(row).data ?? [])
       const resumed = known.map((each) => (each.until === undefined ? { ...each, hasGap: true } : each))
       store.restoreFailovers({ records: resumed, seen: new Set(served), runs })

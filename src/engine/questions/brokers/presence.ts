@@ -18,7 +18,10 @@ export function isWithoutSession({ at, history }: Situation, id: number): boolea
   return hasNoSession(history.sessions, id, at)
 }
 
-/** For brokers that the exporter has never heard from. Znodes that cannot be read are gone after the longest timeout. */
+/**
+ * Whether ZooKeeper may still hold a broker's registration. It needs no broker id, so it also works if no broker has
+ * ever responded. If the znodes cannot be read, they are taken to be gone after the longest default session timeout.
+ */
 export function mayHaveRegisteredBrokers({ at, view, history, judgement }: Situation): boolean {
   const registered = view.znodes?.value.brokers
   if (registered !== undefined) return registered.size > 0

@@ -11,6 +11,7 @@ import type { ServerExit } from './exit-causes.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
 
 /**
+ * What the cluster shows of a server at this moment. questions/servers/reachability.ts extends it to the quorum's servers.
  * - `running`: the broker responds, or it keeps its session alive.
  * - `down`: the broker does not respond, and one of `proofsOfDown` confirms that it serves no clients.
  * - `unknown`: the broker does not respond, but nothing confirms a failure. It may still lead partitions.
@@ -25,7 +26,7 @@ export interface PresenceEvidence {
   readonly brokers: BrokerVerdicts
   readonly liveSessions: LiveSessions
   readonly exitCauses: ReadonlyMap<number, ServerExit>
-  /** `mono` ms. */
+  /** When the metadata last changed, in `mono` ms. */
   readonly topologyChangedAt: number
 }
 
@@ -33,7 +34,7 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   const state = evidence.brokers.get(id)?.state
   if (state === 'up' || isRunningUnreachable(evidence.brokers.get(id))) return 'running'
   if (state !== 'down') return 'unknown'
-  // The proofs below are about the old process. Its successor may register at any time.
+  // The proofs below are about the old process, so they say nothing once a new one is starting.
   if (session.hasNewProcess === true) return 'unknown'
   if (session.sessionAlive === true) return 'running'
   if (session.isFencingOverdue === true) return isPortClosed(downReasonOf(evidence, id)) ? 'down' : 'unknown'
@@ -43,8 +44,9 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
 type PresenceProof = (evidence: PresenceEvidence, id: number) => boolean
 
 /**
- * Whether the broker has no registration. Uses ZooKeeper's registrations if they are readable, because the brokers'
- * metadata is not updated while there is no controller. Metadata that has changed since they were read is newer.
+ * Whether the broker has no registration. ZooKeeper's registrations decide if they are readable, because the brokers'
+ * metadata is not updated while there is no controller. If they lack the broker but the metadata has changed since they
+ * were read, the metadata decides.
  */
 const isUnregistered: PresenceProof = ({ view, coordinator, topologyChangedAt }, id) => {
   const registered = coordinator === 'kraft' || view.hasKraftTakenOver ? undefined : view.znodes?.value.brokers

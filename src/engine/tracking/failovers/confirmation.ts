@@ -1,6 +1,8 @@
 /**
  * The verdict on whether a server's failure is real, or a fault between the exporter and the cluster. The two look the
- * same at first, so each failed server has a `Confirmation`, which begins as `probable`. Only this file decides it.
+ * same at first, so each failed server has a `Confirmation`, which begins as `probable`. Failovers, incidents and
+ * their metrics read it. The status and the alerts describe the present, so they read only the server's `Presence`
+ * (questions/servers/reachability.ts), which is also evidence here.
  *
  * | verdict       | meaning                                            | final | impact in incidents | "not confirmed" |
  * | ------------- | -------------------------------------------------- | ----- | ------------------- | --------------- |
@@ -43,7 +45,8 @@
  * | 20 | the quorum was lost, and one broker is `confirmed`             | `confirmed` for all uncontradicted brokers |
  * | 21 | no broker's failure is presumed real                           | the brokers' verdict for `probable` voters |
  *
- * Row 20 is the only one that changes a final verdict. `lastConfirmationOf` closes a verdict that is no longer followed.
+ * Row 20 is the only one that changes a final verdict. If a failure is no longer followed, its incident closes the
+ * verdict: `improbable` becomes `refuted`, and `lastConfirmationOf` decides for a server that had not recovered.
  *
  * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. If its session expires at 18 s, the
  * failure is `confirmed` (row 5). If Kafka has not reacted by 30 s, it is `improbable` (row 15), and if the broker then

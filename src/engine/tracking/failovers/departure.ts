@@ -1,4 +1,4 @@
-/** Measures how a lost broker left the cluster: until when Kafka treated it as alive, and when its session ended. */
+/** Measures how a failed broker left the cluster: until when Kafka treated it as alive, and when its session ended. */
 import type { Topology } from '../../../model/facts/topology.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import type { FailedServer } from '../../records/failovers.ts'
@@ -17,7 +17,7 @@ export interface MetadataAfterFailure {
   /** Unix ms. */
   readonly readAt: number
   readonly topology: Topology
-  /** Whether the metadata lists the lost broker. */
+  /** Whether the metadata lists the failed broker. */
   readonly isListed: boolean
 }
 
@@ -35,7 +35,10 @@ export function withDeregistration(member: FailedServer, situation: Situation): 
   }
 }
 
-/** Sessions that ended before the broker's last return, or after it had left, belong to its other starts. */
+/**
+ * The end of the session that belongs to this failure. A session that ended before the broker's previous return belongs
+ * to an earlier process, and one that ended after the deregistration to a later one.
+ */
 export function sessionEndOf(
   { id, lostAt, givenUpAt = Infinity }: FailedServer,
   { history, at }: Situation,
@@ -47,7 +50,11 @@ export function sessionEndOf(
   return ends.findLast((end) => end.at.wall <= givenUpAt) ?? ends[0]
 }
 
-/** ZooKeeper's loss can show after the exit of a broker that had nothing left to hand over, and yet have come first. */
+/**
+ * Whether ZooKeeper may have lost its quorum before the broker stopped, although the exporter saw the broker's exit
+ * first. That order is possible if the broker shared no ISR, because it then has nothing to hand over and exits at
+ * once.
+ */
 function mayHaveStoppedWithoutQuorum({ id, lostAt }: FailedServer, situation: Situation): boolean {
   const { coordinator, topology } = situation.history
   if (coordinator !== 'zookeeper' || situation.at.wall - lostAt > leavesWithinMs) return false
@@ -73,7 +80,7 @@ function leftClusterAt(
   return metadata?.isListed === false ? metadata.readAt : undefined
 }
 
-/** Whether Kafka still treats a lost broker as alive, which it would not do after a clean shutdown. */
+/** Whether Kafka still treats a failed broker as alive, which it would not do after a clean shutdown. */
 function isTreatedAsAlive(
   member: FailedServer,
   { isListed, topology }: MetadataAfterFailure,
@@ -87,7 +94,7 @@ function isTreatedAsAlive(
 
 /**
  * Whether at least one broker has responded continuously since before `lostAt`. If none has, the whole cluster may have
- * restarted. Finding the lost broker in the metadata then proves no crash, because it may have registered again.
+ * restarted. Finding the failed broker in the metadata then proves no crash, because it may have registered again.
  */
 function hasAnyBrokerStayedUp(lostAt: number, { judgement, history, at }: Situation): boolean {
   return [...judgement.brokers].some(([id, { state }]) => {
@@ -96,7 +103,7 @@ function hasAnyBrokerStayedUp(lostAt: number, { judgement, history, at }: Situat
   })
 }
 
-/** Whether Kafka kept treating the lost broker as alive for longer than it does in a clean shutdown. */
+/** Whether Kafka kept treating the failed broker as alive for longer than it does in a clean shutdown. */
 export function wasStillNeeded({ neededAt, lostAt }: FailedServer): boolean {
   return neededAt !== undefined && neededAt - lostAt > leavesWithinMs
 }

@@ -1,7 +1,7 @@
 /**
- * Keeps the failover records: which servers were lost together, how long each phase took, and the impact on clients. A
+ * Keeps the failover records: which servers failed together, how long each phase took, and the impact on clients. A
  * record opens when a server goes down, and closes when all its servers are back and in sync, or decommissioned.
- * server-loss.ts follows each lost server.
+ * server-loss.ts follows each failed server, and confirmation.ts decides whether its failure is real.
  */
 import { newEvents } from '../../../model/records/data-loss.ts'
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
@@ -44,7 +44,7 @@ import {
 const kinds = ['broker', 'zookeeper', 'controller'] as const satisfies readonly Server['kind'][]
 
 interface FailoverTallies {
-  /** The number of server losses for each kind of server and cause. */
+  /** The number of server failures for each kind of server and cause. */
   readonly losses: readonly FailureCount[]
   /** A histogram of durations for each kind of server, cause and phase that has occurred. */
   readonly phases: readonly PhaseDurations[]
@@ -101,7 +101,7 @@ const maxDataLossTopics = 20
 const dataLossFoundWithinMs = 120_000
 /** An estimate of unwritten records is attributed to a failover if it arrives within this time after the failover. */
 const estimatedWithinMs = 600_000
-/** Servers that are lost within this time of each other, as on one host or in one rack, share a failover record. */
+/** Servers that fail within this time of each other, as on one host or in one rack, share a failover record. */
 const sameFailoverWithinMs = 10_000
 /** A server that fails again this soon is in a crash loop. Kubernetes waits up to five minutes between restarts. */
 const crashLoopMs = 360_000
@@ -110,7 +110,10 @@ const crashLoopMs = 360_000
  * restart loop.
  */
 const repeatedStopMs = 60_000
-/** A lost quorum shows within this time after the start, even through brokers. One that is not watched never does. */
+/**
+ * How long after the exporter's start a failover that has lost its quorum waits for a verdict on the quorum. That
+ * verdict arrives within this time even through the brokers, but never if the quorum is not watched.
+ */
 const firstQuorumVerdictMs = 60_000
 
 export function nextFailovers(last: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
@@ -149,7 +152,10 @@ function withServers(before: FailoverHistory, previous: Moment, current: Moment)
   return { ...before, records: withoutOldest(joinRepeats(records)), seen, tallies, attributedMs }
 }
 
-/** A period that outlasts a false alarm has another cause, so the time that the false alarm held is attributed anew. */
+/**
+ * How much time without writes the dropped false alarms give back, to be attributed again. If writes still fail after a
+ * false alarm has ended, that period has another cause.
+ */
 function releasedMs(blips: readonly Failover[], { unwritable, now }: Ledger): number {
   const heldMs = blips.reduce((sum, { cost }) => sum + cost.unwritableMs, 0)
   return Math.min(heldMs, now - (unwritable.cluster.from ?? now))
@@ -157,7 +163,7 @@ function releasedMs(blips: readonly Failover[], { unwritable, now }: Ledger): nu
 
 const isOpen = ({ until }: Failover): boolean => until === undefined
 
-/** Treats the lost servers of a disabled source as decommissioned, because their return would never be reported. */
+/** Treats the failed servers of a disabled source as decommissioned, because their return would never be reported. */
 export function withoutSource(history: FailoverHistory, name: FactName, now: number): FailoverHistory {
   const ended = (member: FailedServer): FailedServer =>
     member.overAt === undefined && sourceOfKind[member.kind] === name
@@ -198,7 +204,10 @@ export const shiftFailovers: Shift<FailoverHistory> = (history, step) => ({
   records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, step) : record)),
 })
 
-/** A finished record keeps its date, so it lies in the future after the system clock was set back. */
+/**
+ * The time since a record finished. It is an absolute value, because a finished record keeps its date, and so lies in
+ * the future after the system clock was set back.
+ */
 const distanceMs = (until: number, now: number): number => Math.abs(now - until)
 
 /** Adds new data loss to the newest broker failover that is open or just finished. Does nothing if there is none. */
@@ -270,7 +279,10 @@ function wasFoundDown({ kind, id, since }: Server, { seen }: FailoverHistory, { 
   return (since ?? at.mono) - answeredAt > maxJudgementGapMs
 }
 
-/** Whether a lost broker only registered again, or only responded again. */
+/**
+ * Whether a broker that counted as back never served: it registered without responding, or responded without
+ * registering.
+ */
 function hasNotServedSince({ id, relistedAt, backAt = -Infinity }: FailedServer, { history, at }: Situation): boolean {
   const unlistedAt = history.deregistrations.unlistedAt.get(Number(id))
   return backAt === relistedAt || (unlistedAt !== undefined && wallOf(unlistedAt, at) < backAt)
@@ -301,7 +313,8 @@ function withFailure(
     hasEnded: false,
     lastReason: reason,
     ...(kind === 'broker' && current.judgement.brokers.size === 1 && { isOnlyBroker: true }),
-    // The broker was out of reach and working until now, so its silence does not show that it is down.
+    // The broker was running but unreachable until now, so Kafka has treated it as alive. Its failed probes alone must
+    // not report it as found down.
     ...(kind === 'broker' &&
       isFound &&
       current.history.runningUnreachable.aliveAt.has(Number(id)) && { neededAt: now }),
@@ -312,7 +325,8 @@ function withFailure(
   }
   const ongoing = records.findLast(({ until, members }) => until === undefined && members.some(isSame))
   if (ongoing !== undefined) {
-    // The probes of a broker that exits again before its first response have failed since the previous loss.
+    // If a restarted broker exits before it has answered a probe, its probes have failed without a break, and `now` is
+    // the time of the previous failure. So the new failure is dated no earlier than the return.
     const failedAgain = (earlier: FailedServer): FailedServer => ({
       ...member,
       lostAt: Math.max(now, earlier.backAt ?? now),
@@ -343,8 +357,8 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
-  // A controller responds before the election that restores the quorum. An exporter that has just restarted has not yet
-  // seen that the quorum is still lost.
+  // A record that has lost the quorum stays open until the quorum is seen to work. The return of its servers is not
+  // enough: a controller responds before the election, and a restarted exporter has no verdict on the quorum yet.
   const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
   const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
   const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
@@ -363,7 +377,10 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   }
 }
 
-/** A counter cannot take a loss back, so a loss is counted only once it is out of doubt, and then stays counted. */
+/**
+ * Marks the failures that the metrics must not count yet. A counter cannot decrease, so a failure that may be refuted
+ * waits, and one that was counted stays counted.
+ */
 function withUncounted(members: readonly FailedServer[], before: readonly FailedServer[]): readonly FailedServer[] {
   return members.map((member, i) => {
     const isUncounted = !isCounted(before[i] ?? member) && isPendingOrRefuted(member, members)
@@ -375,7 +392,7 @@ const isSettled = ({ cause, overAt }: FailedServer): boolean => cause !== 'unkno
 
 const isCounted = (member: FailedServer): boolean => isSettled(member) && member.isUncounted !== true
 
-/** Attributes what the ledger has gained since the last attribution. */
+/** Adds the ledger's new time without writes, and its blocked groups, to the failover that may have caused them. */
 function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
   const { records, attributedMs } = history
   const { unwritable, groups, now } = current.ledger
@@ -393,15 +410,18 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
   const cause =
     open.findLast((record) => affectedBy([record]) > 0) ??
     records.findLast((record) => overlaps(record) && causedMs(record) > 0)
-  // Groups also stall while their coordinator loads, with every partition writable.
+  // If no failover has affected a partition, the newest open one still gets the blocked groups, because groups also
+  // stall while their coordinator loads.
   const owner = cause ?? open.at(-1)
-  // A stall can begin long before the broker that causes it is lost, so its time is kept for that failover.
+  // A stall can begin long before the broker that causes it goes down. So time that no failover explains stays
+  // unattributed while the stall lasts.
   const keepsRest = isRecent && unwritable.count > 0
   if (owner === undefined) return keepsRest ? history : { ...history, attributedMs: totalMs }
   const blocked = [...(groups?.open.keys() ?? [])]
   const hasNewGroup = owner.cost.groups.length < maxGroups && blocked.some((id) => !owner.cost.groups.includes(id))
   const newMs = totalMs - clusterMsOf(previous.ledger.unwritable, previous.ledger.now)
-  // A period that has just opened brings its backdated time with it.
+  // The moment whose open periods account for the new time. That is the previous one, unless the first period has just
+  // opened with a backdated start.
   const accruedIn = previous.ledger.unwritable.open.size === 0 ? current : previous
   const dueMs = totalMs - attributedMs - (isOnlyCanary(owner, accruedIn) ? newMs : 0)
   const chargedMs =
@@ -417,7 +437,10 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
   return { ...history, records: next, attributedMs: keepsRest ? totalMs - (dueMs - chargedMs) : totalMs }
 }
 
-/** An impact that is longer than the failover began before it. Their starts differ by a poll in any failure. */
+/**
+ * Records how much of the impact lies before the failure, if the impact is longer than the failover. A difference below
+ * `minOutageMs` is ignored, because the two starts differ by a poll in any failure.
+ */
 function withEarlierImpact(record: Failover, now: number): Failover {
   const earlierMs = record.cost.unwritableMs - (now - record.from)
   const isNew = isOpen(record) && record.earlierImpactMs === undefined && earlierMs >= minOutageMs
@@ -437,7 +460,10 @@ function causedFrom({ members, quorumLostMs }: Failover, { ledger, judgement: { 
   return Math.min(...members.flatMap(({ kind, id }) => (kind === 'broker' ? (starts.get(Number(id)) ?? []) : [])))
 }
 
-/** The canary's partitions recover at other times than the clients'. Incidents leave them out of a broker's loss too. */
+/**
+ * Whether only the canary's topic takes no writes during a broker's failover. That time is left out, as in incidents,
+ * because the canary's partitions recover at other times than the clients'.
+ */
 function isOnlyCanary({ members }: Failover, { ledger: { unwritable }, view: { canaryTopic = '' } }: Moment): boolean {
   return unwritable.open.size === 1 && unwritable.open.has(canaryTopic) && members.some(({ kind }) => kind === 'broker')
 }
@@ -457,7 +483,10 @@ function affectedPartitions(records: readonly Failover[], { ledger, judgement: {
   return affected
 }
 
-/** A cache for one booking, so that a judgement without a change visits no partition. */
+/**
+ * Caches the counts for each set of brokers until the ledger's periods change, so that most judgements visit no
+ * partition.
+ */
 const countsByBrokers: (from: Float64Array, replicas: IntLists) => Map<string, number> = memoize(
   () => new Map<string, number>(),
 )
@@ -526,7 +555,7 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
     ...(loadMs > 0 && { coordinatorLoadMs: loadMs }),
     earlierImpactMs: first.earlierImpactMs,
     hasGap: first.hasGap ?? last.hasGap,
-    // Only a failover that was not in doubt is joined.
+    // `earlierOccurrence` joins no unconfirmed failover.
     isConfirmed: true,
     dataLoss: sumOfDataLosses([first.dataLoss, last.dataLoss]),
     cost: {
@@ -560,7 +589,7 @@ function earlierOccurrence(records: readonly Failover[], last: Failover): Failov
   )
 }
 
-/** A failover that is not confirmed has no impact, and no time without a quorum. */
+/** Removes the impact and the time without a quorum from a failover that is not confirmed. */
 export function withoutUnconfirmedImpact(record: Failover): Failover {
   if (!isUnconfirmedFailover(record)) return record
   return { ...record, cost: noCost, quorumLostMs: 0, coordinatorLoadMs: undefined, earlierImpactMs: undefined }
@@ -581,7 +610,7 @@ export function phasesOf({ kind, lostAt, givenUpAt, electedAt, overAt, isRemoved
 const phaseBounds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 900, 3_600, 14_400]
 
 /**
- * The lost servers whose state changed between two lists of failover records.
+ * The failed servers whose state changed between two lists of failover records.
  * - `settled`: the cause of the server's failure has become final.
  * - `over`: the server's failover has finished.
  */

@@ -22,14 +22,18 @@ export function epochOutcomeOf(
 }
 
 /**
- * Whether a broker has accepted connections and answered nothing for as long as a client waits. Kafka does not notice a
- * hung listener. A shorter hang needs Kafka's confirmation like any silence, because an overload begins in the same way.
+ * Whether a broker has accepted connections and answered nothing for as long as a client waits. That confirms a failure
+ * by itself, because Kafka does not notice a hung listener. A shorter hang does not, because an overload begins in the
+ * same way.
  */
 export function hasKeptHanging({ id, lostAt, backAt }: FailedServer, { judgement, at }: Situation): boolean {
   return backAt === undefined && downReasonOf(judgement, Number(id)) === 'hung' && at.wall - lostAt >= maxResponseMs
 }
 
-/** Brokers that have gained partitions were on the side that kept the quorum. */
+/**
+ * Whether the failed brokers lead more partitions than before. If so, they were on the side of the network partition
+ * that kept the quorum, and the exporter's own host was cut off.
+ */
 export function haveTakenOver(members: readonly FailedServer[], { judgement }: Situation): boolean {
   const gainOf = ({ id, leadersBefore = Infinity }: FailedServer): number =>
     (judgement.replication?.perBroker.get(Number(id))?.leaders ?? 0) - leadersBefore
@@ -39,7 +43,7 @@ export function haveTakenOver(members: readonly FailedServer[], { judgement }: S
 /**
  * Whether a broker that is back still leads a partition with other in-sync replicas. A restart would have moved that
  * leadership, so a proxy or a firewall had refused the connections. After a restart of the whole cluster any broker may
- * lead, so this needs `neededAt`, which shows that Kafka was running during the loss.
+ * lead, so this needs `neededAt`, which shows that Kafka was running during the failure.
  */
 export function hasKeptLeadership({ id, neededAt }: FailedServer, { judgement }: Situation): boolean {
   if (neededAt === undefined || !judgement.hasMetadata || judgement.partitions === undefined) return false
@@ -55,7 +59,7 @@ export function isNoticedByKafka(member: FailedServer, suspects: readonly number
   return (
     hasLeftAnIsr(member, situation) ||
     awaited?.has(id) === true ||
-    // Only the exporter has seen a broker's slow responses.
+    // A degradation with response times does not count, because only the exporter has seen those slow responses.
     (degraded !== undefined && degraded.times === undefined) ||
     hasCostQuorum(member, situation) ||
     stallsWrites(id, suspects, situation)
@@ -67,7 +71,11 @@ export function hasLeftAnIsr({ id, inSyncBefore = Infinity }: FailedServer, { ju
   return inSync < Math.min(replicas, inSyncBefore)
 }
 
-/** Closed ports alone make a quorum look lost. Silent hosts do so only if a responding server has no quorum. */
+/**
+ * Whether a quorum loss confirms the failure of a broker that is still down. The broker's port must not be closed,
+ * because closed ports alone make a quorum look lost. Hosts that time out do so only if a responding server reports
+ * that it has no quorum.
+ */
 function hasCostQuorum({ hasEnded, backAt }: FailedServer, { judgement, conditions }: Situation): boolean {
   const isLost = conditions.some(({ condition, isOverdue }) => condition === 'quorum_lost' && isOverdue === true)
   return isLost && judgement.reachable === true && !hasEnded && backAt === undefined

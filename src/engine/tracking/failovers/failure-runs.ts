@@ -9,7 +9,10 @@ import type { FailedServer, FailureRun } from '../../records/failovers.ts'
 import { isDisprovedByStart } from '../../subjects/brokers/exit-causes.ts'
 import { isMember } from '../../subjects/brokers/details.ts'
 
-/** A second failure may be an operator's attempt at a repair. */
+/**
+ * The number of consecutive failures that make a crash loop. Two are too few, because the second may be an operator's
+ * attempt at a repair.
+ */
 export const minLoopFailures = 3
 
 export const isFailedBroker = ({ kind, cause }: Pick<FailedServer, 'kind' | 'cause'>): boolean =>
@@ -21,7 +24,7 @@ export const stableAfterMs = 600_000
 /** The log and the probes show one failed start within this time of each other. */
 const sameStartMs = 3_000
 
-/** `members` are the lost servers that are not back in sync. */
+/** `members` are the failed servers that are not back in sync. */
 export function nextFailureRuns(
   before: readonly FailureRun[],
   members: readonly FailedServer[],
@@ -75,7 +78,10 @@ export function nextFailureRuns(
   return isSameInput(next, before) ? before : next
 }
 
-/** A wrong setting that failed 18 starts cannot fail the broker that now runs. Too little memory can. */
+/**
+ * Removes the failed starts whose cause the broker's successful start has disproved. A wrong setting must have been
+ * fixed, so its failures no longer count. Too little memory can fail the broker again, so those failures stay.
+ */
 function withoutRepairedStarts(run: FailureRun): readonly FailureRun[] {
   const { failures, disprovable = 0 } = run
   if (disprovable === 0) return [run]
@@ -83,13 +89,15 @@ function withoutRepairedStarts(run: FailureRun): readonly FailureRun[] {
 }
 
 /**
- * Kafka must confirm the loss, because failed probes may be the exporter's own problem. A kill during a turn, as in a
- * failover test, is intended.
+ * Whether a failure counts towards a crash loop. Kafka must have deregistered the broker or shrunk an ISR, because
+ * failed probes may be the exporter's own problem. A kill during a turn, as in a failover test, is intended and does
+ * not count.
  */
 function isFailure({ kind, id, cause, givenUpAt, backAt, lostAt }: FailedServer, situation: Situation): boolean {
   const { judgement, turns, at } = situation
   if (!isFailedBroker({ kind, cause })) return false
-  // A failover stays open during a long catch-up, and must not begin a second run.
+  // A failover stays open during a long catch-up. If the broker's run has ended meanwhile, the same failure must not
+  // begin another.
   if (backAt !== undefined && at.wall - backAt >= stableAfterMs) return false
   const isIntended = turns.some(
     ({ servers, takenAt }) =>

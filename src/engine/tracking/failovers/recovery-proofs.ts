@@ -50,7 +50,10 @@ export function dataLossCheckOf({ view, history, judgement, sources }: Watched):
   return hasAllLeaders && isCurrent && history.epochHistory?.queries?.queries.length === 0 ? 'passed' : 'pending'
 }
 
-/** Voters that are starting give no verdict, so a loss lasts until the quorum is seen again. */
+/**
+ * Whether the quorum is lost, or was lost and has not been seen working since. While voters start there is no verdict
+ * on the quorum, and that must not count as a recovery.
+ */
 export function isQuorumStillLost({ judgement, history }: Situation, kind: QuorumKind): boolean {
   const verdict = judgement.quorums.get(kind)
   return verdict?.available === false || (history.quorums.lost.has(kind) && seemsAvailable(verdict) !== true)

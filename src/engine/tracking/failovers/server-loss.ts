@@ -1,6 +1,6 @@
 /**
- * Follows one lost server through a failover, and names how it was lost: clean stop, crash, hang or unreachable
- * host. The cause stays `unknown` unless metadata, sessions, probes or logs prove one.
+ * Follows one failed server through the phases of its failover, and names the cause: clean stop, crash, hang or
+ * unreachable host. The cause stays `unknown` unless metadata, sessions, probes or logs prove one.
  */
 import { isPodCause } from '../../../model/facts/pod-state.ts'
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
@@ -65,8 +65,9 @@ export const sourceOfKind = { broker: 'topology', zookeeper: 'zookeeper', contro
 export const serverKey = ({ kind, id }: Pick<Server, 'kind' | 'id'>): string => `${kind} ${id}`
 
 /**
- * Whether the quorum was lost before a server that goes down now. One kill of two combined nodes closes four ports, and
- * the probes find them in any order. A KRaft broker that is stopped without a quorum takes far longer to exit.
+ * Whether the quorum was lost before the server that goes down now. In KRaft mode, a quorum loss in the last 3 s counts
+ * as simultaneous: one kill of two combined nodes closes four ports, which the probes find in any order. A broker that
+ * is stopped after the quorum loss takes far longer than that to exit.
  */
 export function wasQuorumLostFirst(situation: Situation): boolean {
   const { conditions, history, at } = situation
@@ -75,7 +76,7 @@ export function wasQuorumLostFirst(situation: Situation): boolean {
   return isQuorumLost(situation) && !isSameMoment
 }
 
-/** Updates a lost server's record from the current facts. `server` is undefined if no source lists it any more. */
+/** Updates a failed server's record from the current facts. `server` is undefined if no source lists it any more. */
 export function followMember(member: FailedServer, server: Server | undefined, situation: Situation): FailedServer {
   if (member.overAt !== undefined) return member
   const now = situation.at.wall
@@ -102,14 +103,20 @@ export function followMember(member: FailedServer, server: Server | undefined, s
   return { ...probed, ...logged, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
 }
 
-/** A pod that waits for a node neither replaces the cause of a crash, nor turns a drain into a failure. */
+/**
+ * Whether an exit cause or planned maintenance already explains the failure. A pod that waits for a node must then not
+ * become the cause: it would replace the cause of a crash, or turn a drain into a failure.
+ */
 function isExplained(member: FailedServer, situation: Situation): boolean {
   if (member.reason !== undefined) return !isFailedStart(member.reason, member)
   const ids = podOfServer(situation, member.id)?.servers ?? []
   return maintainedServers(situation).some(({ id }) => ids.includes(id))
 }
 
-/** Copies the cause and the last failed start from the server's record, which forgets them when the server is back. */
+/**
+ * Copies the exit cause and the last failed start from the server's lifecycle, which forgets them when the server is
+ * back.
+ */
 function causeFields(member: FailedServer, situation: Situation): Partial<ExitPhase> {
   const { cause: exit, failedStart } = outageOf(situation, member.kind, member.id) ?? {}
   if (failedStart?.isEarly === true && exit?.failedStartAt !== undefined) return { earlyStartAt: failedStart.id }
@@ -117,15 +124,16 @@ function causeFields(member: FailedServer, situation: Situation): Partial<ExitPh
     failedStart.id !== member.failedStartAt && { failedStartAt: failedStart.id, failedStartSeenAt: situation.at.wall }
   if (exit === undefined) return start ? { reason: member.reason ?? 'start_failed', ...start } : {}
   if (exit.cause === 'pod_waiting' && isExplained(member, situation)) return {}
-  // A completed start clears the log's cause a moment before the server responds, and leaves only the exit code.
+  // Keep the known cause. A completed start clears the log's cause a moment before the server responds, and only the
+  // container's exit code is left.
   if (exit.cause === 'container_exit' && member.reason !== undefined) return {}
   const needsDetail = exit.failedStartAt !== undefined || exit.cause === 'fatal_error' || isPodCause(exit.cause)
   return { reason: exit.cause, startError: needsDetail ? detailOf(exit) : undefined, ...start }
 }
 
 /**
- * A controller also responds while it is outside the quorum, for example with another cluster id. Its response is
- * enough only if the exporter has never seen the quorum.
+ * Whether a responding controller is a voter of the quorum again. A controller also responds from outside the quorum,
+ * for example with another cluster id. So its response is enough only if the exporter has never seen the quorum.
  */
 function hasRejoinedQuorum({ id: address }: FailedServer, situation: Situation): boolean {
   const { leaderId, absent } = situation.judgement.quorums.get('kraft') ?? unknownQuorum
@@ -193,8 +201,9 @@ function isBackInSync(
 }
 
 /**
- * Metadata names a leader even if that broker cannot use its log, for example after a topic id mismatch. So the broker
- * must have reported the offsets of the partitions that it leads. Offsets that were never readable are not required.
+ * Whether the broker has reported offsets since its failure for all partitions that it leads. Metadata is not enough,
+ * because it names a leader even if that broker cannot use its log, for example after a topic id mismatch. Offsets that
+ * were never read are not required, unless the leader refuses them.
  */
 function servesItsPartitions({ id: name, lostAt }: FailedServer, { view, judgement, at }: Situation): boolean {
   const id = Number(name)
@@ -214,11 +223,15 @@ function knownSessionTimeoutMs({ history, judgement, view }: Situation, id: numb
   return judgement.sessions.get(id)?.timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, id)
 }
 
-/** The server's record says whether the stop was clean. Only a clean stop corrects a cause that was already given. */
+/**
+ * The cause of a broker's failure. The server's lifecycle says whether the stop was clean. A cause that was already
+ * given changes only to `clean_stop`.
+ */
 function causeOf(member: FailedServer, situation: Situation): ServerFailureCause {
   const { history, judgement } = situation
   const id = Number(member.id)
-  // The evidence rests on Kafka's sessions and ISRs. Another implementation may drop or keep a dead broker at will.
+  // Name no cause for a service without ISRs. The evidence rests on Kafka's sessions and ISRs, and another
+  // implementation may drop or keep a dead broker at will.
   if (!judgement.hasIsr) return member.cause
   const stop = member.backAt === undefined ? outageOf(situation, 'broker', id)?.stop : undefined
   const hasLostOnlyAddress =
@@ -230,8 +243,8 @@ function causeOf(member: FailedServer, situation: Situation): ServerFailureCause
 }
 
 /**
- * For a broker whose process has not exited. If it is still registered, does not hang, and its session could expire, then
- * it is alive, and the network fault is on the exporter's side.
+ * Whether a broker whose port is not closed has really failed. A broker that stays registered, does not hang, and whose
+ * session could expire is alive, and the network fault is on the exporter's side.
  */
 function hasStayedUnresponsive(member: FailedServer, situation: Situation): boolean {
   if (member.hasEnded) return false
@@ -264,8 +277,9 @@ export function withCauseOfProcess(
       kind === 'broker' && host === member.host && hasExited && voters.includes(Number(id)),
   )
   if (broker === undefined || others.some(({ cause }) => cause !== broker.cause)) return member
-  // The controller also comes up in a start that the broker does not survive. That exit is not the broker's last one.
-  // The counts alone do not show it, because the exporter may have missed an earlier loss of the controller.
+  // Do not copy the cause if the controller's exit is not the broker's. The controller also comes up and exits in a
+  // start in which the broker never responds. The counts alone do not show that, because the exporter may have missed
+  // an earlier failure of the controller.
   const isLaterExit = member.losses > 1 && broker.failedStartAt !== undefined
   return isLaterExit || member.losses > broker.losses ? member : { ...member, cause: broker.cause }
 }

@@ -1,4 +1,6 @@
-/** Lists the brokers, ZooKeeper servers and controllers whose loss is a failover, and since when each has been down. */
+/**
+ * Lists the brokers, ZooKeeper servers and controllers whose failures are recorded, and since when each has been down.
+ */
 import { addressText } from '../../../model/helpers/address.ts'
 import { isRunningUnreachable } from '../../subjects/brokers/brokers.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/running-unreachable.ts'
@@ -22,7 +24,7 @@ export function allServers(situation: Situation): readonly Server[] {
       ...(isCutOff && { isUnregistered: true }),
     }
   })
-  // A migration or its rollback decommissions one of the quorums.
+  // A migration or its rollback decommissions one of the quorums, so stopping its servers is no failure.
   const quorums = (['zookeeper', 'kraft'] as const).filter((kind) => isQuorumNeeded(situation, kind))
   return [...brokers, ...quorums.flatMap((kind) => serversOf(view, kind))]
 }
