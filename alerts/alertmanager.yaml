@@ -8,7 +8,8 @@ route:
     - matchers: ['alertname=~"Kafka.+"', 'component=~"kafka|quorum|exporter"']
       receiver: chat
       group_by: [job, namespace, cluster, kafka_cluster, alertname]
-      group_wait: 5s
+      # Ends between two evaluations of the rules, so that all replicas of an Alertmanager see the same alerts.
+      group_wait: 7s
       # Outlasts Prometheus' resends of resolved alerts, which would notify again.
       group_interval: 75s
       repeat_interval: 12h
