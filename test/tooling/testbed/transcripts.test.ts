@@ -205,6 +205,14 @@ describe('a route through Alertmanager', () => {
     expect(faultsWith({ early, again })).not.toContain('fires again')
   })
 
+  it('may list an end again with its time, but no new end while the fact holds', () => {
+    const end = (at: number, time: string) =>
+      sent(at, 'chat', `shop: ${PAGE}/\nResolved: KafkaBrokerDown 1 at ${time} UTC`, [], [down])
+    const earlier = end(1, '10:00:30')
+    expect(faultsWith({ earlier, again: end(9, '10:00:30') })).not.toContain('resolves while')
+    expect(faultsWith({ earlier, again: end(9, '10:08:30') })).toContain('resolves while')
+  })
+
   it('counts a message that orders a repair which was done before it arrived', () => {
     const [early, late] = [19.9, 20.1].map((at) => ({ ...right.page, at: minute(at) })) as [Message, Message]
     expect(withOutdatedOrders([early, late, right.pageEnd], facts)).toEqual([late])

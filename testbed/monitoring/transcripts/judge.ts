@@ -51,7 +51,7 @@ function statedAt(line: string, { at }: Message): number | undefined {
 }
 
 /** A statement in a line with a time must have been true at about that time, and any other at about the sending. */
-function* untrueStatements(message: Message, facts: Facts): Iterable<Finding> {
+function* untrueStatements(message: Message, ends: readonly Labels[], facts: Facts): Iterable<Finding> {
   const maxAgeMs = NOTICED_MS + (message.receiver === DIRECT ? 0 : RESENT_MS)
   const ageMs = message.at - (statedAt(message.text.replaceAll(/^\[resolved\].*/gm, ''), message) ?? message.at)
   if (ageMs > maxAgeMs) yield { check: 'untrue', text: `its "as of" is ${seconds(ageMs)} old`, message }
@@ -62,7 +62,7 @@ function* untrueStatements(message: Message, facts: Facts): Iterable<Finding> {
     if (!moments.some((moment) => statement.isTrueAt(moment)))
       yield { check: 'untrue', text: `"${statement.text}" was not true`, message }
   }
-  for (const labels of message.resolved) {
+  for (const labels of ends) {
     const moments = momentsBetween(message.at - SAMPLED_MS, message.at + SAMPLED_MS, facts)
     if (moments.every((moment) => holds(labels, moment) === true))
       yield { check: 'untrue', text: `${nameOf({ labels })} resolves while its fact holds`, message }
@@ -214,7 +214,7 @@ function* returnsAfterEnd(messages: readonly Message[], { acts }: Facts): Iterab
       if (end !== undefined && !faults.some(({ beganAt }) => end - DELIVERED_MS < beganAt && beganAt < message.at))
         yield { check: 'resolves', text: `${name} fires again after its end`, message }
     }
-    for (const name of message.resolved.map((labels) => nameOf({ labels })))
+    for (const name of newEndsIn(message, messages).map((labels) => nameOf({ labels })))
       endedAt.set(name, endedAt.get(name) ?? message.at)
   }
 }
@@ -260,12 +260,24 @@ function* teamFaults(messages: readonly Message[], { owners, recoveredAt }: Fact
   }
 }
 
+/**
+ * The resolved alerts of a message, without the ends that its receiver has had before. While Prometheus resends a resolved
+ * alert, a later message of its group lists that end again, with its original time, which says nothing about the present.
+ */
+function newEndsIn(message: Message, messages: readonly Message[]): readonly Labels[] {
+  const earlier = messages.slice(0, messages.indexOf(message)).filter(({ receiver }) => receiver === message.receiver)
+  const repeated = [...message.text.matchAll(/^Resolved: (.+) at \d\d:\d\d:\d\d/gm)]
+    .filter(([line]) => earlier.some(({ text }) => text.includes(line)))
+    .map(([, subject]) => subject)
+  return message.resolved.filter(({ alertname, broker }) => !repeated.includes([alertname, broker].join(' ').trim()))
+}
+
 /** `page` is the URL of the exporter's page. */
 export function judge(messages: readonly Message[], facts: Facts, route: Route, page: string): readonly Finding[] {
   const byReceiver = groupBy(messages, ({ receiver }) => receiver)
   const isDirect = route === 'webhook'
   const ofAlerts = [
-    ...messages.flatMap((message) => [...untrueStatements(message, facts)]),
+    ...messages.flatMap((message) => [...untrueStatements(message, newEndsIn(message, messages), facts)]),
     ...unannouncedFaults(messages, facts),
     ...[...byReceiver].flatMap(([receiver, own]) => [
       ...lifeCycleFaults(receiver, own, facts),
