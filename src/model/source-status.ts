@@ -9,7 +9,10 @@ export interface SourceStatus {
   readonly responseTimes?: ReadonlyMap<string, number>
   /** Whether the last poll produced a fact. Undefined until the first poll has finished. */
   readonly up?: boolean | undefined
-  /** A poll has ended with a fact or an error. The first polls have neither, because they lack the metadata. */
+  /**
+   * True once a poll has ended with a fact or an error. The first polls end with neither, because they still lack the
+   * metadata.
+   */
   readonly hasAsked?: boolean
   /** The number of consecutive polls that produced no fact. */
   readonly failures: number

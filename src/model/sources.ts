@@ -30,14 +30,14 @@ export interface Pace {
   /** The source may block the event loop for at most 1/`busyShare` of the time, unless its fact would go stale. Default: 10. */
   readonly busyShare?: number
   /**
-   * A poll's cost grows with the partitions or groups, and no server's failure shows only in it. To exceed its calm
-   * pace, such a source gets only the time that is left: after a running scrape, and as far as its cost allows.
-   * It also returns to its calm pace sooner (engine/pace.ts).
+   * Marks a source whose polls cost more with more partitions or groups, and that is not needed to detect a server
+   * failure. Such a source polls faster than its calm pace only in spare time: after a running scrape, and as far as
+   * its cost allows. It also returns to its calm pace sooner (engine/pace.ts).
    */
   readonly isBulk?: boolean
 }
 
-/** Who requests the metrics. Polls are timed for the regular scrapers. */
+/** A client that requests the metrics. Polls are timed for the clients that scrape regularly. */
 export interface Scraper {
   /** Distinguishes scrapers as far as possible. Two behind one proxy may have the same. */
   readonly client: string
@@ -80,7 +80,10 @@ export type PollTrigger =
 interface SourceRecord<Fact> {
   readonly pace: Pace
   readonly triggeredBy: readonly PollTrigger[]
-  /** Its values are offsets, which age quickly, so a poll precedes each regular scrape (collect/sources/scrape-schedule.ts). */
+  /**
+   * The source polls just before each regular scrape, because its values are offsets, which age quickly
+   * (collect/sources/scrape-schedule.ts).
+   */
   readonly precedesScrapes?: true
   /**
    * What the source reads from. --help lists the source under this heading. ZooKeeper sources are off if no ZooKeeper
@@ -125,7 +128,8 @@ export const sources = {
     help: "Read each partition's oldest and newest offset, and detect stalled partitions.",
   }),
   groups: source<Groups>({
-    // Updating the groups' memory and judging them costs as much again as the poll.
+    // `busyShare` is twice the default, because updating the group history and judging the groups costs as much again
+    // as the poll.
     pace: { calmMs: 15_000, alertMs: 2_000, deadlineMs: 12_000, maxAgeMs: 45_000, busyShare: 20, isBulk: true },
     // A new leader of a partition of __consumer_offsets is the new coordinator of its groups.
     triggeredBy: ['topology', 'broker_back'],

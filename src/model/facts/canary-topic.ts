@@ -11,8 +11,8 @@ type Placed = Pick<BrokerNode, 'id' | 'rack'>
 export const fullReplicationFactor = 3
 
 /**
- * The canary's topic, if its availability says nothing about clients. If ACLs hide topics, a replicated canary stands in
- * for them and counts like any other topic.
+ * Returns the canary's topic if it is exempt from the verdicts, because its availability says nothing about clients. If
+ * ACLs hide other topics, a replicated canary topic stands in for them and is not exempt.
  */
 export function exemptCanary({ partitions, deniedTopics }: Topology, name: string | undefined): Topic | undefined {
   const topic = name === undefined ? undefined : topicsByName(partitions.layout).get(name)
@@ -43,13 +43,19 @@ export const clientReplicas = memoize(
   },
 )
 
-/** Whether clients are known to use other brokers, and not this one: it is new, or has been drained. */
+/**
+ * Whether the broker is known to have no replicas of client topics, while other brokers have some. Such a broker is
+ * new, or has been drained.
+ */
 export function isUnused({ partitions, deniedTopics }: Topology, canary: string | undefined, id: number): boolean {
   const used = clientReplicas(partitions, canary)
   return deniedTopics.length === 0 && used.size > 0 && !used.has(id)
 }
 
-/** Whether the cluster can do without an unused broker. With few brokers in use, its absence is more likely a failure. */
+/**
+ * Whether the broker is unused and the cluster can do without it. This needs at least three brokers in use: with fewer,
+ * the broker's absence is more likely a failure.
+ */
 export function isSpare(topology: Topology, canary: string | undefined, id: number): boolean {
   return isUnused(topology, canary, id) && clientReplicas(topology.partitions, canary).size >= fullReplicationFactor
 }

@@ -8,7 +8,10 @@ export const maxCanaryIntervalMs = 60_000
 /** The canary writes to at most this many partitions of one leader, in case the topic has far more than it needs. */
 export const maxPartitionsPerWrite = 8
 
-/** What the client saw. engine/subjects/canary/canary.ts adds the cause from the state of the cluster. */
+/**
+ * Why a write or its read failed, as the canary's client saw it. engine/subjects/canary/canary.ts adds the cause from
+ * the state of the cluster.
+ */
 export type CanaryError =
   /** Kafka's error codes that mean an outage. */
   | 'no_leader'
@@ -74,7 +77,10 @@ export interface CanaryBroker {
   readonly partitions?: readonly number[]
 }
 
-/** The settings without which this process has created the topic, and the cluster's first refusal. */
+/**
+ * The settings that this process left out to get the topic created, and the error with which the cluster first refused
+ * the creation.
+ */
 export interface CanaryOmissions {
   readonly omitted: readonly string[]
   readonly refusal: string
@@ -90,7 +96,7 @@ export interface Canary {
   readonly omissions?: CanaryOmissions | undefined
   /** Whether --canary.create-topic is set. */
   readonly createsTopic?: boolean
-  /** The configured addresses for whose brokers the creation of the topic waits. */
+  /** The topic is not created yet, because the exporter is waiting for the brokers at these configured addresses. */
   readonly awaitedAddresses?: readonly string[]
   readonly intervalMs: number
   /** Leader's broker id -> the writes through it. */

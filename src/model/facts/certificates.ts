@@ -1,20 +1,23 @@
 /** The TLS certificates of the servers and of the exporter, as the source `certificates` reads them. */
 
-/** Times are Unix ms. */
+/** One certificate of a chain. Times are Unix ms. */
 export interface Certificate {
-  /** The common name, or the whole subject if there is none. Text from outside. */
+  /** The common name, or the whole subject if there is none. This is untrusted input. */
   readonly name: string
   readonly fingerprint: string
   readonly notBefore: number
   readonly notAfter: number
-  /** This CA comes from the exporter's trust store, and the holder presents a copy that lasts longer. */
+  /**
+   * This CA certificate comes from the exporter's trust store, and the chain's holder presents a copy that expires
+   * later.
+   */
   readonly isOutdatedCopy?: true
 }
 
 /** The holder's own certificate, then its CAs. */
 export type Chain = readonly Certificate[]
 
-/** The labels of the series about certificates. */
+/** The server or client that presents a certificate chain. The fields are the labels of the certificate metrics. */
 export interface CertificateHolder {
   readonly kind: 'broker' | 'controller' | 'zookeeper' | 'client'
   /** A broker's id, or `host:port` for other servers and bootstrap servers. For `client`: `kafka`, `controller` or `zookeeper`. */
@@ -25,7 +28,10 @@ export interface ChainReading extends CertificateHolder {
   readonly chain: Chain
   /** Unix ms. */
   readonly readAt: number
-  /** The exporter's TLS settings reject the chain for its dates. Never true if verification is off. */
+  /**
+   * The exporter's TLS settings reject the chain because it has expired or is not valid yet. Never true if verification
+   * is off.
+   */
   readonly isRejected: boolean
   /** False if the server has since stopped completing handshakes. It may have another certificate by now. */
   readonly isCurrent: boolean

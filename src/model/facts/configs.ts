@@ -49,7 +49,7 @@ export const exportableTopicKeys: readonly string[] = [
   'min.cleanable.dirty.ratio',
 ]
 
-/** The products that reveal themselves by configs of their own. */
+/** The products that can be recognized by config keys that Apache Kafka does not have. */
 export const products = ['automq', 'warpstream', 'confluent-platform'] as const
 
 export type Product = (typeof products)[number]
@@ -58,7 +58,7 @@ export type Product = (typeof products)[number]
 export interface Tiering {
   readonly by: 'kafka' | 'confluent'
   readonly isCopyDisabled: boolean
-  /** Uploads wait on purpose, for remote.copy.lag.ms or remote.copy.lag.bytes. */
+  /** Uploads to remote storage are delayed on purpose, by remote.copy.lag.ms or remote.copy.lag.bytes. */
   readonly delaysCopy: boolean
   readonly segmentBytes: number | undefined
 }
@@ -112,7 +112,10 @@ export interface TopicConfig {
 export interface BrokerConfig {
   readonly values: ReadonlyMap<string, string>
   readonly product?: Product
-  /** Absent from Kafka 4 on, which cannot migrate. */
+  /**
+   * The broker's values of the configs that a KRaft controller reads from its own file. Absent from Kafka 4 on, which
+   * cannot migrate from ZooKeeper.
+   */
   readonly forControllers?: ControllerSettings
   /** Sensitive configs that are set. Kafka never returns their values. */
   readonly sensitiveKeys?: ReadonlySet<string>
@@ -235,7 +238,10 @@ export function parseServerList(setting: string): readonly Address[] {
   return addresses.length === entries.length && entries.length <= maxListedServers ? addresses : []
 }
 
-/** ZooKeeper and Kafka take the port from the last colon, so they read `::1:2181` as `[::1]:2181`. */
+/**
+ * Adds the missing brackets to an IPv6 `host:port`. ZooKeeper and Kafka take the port from the last colon, so they read
+ * `::1:2181` as `[::1]:2181`.
+ */
 function withBrackets(entry: string): string {
   const colon = entry.lastIndexOf(':')
   return isIPv6(entry.slice(0, colon)) ? `[${entry.slice(0, colon)}]${entry.slice(colon)}` : entry

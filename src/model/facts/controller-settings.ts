@@ -4,7 +4,7 @@
  * ControllerConfigurationValidator and ConfigurationControlManager of Kafka 3.9 read, apart from listeners and tuning.
  */
 
-/** With Kafka's defaults. Empty means not set. */
+/** Config key -> Kafka's default. An empty string means that the config is not set. */
 export const controllerDefaults = {
   'default.replication.factor': '1',
   'num.partitions': '1',
@@ -47,5 +47,5 @@ export const hiddenValue = '(hidden)'
 /** One server's values. A cluster-wide dynamic default is absent, because the migration copies it. */
 export type ControllerSettings = ReadonlyMap<SettingKey, string>
 
-/** Such a setting matters only while the server uses ZooKeeper. */
+/** Whether a setting matters only while the server uses ZooKeeper. */
 export const isForZookeeper = (key: SettingKey): boolean => /^(zookeeper|password\.encoder)\./.test(key)

@@ -23,9 +23,12 @@ export interface Disks {
   readonly brokers: ReadonlyMap<number, readonly LogDir[]>
   /** The brokers whose log directories are all cordoned, so that they take no new replicas. Absent if there are none. */
   readonly cordoned?: ReadonlySet<number>
-  /** The brokers that do not offer DescribeLogDirs, so that their empty list proves no missing ACL. Absent if none. */
+  /**
+   * The brokers that do not support DescribeLogDirs. Their list of directories is empty, but not because an ACL is
+   * missing. Absent if there are none.
+   */
   readonly unsupported?: ReadonlySet<number>
-  /** Absent while the topology is unknown. */
+  /** The sizes of topics and partitions. Absent while the topology is unknown. */
   readonly sizes?: Sizes | undefined
   /** The few largest topics of each online log directory, the largest first. */
   readonly largest?: readonly TopicOnDisk[] | undefined
@@ -37,14 +40,20 @@ export interface TopicOnDisk {
   readonly path: string
   readonly topic: string
   readonly bytes: number
-  /** One entry for each leader of these replicas that has a backlog. Brokers report uploads from Kafka 3.9 on. */
+  /**
+   * The data not yet uploaded to remote storage, with one entry for each leader of these replicas that has a backlog.
+   * Brokers report uploads from Kafka 3.9 on.
+   */
   readonly backlogs?: readonly UploadBacklog[]
 }
 
 /** What one leader has yet to upload to remote storage, for its worst partition. */
 export interface UploadBacklog {
   readonly leader: number
-  /** A low estimate. It includes the active segment, which is never uploaded. */
+  /**
+   * A low estimate of the bytes that are not in remote storage. It includes the active segment, which is never
+   * uploaded.
+   */
   readonly bytes: number
   /** For how long a closed segment has been waiting without any upload of its partition. */
   readonly waitedMs: number

@@ -1,4 +1,6 @@
-/** The one table of the log lines that end a Kafka or ZooKeeper process, and of the causes that their words show. */
+/**
+ * The only table of the log lines with which a Kafka or ZooKeeper process exits, and of the exit causes that they show.
+ */
 import { chainWithoutSecrets, withoutSecrets } from '../text/log-secrets.ts'
 import { cutQuote } from '../text/quote.ts'
 import type { LogEvent } from './log-event.ts'
@@ -20,7 +22,7 @@ export type ExitCause =
   | 'id_in_use'
   /** The broker gave up waiting for ZooKeeper or the controllers. */
   | 'quorum_timeout'
-  /** A signal ended its start, as a liveness probe or a start timeout sends it. */
+  /** A signal stopped the server during startup, for example after a failed liveness probe or a start timeout. */
   | 'start_interrupted'
   /** Any other error that ends a start. */
   | 'start_failed'
@@ -38,11 +40,12 @@ export const causes: readonly (readonly [ExitCause, RegExp])[] = [
     /Inconsistent(?:ClusterId|BrokerId)Exception|INCONSISTENT_CLUSTER_ID|Invalid cluster\.id in|Stored node id \d+ doesn't match/,
   ],
   ['no_rights', /NoAuthException|KeeperErrorCode = (?:NoAuth|AuthFailed)/],
-  // Any failed assertion in Scala says "requirement failed", also one about a corrupt index, so it must name a setting.
+  // Every failed assertion in Scala says "requirement failed", even one about a corrupt index. So the line counts as a
+  // wrong setting only if it names a setting.
   ['wrong_setting', /ConfigException|requirement failed:(?=.* [a-z]+\.[a-z]+)/],
 ]
 
-/** These end a start, but may pass without a repair. A running broker survives them. */
+/** Errors that make a start fail, but may go away without a repair. A running broker survives them. */
 export const transientCauses: readonly (readonly [ExitCause, RegExp])[] = [
   ['id_in_use', /KeeperErrorCode = NodeExists/],
   ['quorum_timeout', /ZooKeeperClientTimeoutException|waiting for the controller to acknowledge|CancellationException/],
@@ -59,14 +62,20 @@ export const beforeLoggedStart = new RegExp(
   `^Exiting Kafka due to fatal exception(?! during)|^Could not reserve|${failedLaunch.source}`,
 )
 
-/** A server checks its configuration and storage before it logs that it is starting, and WARN hides that line anyway. */
+/**
+ * The lines that show by their text alone that a start failed. The "starting" line may be missing: a server checks its
+ * configuration and storage before it logs that line, and the log level WARN hides it.
+ */
 const failedStartOfServer =
   /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
 export const firstLineOfFailedStart = new RegExp(`${failedStartOfServer.source}|${failedLaunch.source}`)
-/** Follows another fatal line, unless that one was not read. */
+/** The last line of a failed start. Another fatal line precedes it, but the exporter may not have read that one. */
 export const lastLineOfFailedStart = 'Exiting Kafka'
 
-/** A log directory with the wrong owner or path has never worked, so it is the start that failed. */
+/**
+ * The errors of a log directory with the wrong owner or path. Such a directory has never worked, so these errors count
+ * as a failed start, not as a failed disk.
+ */
 export const wrongDirectory =
   /AccessDenied|Permission denied|Not a directory|not a readable log directory|Failed to (?:create data directory|load(?= .* during broker startup))/
 
@@ -75,7 +84,10 @@ export const mappedFileFault = /a fault occurred in (?:a recent|an) unsafe memor
 
 const diskFault = /Input\/output error|Structure needs cleaning|I\/O device error|cyclic redundancy check/
 
-/** Whether the operating system blamed the device or its file system. A localized message shows nothing. */
+/**
+ * Whether the operating system's error message blames the device or its file system. Localized messages are not
+ * recognized.
+ */
 export const isDiskFault = (error = ''): boolean => diskFault.test(error)
 
 const fatalEvents: ReadonlySet<string> = new Set(['kafka_fatal', 'kafka_logdirs_all_failed'])
@@ -90,8 +102,9 @@ export function isFatalEvent({ event, text }: LogEvent): boolean {
 }
 
 /**
- * The error of a ZooKeeper thread ends a standalone server, and sends a member of an ensemble back to the election. It
- * is also logged when the leader stops, so it explains an exit only if it has a known cause.
+ * Whether the event may explain an exit. Besides the fatal events, this covers an error in a ZooKeeper thread, which
+ * stops a standalone server and sends a member of an ensemble back to the election. Such an error is also logged when
+ * the leader stops, so it counts only if it has a known cause.
  */
 export function mayBeFatalEvent(event: LogEvent): boolean {
   const { reason = '' } = event.fields
@@ -115,7 +128,7 @@ export function quoteOfLine(line: string, maxLength: number): string {
   return shortened(withoutSecrets(raw), maxLength, raw)
 }
 
-/** The same for the exceptions of a logged `message`, the outermost first. */
+/** Redacts and shortens the exception chain of a logged `message`, the outermost exception first. */
 export function quotesOfChain(message: string, chain: readonly string[], maxLength: number): readonly string[] {
   const raw = chain.map((line) => line.slice(0, maxSearchedLength))
   return chainWithoutSecrets(message.slice(0, maxSearchedLength), raw).map((safe, i) =>
@@ -123,7 +136,10 @@ export function quotesOfChain(message: string, chain: readonly string[], maxLeng
   )
 }
 
-/** The words of this table survive redacting and shortening, so a quote has the same cause as its `raw` line. */
+/**
+ * Shortens the redacted text `safe`. Words that identify an exit cause are appended if redacting or shortening removed
+ * them, so that the quote yields the same cause as the `raw` line.
+ */
 export function shortened(safe: string, maxLength: number, raw = safe): string {
   const quote = cutQuote(safe, maxLength)
   if (quote === raw) return quote

@@ -40,11 +40,17 @@ export interface Group {
   readonly assignment?: Assignment | undefined
   /** The individual members, kept only with `--group.members`. */
   readonly memberList?: readonly Member[] | undefined
-  /** The members for `membersOf`. They are rarely needed, and as objects they would take ten times the memory. */
+  /**
+   * The members as JSON, which `membersOf` parses. They are rarely needed, and as objects they would take ten times the
+   * memory.
+   */
   readonly membersJson?: string | undefined
   /** The coordinator has listed the group, but not returned all of its offsets. */
   readonly areOffsetsUnknown?: boolean | undefined
-  /** The most records that may be finished although they count as lag. Set for share groups before Kafka 4.2. */
+  /**
+   * The maximum number of records that count as lag although they may already be processed. Set for share groups before
+   * Kafka 4.2.
+   */
   readonly maxTrail?: number | undefined
   /** The id of the broker that reported the group. */
   readonly coordinator: number
@@ -73,11 +79,17 @@ const rebalanceStates = new Set(['PreparingRebalance', 'CompletingRebalance', 'A
 
 export const isRebalancing = ({ state = '' }: Pick<Group, 'state'>): boolean => rebalanceStates.has(state)
 
-/** A streams group is NotReady while a topic of its topology is missing, and then assigns no tasks. */
+/**
+ * Whether the group is rebalancing or NotReady. A streams group is NotReady while a topic of its topology is missing,
+ * and assigns no tasks in that state.
+ */
 export const isRebalancingOrNotReady = (group: Pick<Group, 'state'>): boolean =>
   isRebalancing(group) || group.state === 'NotReady'
 
-/** Kafka Connect and Schema Registry use classic groups only to coordinate their own processes. */
+/**
+ * Whether the group consumes topics. Kafka Connect and Schema Registry use classic groups only to coordinate their own
+ * processes.
+ */
 export function readsTopics({ type, protocolType = '' }: Group): boolean {
   return type !== 'classic' || protocolType === '' || protocolType === 'consumer'
 }
@@ -145,7 +157,10 @@ export function topicNameAt({ layout: { partitions, partitionOf } }: Pick<Commit
   return partitions.topics[partitions.topicOf[partitionOf[row] ?? -1] ?? -1]?.name ?? ''
 }
 
-/** Kafka Streams deletes the records of its repartition topics right after it has committed them. */
+/**
+ * Whether the topic is a repartition topic of this Kafka Streams application. The application deletes the records of
+ * such a topic right after it has committed them.
+ */
 export function isPurgedBy(group: string, topic: string): boolean {
   return topic.startsWith(group) && /-repartition$|-subscription-(?:registration|response)-(?:\d+-)?topic$/i.test(topic)
 }
@@ -165,7 +180,10 @@ export interface Groups {
    *   NOT_COORDINATOR.
    */
   readonly unloaded?: ReadonlyMap<string, number>
-  /** When the coordinators were asked, in Unix ms. Absent in the first poll, in which a stall may be of any age. */
+  /**
+   * When the coordinators were queried, in Unix ms. Absent in the first poll, because a stall that the first poll finds
+   * may be of any age.
+   */
   readonly askedAt?: number | undefined
   /** Group -> the id of the coordinator that is still loading it. */
   readonly loadingCoordinators?: ReadonlyMap<string, number>

@@ -50,7 +50,7 @@ export type QuorumAnswer =
       readonly kind: 'refused'
       readonly detail: string
       readonly isOtherCluster?: true
-      /** A TLS handshake with the exporter's settings may fail too, and the node would log that. */
+      /** A TLS handshake with the exporter's settings may fail too, and the node would log each failed handshake. */
       readonly rejectsHandshakes?: true
     }
   /** The node has not responded since `since`, in `mono` ms. */
@@ -83,7 +83,7 @@ export interface KraftQuorum {
   readonly fenced?: ReadonlySet<number> | undefined
   /** The finalized `metadata.version`, from ApiVersions. Undefined if unknown. */
   readonly metadataVersion?: string | undefined
-  /** Every probed controller, also those that `controllers` leaves out. */
+  /** The migration state of every probed controller, including those that `controllers` leaves out. */
   readonly migration?: readonly ControllerMigration[] | undefined
   /** The exporter no longer probes the controllers that it had found for a migration. */
   readonly hasDroppedControllers?: true

@@ -26,7 +26,10 @@ export interface KnownBroker {
   readonly joinedAt?: number
   /** When the metadata first stopped listing the broker, in `mono` ms. */
   readonly unlistedSince?: number
-  /** The broker went down while it had partitions on shared storage. That it has none now proves no scale-in. */
+  /**
+   * The broker went down while it had partitions on shared storage. It has therefore failed: having no partitions now
+   * does not mean that it was scaled in.
+   */
   readonly hasFailed?: boolean
   /** The metadata omits the broker because it lacks the listener that the exporter uses. */
   readonly isHidden?: boolean
@@ -51,9 +54,9 @@ export interface BrokerView {
   readonly migration?: BrokerMigration
   /** The broker offers the APIs of neither mode, so it is a Kafka-compatible service or behind a proxy. */
   readonly hidesMode?: boolean
-  /** `brokerIds` may be a different part of the brokers in each response. */
+  /** Each response may list a different subset of the brokers in `brokerIds`. */
   readonly mayListSome?: boolean
-  /** Set only together with `hidesMode`. */
+  /** The broker does not offer the API for partition reassignments. Set only together with `hidesMode`. */
   readonly lacksReassignments?: boolean
   /**
    * The id of the broker that responded. It can differ from the id of the broker that advertises the probed address.
@@ -61,11 +64,14 @@ export interface BrokerView {
   readonly brokerId?: number | undefined
 }
 
-/** What new connections to an address meet, while the probe's own connection keeps working. */
+/** Problems with new connections to an address, while the probe's established connection keeps working. */
 export interface NewConnections {
   /** Why several new connections in a row have failed. */
   readonly newConnectionFailure?: Failure | undefined
-  /** An authentication has missed its deadline. That is no failure yet, because it may be slow or lost. */
+  /**
+   * An authentication has missed its deadline. This is not a failure yet: the broker may be slow, or the network may
+   * have lost the request.
+   */
   readonly isLoginOverdue?: true | undefined
   /** When the first hanging authentication began, in `mono` ms. Set once the hang is confirmed. */
   readonly loginsHangSince?: number | undefined
@@ -94,7 +100,7 @@ export interface Liveness {
   readonly cluster?: string | undefined
   /** The address at which each broker last responded. */
   readonly lastAddresses?: BrokerAddresses | undefined
-  /** The requests that take a lane of a broker's gate. Absent if there are none. */
+  /** The unanswered requests that still occupy a lane of a broker's gate. Absent if there are none. */
   readonly unanswered?: UnansweredByAddress | undefined
   /** `host:port` -> its response times, for each address that responds slowly. Absent if there are none. */
   readonly slow?: ReadonlyMap<string, SlowResponses> | undefined

@@ -1,7 +1,7 @@
 /** The errors that a server logged, whether or not a rule of logs/rules/ knows them. */
 import { logLevels, type LogComponent, type LogSeverity } from './log-event.ts'
 
-/** The words of an error. Each part is one short line, without control characters or credentials. */
+/** The quoted text of an error. Each part is one short line, without control characters or credentials. */
 export interface ErrorQuote {
   readonly message: string
   /** The first line of the stack trace: `java.io.IOException: No space left on device`. */
@@ -13,11 +13,11 @@ export interface ErrorQuote {
 }
 
 /**
- * The lines of one file that have the same classes of exception, and whose messages differ only in numbers, ids and
- * partitions. The exporter quotes the newest, and `analyze` the first.
+ * One kind of error in one file: the lines that have the same exception classes, and whose messages differ only in
+ * numbers, ids and partitions. The exporter quotes the newest line, and `analyze` the first.
  */
 export interface LoggedError extends ErrorQuote {
-  /** Equal for such lines, also across files. */
+  /** The key that identifies this kind of error. It is the same in every file. */
   readonly kind: string
   readonly file: string
   /** See `LogEvent`. */
@@ -38,7 +38,7 @@ export interface LoggedError extends ErrorQuote {
   readonly isRoutine: boolean
   /** It was logged more often, and for longer, than a restart explains. */
   readonly isRepeating: boolean
-  /** The last line of an earlier series of this kind. */
+  /** The time of the last line of an earlier series of this kind of error. */
   readonly earlierAt?: number | undefined
   readonly count: number
   /** Unix ms. */
@@ -47,8 +47,9 @@ export interface LoggedError extends ErrorQuote {
 }
 
 /**
- * An error has stopped after this long without a line. A routine error may come with each step of a rolling restart, so
- * it counts only while it hardly pauses. Any other may come from a task that runs every five minutes.
+ * How long after its last line an error counts as stopped. The time is short for a routine error, which may recur with
+ * each step of a rolling restart. It is long for any other error, which may come from a task that runs every five
+ * minutes.
  */
 export const maxPauseMs = ({ isRoutine }: Pick<LoggedError, 'isRoutine'>): number => (isRoutine ? 20_000 : 600_000)
 
@@ -58,28 +59,31 @@ export const isError = <Line extends LoggedError>(line: Line): line is Line & { 
 const lostConnection =
   /^(?:[\w.]{1,100}[.$])?(?:(?:Connect|Disconnect|NoRouteToHost|Socket|(?:Socket|Session)Timeout|EOF|EndOfStream|ClosedChannel|CancelledKey|Interrupted)Exception|IOException: (?:Connection|Broken pipe|Channel eof))/
 
-/** Every failure and restart causes these exceptions on the other servers, and they do not say why it happened. */
+/**
+ * Whether the exception only reports a lost connection. Every server failure and restart causes such exceptions on the
+ * other servers, so they do not explain the failure.
+ */
 export const isLostConnection = (exception: string): boolean => lostConnection.test(exception)
 
 /** `Error while writing: java.io.IOException: Broken pipe; caused by ...` */
 export function quoteText({ message, exception, middleCauses = [], rootCause = '' }: ErrorQuote): string {
   const head = exception === undefined ? message : `${message.replace(/[:.]$/, '')}: ${exception}`
-  // A wrapping exception often repeats its cause.
+  // Skip a cause that the text already contains, because a wrapping exception often repeats its cause.
   return [...middleCauses, rootCause].reduce(
     (text, cause) => (text.includes(cause) ? text : `${text}; caused by ${cause}`),
     head,
   )
 }
 
-/** `ignored` is --logs.ignore-error. A fatal line is never ignored. */
+/** Whether the error contains one of the texts in `ignored` (--logs.ignore-error). A fatal line is never ignored. */
 export function isIgnored(error: ErrorQuote & Pick<LoggedError, 'level'>, ignored: readonly string[] = []): boolean {
-  // The words may have been copied from a release whose quotes had no middle causes.
+  // Also match the quote without its middle causes. The user may have copied the text from a release that omitted them.
   const isQuoted = (words: string): boolean =>
     quoteText(error).includes(words) || quoteText({ ...error, middleCauses: [] }).includes(words)
   return error.level !== 'fatal' && ignored.some(isQuoted)
 }
 
-/** The highest levels, and of these the newest, in their original order. */
+/** Keeps at most `limit` errors, in their original order. Higher levels are preferred, and then newer errors. */
 export function mostSignificant(errors: readonly LoggedError[], limit: number): readonly LoggedError[] {
   const rankOf = ({ level }: LoggedError): number => logLevels.indexOf(level)
   const kept = new Set(errors.toSorted((a, b) => rankOf(b) - rankOf(a) || b.lastAt - a.lastAt).slice(0, limit))

@@ -61,7 +61,10 @@ export interface EventFields {
 export interface LogEvent {
   /** The line's timestamp in Unix ms. Undefined if the line has no readable timestamp. */
   readonly at: number | undefined
-  /** When a new line of the JVM was read. It has no timestamp, so its `at` is that of a line that may be hours older. */
+  /**
+   * When the exporter read the line. Set for a new line that the JVM itself printed: such a line has no timestamp, so
+   * its `at` comes from an earlier line, which may be hours older.
+   */
   readonly readAt?: number | undefined
   readonly component: LogComponent
   readonly level: LogLevel | undefined

@@ -7,7 +7,7 @@ import type { PodState } from './pod-state.ts'
 
 /** A followed log file, which may not exist. */
 export interface LogFile {
-  /** The file's path, or `-` for standard input. That of a remote file begins with its origin. */
+  /** The file's path, or `-` for standard input. The path of a remote file begins with the file's origin. */
   readonly path: string
   /** The name of its `LogOrigin`. Absent for a local file. */
   readonly origin?: string | undefined
@@ -34,11 +34,14 @@ export const podsOrigin = 'pods'
 export interface LogOrigin {
   /** A sidecar's `host:port`, a pod's `NAMESPACE/NAME`, or `podsOrigin`. */
   readonly name: string
-  /** In lower case. A pod has its name here, because its address changes. */
+  /** The host name in lower case. For a pod this is the pod's name, because its address changes. */
   readonly host: string
-  /** The same sidecar responds under these names, such as a host's name for ZooKeeper and its IP address for Kafka. */
+  /**
+   * Other names at which the same sidecar responds. For example, ZooKeeper may use the host's name and Kafka its IP
+   * address.
+   */
   readonly otherHosts?: readonly string[]
-  /** The configuration names this host, so it has logs even if no server is known there. */
+  /** The configuration names this host, so its logs are read even if no server is known to run there. */
   readonly isListed: boolean
   /** Whether the last request succeeded. undefined until the first has ended. */
   readonly up: boolean | undefined

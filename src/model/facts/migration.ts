@@ -1,27 +1,32 @@
 /** What brokers, controllers and ZooKeeper show of a migration from ZooKeeper to KRaft (KIP-866). */
 import type { ControllerSettings } from './controller-settings.ts'
 
-/** Of a broker in ZooKeeper mode that is new enough to migrate. */
+/** The migration state of a broker in ZooKeeper mode that is new enough to migrate. */
 export interface BrokerMigration {
   /** ApiVersions' ZkMigrationReady, which is zookeeper.metadata.migration.enable. */
   readonly isReady: boolean
-  /** Such as `3.9`. undefined before Kafka 3.6. */
+  /** The broker's Kafka release, such as `3.9`. Undefined before Kafka 3.6. */
   readonly release?: string | undefined
-  /** undefined while the broker knows no controller, or is the only broker. */
+  /**
+   * Whether the broker's controller is a KRaft controller. Undefined while the broker knows no controller, or is the
+   * only broker.
+   */
   readonly hasKraftController?: boolean | undefined
 }
 
-/** Everything but `address` and `id` is absent while the controller does not respond. */
+/**
+ * The migration state of one KRaft controller. Only `address` and `id` are set while the controller does not respond.
+ */
 export interface ControllerMigration {
   readonly address: string
-  /** Known if a broker's controller.quorum.voters has this address. */
+  /** The node id. Known if a broker's controller.quorum.voters lists this address. */
   readonly id?: number | undefined
   readonly isReady?: boolean | undefined
   readonly metadataVersion?: string | undefined
   readonly clusterId?: string | undefined
   readonly isLeader?: boolean | undefined
   readonly settings?: ControllerSettings
-  /** The next probe asks for them. */
+  /** `settings` has not been read yet. The next probe requests it. */
   readonly areSettingsPending?: true
 }
 

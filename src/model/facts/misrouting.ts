@@ -5,17 +5,18 @@
 import { advertisersOf, probeResponsesOf, type KnownBrokers, type Liveness } from './liveness.ts'
 import { hasRealIsr, type Service } from './service.ts'
 
-/** Broker id -> its advertised address. */
+/** Broker id -> its advertised address, for each broker whose address leads to another server. */
 export function misroutedBrokers(
   knownBrokers: KnownBrokers,
   liveness: Liveness | undefined,
   service: Service,
 ): ReadonlyMap<number, string> {
   const misrouted = new Map<number, string>()
-  // A service's gateway may pass each request on to the right broker.
+  // Report nothing for a service, because its gateway may pass each request on to the right broker.
   if (liveness === undefined || service.isManaged || service.isStateless || !hasRealIsr(service)) return misrouted
   const advertisers = advertisersOf(knownBrokers)
-  // One address for all brokers may be a proxy, or a local listener that only the exporter uses.
+  // Report nothing if all brokers advertise one address. It may be a proxy, or a local listener that only the exporter
+  // uses.
   if (advertisers.size === 1) return misrouted
   for (const [address, ids] of advertisers) {
     for (const id of ids) {

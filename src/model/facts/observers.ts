@@ -36,8 +36,8 @@ export function parsePlacement(text: string | undefined): ObserverPlacement | un
 }
 
 /**
- * The observers among a partition's replicas. New constraints take effect only with a reassignment, so a replica list
- * that does not match them has none.
+ * Returns the observers among a partition's replicas, or none if the replica list does not match the constraints. A
+ * mismatch is possible because new constraints take effect only with a reassignment.
  */
 export function observersAmong(
   ids: Int32Array,

@@ -40,19 +40,24 @@ export function namespaceIn(host: string): string | undefined {
 export function ipAddressIn(host: string): string | undefined {
   if (/^\d+(?:\.\d+){3}$/.test(host)) return host
   if (!host.includes(':')) return /^\d+(?:-\d+){3}(?=\.)/.exec(host)?.[0].replaceAll('-', '.')
-  // Java writes out the zeros of an IPv6 address.
+  // Compress the zeros of an IPv6 address as Kubernetes does. Java writes them out.
   const url = `http://[${host}]`
   return URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : undefined
 }
 
-/** From this port on, a node's address belongs to a Service, and says nothing about the pod behind it. */
+/**
+ * The start of the NodePort range. Such a port on a node belongs to a Service, and does not identify the pod behind it.
+ */
 const firstNodePort = 30_000
 
 interface Finder<Each> {
   find(key: string): readonly Each[]
 }
 
-/** A host name without a namespace matches in every namespace. */
+/**
+ * The pods whose name or `spec.hostname` is the first label of `host`. A host name without a namespace matches in every
+ * namespace.
+ */
 export function podsNamed<Each extends Pod>(host: string, index: Finder<Each>): readonly Each[] {
   if (ipAddressIn(host) !== undefined) return []
   const [label = ''] = host.toLowerCase().split('.')
@@ -66,7 +71,8 @@ export function podsAt<Each extends Pod>({ host, port }: Address, index: Finder<
   const key = ipAddressIn(host) ?? host.toLowerCase()
   const pods = index.find(key)
   const owners = pods.filter(({ addresses }) => addresses.includes(key))
-  // A pod on a lost node stays terminating, and keeps showing an address that has been reused.
+  // Prefer pods that are not terminating. A pod on a failed node stays terminating, and keeps showing an address that
+  // another pod may have reused.
   const live = owners.filter(({ isTerminating }) => !isTerminating)
   if (owners.length > 0) return live.length > 0 ? live : owners
   const sharing = pods.filter(({ onNode }) => onNode?.hosts.includes(key) === true)

@@ -30,7 +30,10 @@ export interface PodState extends PodName {
   readonly obstacle: PodReport | undefined
 }
 
-/** Kubernetes has whole seconds, and a probe notices an exit only after a moment. */
+/**
+ * The tolerance for matching a container's termination to a server failure. Kubernetes reports whole seconds, and a
+ * probe notices an exit only after a moment.
+ */
 export const terminationSlackMs = 10_000
-/** A replaced pod is often unschedulable for a moment. */
+/** The grace period before an `obstacle` counts, because a replaced pod is often unschedulable for a moment. */
 export const obstacleGraceMs = 20_000

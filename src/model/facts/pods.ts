@@ -42,11 +42,14 @@ export interface PodIndex {
   find(key: string): readonly Pod[]
 }
 
-/** `denied`: the exporter has never had the permission, and works as it does outside Kubernetes. */
+/**
+ * The state of the watch on pods. `denied`: the exporter has never had the permission, and works as it does outside
+ * Kubernetes.
+ */
 export type PodAccess = 'starting' | 'watching' | 'failing' | 'denied'
 
 export interface PodReader extends PodIndex {
-  /** For one namespace, or else the worst of the namespaces that are not denied. */
+  /** The access to one namespace. Without an argument, the worst access among the namespaces that are not denied. */
   access(namespace?: string): PodAccess
   /** Updates one pod from the API server, because a watch can lag unnoticed. Resolves with false if that fails. */
   read(name: PodName, timeoutMs: number): Promise<boolean>
@@ -57,7 +60,7 @@ export interface PodReader extends PodIndex {
 /** Where one server runs. */
 export interface PodPlacement {
   readonly server: ServerName
-  /** Several if the server's address is ambiguous. */
+  /** The pod that runs the server, or several candidates if the server's address is ambiguous. */
   readonly pods: readonly Pod[]
   /** The server's last known pod, which may not exist at the moment. */
   readonly home: PodName | undefined
@@ -68,7 +71,7 @@ export interface PodPlacement {
 /** The deletion of a pod whose servers have no turn. engine/tracking/pod-restarts.ts follows it. */
 export interface PodRestart {
   readonly pod: Pod
-  /** Empty if the deletion can no longer be maintenance. */
+  /** The pod's servers, each with its phase. Empty if the deletion can no longer count as maintenance. */
   readonly servers: readonly TurnServer[]
   /** When the maintenance ends at the latest, in `mono` ms. */
   readonly until: number

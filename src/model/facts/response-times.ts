@@ -22,7 +22,10 @@ export const maxResponseDeadlineMs = 35_000
 const ampleResponseMs = 250
 /** A response may take this many times as long as the recent ones, because the length of a queue varies. */
 const responseTolerance = 4
-/** The round trips that a poll is given: its own requests, and those of other sources that are ahead in a shared lane. */
+/**
+ * The number of round trips that a poll's deadline allows for. It covers the poll's own requests, and those of other
+ * sources that are queued ahead in a shared lane.
+ */
 const roundTripsPerPoll = 24
 
 /** The deadline for one response. A prompt server keeps the usual deadline. */

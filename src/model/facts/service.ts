@@ -62,7 +62,7 @@ const redpanda: ServiceTraits = { ...compatible, replication: 'raft', hasControl
 /** The keys are the values of --kafka.service. The last three are for services that have no row of their own. */
 export const serviceTraits = {
   kafka,
-  // These may be Express brokers.
+  // Reassignments may be restricted, because the cluster may consist of Express brokers.
   msk: { ...kafka, ...managed, reassignments: 'unless_rebalancing' },
   'msk-express': { ...kafka, ...managed, hasDisks: false, reassignments: 'unless_rebalancing' },
   'msk-serverless': serverless,

@@ -4,24 +4,36 @@ import type { Logs } from './logs.ts'
 export const sidecarVersion = 1
 export const sidecarPort = 10_310
 export const sidecarPath = '/api/v1/logs'
-/** A request with a current cursor is answered at the next event or error, or else after this time. */
+/**
+ * How long a sidecar holds a request whose cursor is up to date (long polling). It responds sooner at the next event or
+ * error.
+ */
 export const maxHoldMs = 5_000
 
-/** For one page. */
+/** The maximum numbers of entries in one page, and its maximum size. */
 export const pageLimits = { files: 100, newest: 100, older: 100, errors: 60, bytes: 2 ** 20 } as const
 
-/** The counters are those of the sidecar's run. `newest` has only the events after the request's cursor. */
+/**
+ * One response of a sidecar. The counters start with the sidecar's process. `newest` has only the events after the
+ * request's cursor.
+ */
 export interface SidecarPage extends Required<Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'>> {
   readonly version: typeof sidecarVersion
-  /** Apart from `errors`, where an exporter before 1.6.0 would reject their level. Older sidecars send none. */
+  /**
+   * The logged warnings. They are kept out of `errors`, because an exporter before 1.6.0 would reject their level
+   * there. Older sidecars send none.
+   */
   readonly warnings?: Logs['errors'] | undefined
-  /** Differs for each start of a sidecar. */
+  /** Identifies the sidecar's process. It changes with each start. */
   readonly run: string
-  /** The next request passes it as `after`, together with `run`. */
+  /** The position in the sidecar's events. The next request passes it as `after`, together with `run`. */
   readonly cursor: number
   /** The sidecar's clock, in Unix ms. */
   readonly now: number
   readonly uptimeMs: number
-  /** Each run reads the files from their beginning, so its first counts may be those of the run before it. */
+  /**
+   * Whether the sidecar reads its files from the beginning at each start. If so, its first counts may repeat those of
+   * its previous run.
+   */
   readonly rereads: boolean
 }

@@ -29,7 +29,7 @@ export function isLoginWithheld({ sign }: Failure): boolean {
   return sign === 'login_withheld'
 }
 
-/** Whether the limit is the broker's. */
+/** Whether the broker's rate limit caused the failure, rather than the exporter's own limit on authentications. */
 export function isRateLimited(failure: Failure): boolean {
   return isThrottled(failure) && !isLoginWithheld(failure)
 }

@@ -40,6 +40,6 @@ export interface Transactions {
   readonly blocked: readonly BlockedPartition[]
   /** The number of blocked partitions that were left out because they exceed the limit. */
   readonly omitted: number
-  /** The leader of a partition that was blocked has not responded, so `blocked` may lack that partition. */
+  /** The leader of a previously blocked partition has not responded, so `blocked` may lack that partition. */
   readonly hasUnread?: boolean
 }

@@ -20,7 +20,10 @@ export interface UnansweredRequest {
   readonly subject: RequestSubject
   /** When it was sent, in `mono` ms. */
   readonly since: number
-  /** The network may lose any request. But a repeat is unanswered too, or three different requests are. */
+  /**
+   * The broker, not the network, is at fault: a retry is unanswered too, or three different requests are. One
+   * unanswered request proves nothing, because the network may lose any request.
+   */
   readonly isConfirmed?: true
   /** So many requests are unanswered that the broker is not asked for its offsets either. */
   readonly withholdsOffsets?: true

@@ -27,7 +27,7 @@ export interface EnsembleServer {
   readonly state: ServerState
   /** Why the server is `unreachable` or `hung`. */
   readonly failure?: Failure | undefined
-  /** When the server first missed a poll (`mono` ms). Its `state` changes only with the second. */
+  /** When the server first missed a poll, in `mono` ms. Its `state` changes only after the second missed poll. */
   readonly silentSince?: number
   /** The server's response time. Absent unless it is slow, in which case its other values are up to that old. */
   readonly slowMs?: number

@@ -17,7 +17,10 @@ export function listHas(lists: IntLists, row: number, value: number): boolean {
   return false
 }
 
-/** Allocates nothing. Filtering `listOf` creates two typed arrays, which is too slow for a pass over all partitions. */
+/**
+ * Counts the values of a row for which `counts` is true, without allocating. Filtering `listOf` would create two typed
+ * arrays, which is too slow for a pass over all partitions.
+ */
 export function listCount(lists: IntLists, row: number, counts: (value: number) => boolean): number {
   const end = lists.starts[row + 1] ?? 0
   let count = 0
@@ -71,7 +74,8 @@ const tableSize = 4_096
 
 /** Counts how often each id occurs. Ids below `tableSize` come first, in ascending order. */
 export function countIds(ids: Int32Array): ReadonlyMap<number, number> {
-  // The table is as small as the ids allow, because a small cluster would spend most of the time on its empty slots.
+  // Size the table to the highest id. With a full-size table, a small cluster would spend most of the time on empty
+  // slots.
   let size = 0
   for (const id of ids) if (id >= size && id < tableSize) size = id + 1
   const table = new Int32Array(size)

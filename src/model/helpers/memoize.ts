@@ -20,7 +20,10 @@ export function memoize<Key extends object, Value, Others extends readonly unkno
   }
 }
 
-/** Some callers ask once for each partition, so identical inputs must cost no allocation. */
+/**
+ * Compares two argument lists. It allocates nothing for identical inputs, because some memoized functions are called
+ * once for each partition.
+ */
 function areSameInputs(a: readonly unknown[], b: readonly unknown[]): boolean {
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i] && !isSameInput(a[i], b[i])) return false
   return a.length === b.length

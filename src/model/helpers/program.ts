@@ -1,7 +1,10 @@
-/** Started under the name kafka_exporter, as through a link, the program has that exporter's defaults. */
+/**
+ * The defaults that depend on the program's name. If it is started as `kafka_exporter`, for example through a link, it
+ * uses that exporter's defaults.
+ */
 
 export interface Program {
-  /** Also the default client id, by which brokers apply quotas. */
+  /** The program's name. It is also the default client id, by which brokers apply quotas. */
   readonly name: string
   readonly isKafkaExporter: boolean
   /** The default port of the web server, and of the commands that query it. */
@@ -10,7 +13,10 @@ export interface Program {
 
 export const kafkaExporterName = 'kafka_exporter'
 
-/** Node does not resolve links in `process.argv`. */
+/**
+ * Identifies the program by the name under which it was started. This works for a link, because Node does not resolve
+ * links in `process.argv`.
+ */
 export function startedAs(path = process.argv[1] ?? ''): Program {
   return path.split(/[\\/]/).at(-1) === kafkaExporterName
     ? { name: kafkaExporterName, isKafkaExporter: true, port: 9308 }

@@ -41,24 +41,32 @@ export interface Failure {
     | 'local_limit'
     | 'login_withheld'
     | 'login_unanswered'
-  /** With `closed_in_handshake`: the peer had begun the handshake, so it is no proxy without servers. */
+  /**
+   * Set with `closed_in_handshake` if the peer had begun the handshake. The peer is then not a proxy without backends.
+   */
   readonly hasPeerResponded?: true
-  /** With `hung`: only new connections hung, and no request on an established one. A full listener does that too. */
+  /**
+   * Set with `hung` if only new connections hung, and no request on an established connection did. A listener that is
+   * at its limit causes this too.
+   */
   readonly isOnlyAtConnect?: true
-  /** The request did not pass the broker's gate, so it has cost the broker nothing. */
+  /** The gate held the request back, so the broker never received it. */
   readonly isUnsent?: true
   /** The response is valid as far as is known, but larger than the exporter accepts. */
   readonly isTooLarge?: true
 }
 
-/** The messages of the TLS library. */
+/** Patterns that classify the error messages of the TLS library. */
 export const tlsMessages = {
   clientCertificate: /alert .*(certificate|unknown ca)/i,
   outOfValidity: /expired|not yet valid/i,
   unknownCa: /self.signed|verify|issuer|authority/i,
 } as const
 
-/** The server runs, but the exporter lacks credentials that it accepts, or its CA. Other clients have their own. */
+/**
+ * Whether the failure concerns only the exporter: it lacks credentials that the server accepts, or does not trust the
+ * server's CA. The server is running, and other clients have their own credentials.
+ */
 export function isRejection({ reason, detail, isExporterSide }: Failure): boolean {
   if (isExporterSide === true) return true
   if (reason !== 'tls') return reason === 'auth'

@@ -88,7 +88,10 @@ export function eventsWithin<Event extends { readonly at: number }>(
   return events.filter(({ at }) => nowWall - at < ms)
 }
 
-/** The events in `after` that are not in `before`. An event that has moved with the system clock keeps its list. */
+/**
+ * The events in `after` that are not in `before`. Events are compared by the identity of `partitions`, because that
+ * list stays the same object when an event is shifted after a step of the system clock.
+ */
 export function newEvents<Event extends TopicEvent<unknown>>(
   before: readonly Event[],
   after: readonly Event[],

@@ -21,7 +21,7 @@ export interface Event {
   readonly at: number
   readonly text: string
   readonly evidence?: readonly CitedLine[] | undefined
-  /** Advice or a symptom of a few seconds. A report folds it away. */
+  /** The event is advice or a symptom that lasted only a few seconds. A report collapses it. */
   readonly isBrief?: boolean | undefined
 }
 
@@ -32,7 +32,7 @@ export interface Event {
  */
 export type Category = Incident['kind'] | 'failover' | 'failover_test'
 
-/** A fault or a planned stop. One that follows another need not be its effect. */
+/** A fault or a planned stop within an incident. A later cause is not necessarily an effect of an earlier one. */
 export interface Cause<Kind extends string = string> {
   /** An enumerated value for the JSON, from incidents/cause-kinds.ts. */
   readonly kind: Kind
@@ -40,7 +40,7 @@ export interface Cause<Kind extends string = string> {
   readonly servers: readonly Pick<ServerEpisode, 'kind' | 'id'>[]
   /** A clause that can follow "when", such as "brokers 1 and 2 crashed". */
   readonly text: string
-  /** The fault was already there at `at`. */
+  /** The fault already existed at `at`. Its start was not observed. */
   readonly isStartUnseen?: boolean | undefined
 }
 
@@ -84,7 +84,10 @@ export interface Story {
   readonly ending: Ending
   /** The periods in which clients were affected: ascending, and without overlap. */
   readonly impactPeriods: readonly Span[]
-  /** Their sum until the last observation. It includes periods that the list has no room for. */
+  /**
+   * The total duration of the impact until the last observation. It includes periods for which `impactPeriods` has no
+   * room.
+   */
   readonly impactMs: number
 }
 
@@ -102,7 +105,7 @@ export interface Incident extends Span, Story {
   readonly isProvisional: boolean
   /** From the first to the last moment at which clients were affected. */
   readonly impact: Span | undefined
-  /** What cost clients most. `text` is complete, such as "All 3 brokers down for 91 s". */
+  /** The period with the worst impact on clients. `text` is complete, such as "All 3 brokers down for 91 s". */
   readonly worst: (Span & { readonly text: string }) | undefined
   /** User topics first, the longest outage first. */
   readonly topics: readonly TopicImpact[]
@@ -167,7 +170,10 @@ export interface ServerEpisode extends Span {
   readonly causeText: string
   readonly evidence?: readonly CitedLine[] | undefined
   readonly phases: readonly Event[]
-  /** A symptom of a few seconds that caused nothing. A report folds it away, with its phases. */
+  /**
+   * The episode is a symptom that lasted a few seconds and caused nothing. A report collapses it, together with its
+   * phases.
+   */
   readonly isBrief?: boolean | undefined
 }
 
@@ -191,7 +197,9 @@ export interface AlertEvent {
   readonly state: 'firing' | 'resolved'
   /** Whether a receiver accepted it. undefined: the exporter sends no alerts itself, so the alert was only due. */
   readonly isDelivered: boolean | undefined
-  /** Absent while the message is under way, and in the records of earlier releases. */
+  /**
+   * Why the alert was not delivered. Absent while the message is being sent, and in the records of earlier releases.
+   */
   readonly undeliveredReason?: UndeliveredReason | undefined
 }
 

@@ -4,7 +4,7 @@
  */
 
 export interface StoredLease {
-  /** Changes with every write. Undefined if the Lease does not exist. */
+  /** The Lease's version, which changes with every write. Undefined if the Lease does not exist. */
   readonly version: string | undefined
   readonly text: string | undefined
 }
@@ -17,7 +17,7 @@ export interface LeaseContent {
 
 export interface LeaseFailure {
   readonly ok: false
-  /** After `unreachable`, a write may or may not have been applied. */
+  /** Why the request failed. After `unreachable`, a write may or may not have been applied. */
   readonly kind: 'conflict' | 'denied' | 'unreachable'
   readonly detail: string
   /** How long the API server has asked clients to wait. */
@@ -30,9 +30,9 @@ export interface LeaseAccess {
   /** The API server's time in Unix ms. */
   now(): number
   read(timeoutMs: number): Promise<LeaseResult<StoredLease>>
-  /** Fails with `conflict` if the Lease has changed since `over` was read. */
+  /** Replaces the content. Fails with `conflict` if the Lease has changed since `over` was read. */
   write(over: StoredLease, content: LeaseContent, timeoutMs: number): Promise<LeaseResult<StoredLease>>
-  /** Fails as a write would, but changes nothing. */
+  /** A dry run of `write`: it fails as a write would, but changes nothing. */
   tryWrite(over: StoredLease, timeoutMs: number): Promise<LeaseResult<unknown>>
   /** Reports each version of the Lease, and each failure of the watch, until `signal` is aborted. */
   watch(report: (version: LeaseResult<StoredLease['version']>) => void, signal: AbortSignal): void
@@ -41,7 +41,8 @@ export interface LeaseAccess {
 export interface LeaseStatus {
   readonly name: string
   /**
-   * - `unused`: the exporter has never had the rights, so its turns are its own, as outside Kubernetes.
+   * - `unused`: the exporter has never had permission to use the Lease, so it does not share its turns, as outside
+   *   Kubernetes.
    * - `failing`: other replicas may have granted turns that this one does not know, so it grants none.
    */
   readonly state: 'starting' | 'shared' | 'unused' | 'failing'

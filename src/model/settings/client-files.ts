@@ -1,4 +1,4 @@
-/** The files with TLS and SASL settings that printed commands name. */
+/** The files with TLS and SASL settings that appear in the commands that the exporter prints. */
 export interface ClientFiles {
   /** The exporter's --command-config. */
   readonly ofExporter: string | undefined

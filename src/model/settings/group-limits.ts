@@ -34,7 +34,10 @@ export const defaultGroupLimits: GroupLimits = {
 
 export const isExactName = (pattern: string): boolean => !pattern.includes('*')
 
-/** No regex, because any client can choose a group's name, and each name meets hundreds of patterns. */
+/**
+ * Returns a test for whether a name matches one of the patterns. An empty list matches every name. It avoids regexes,
+ * because any client can choose a group's name, and each name is tested against hundreds of patterns.
+ */
 export function matcherOf(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => true
   const names = new Set(patterns.filter(isExactName))

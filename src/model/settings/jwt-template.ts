@@ -3,7 +3,7 @@ export interface JwtTemplate {
   readonly header: Readonly<Record<string, unknown>>
   readonly claims: Readonly<Record<string, unknown>>
   readonly lifeSeconds: number
-  /** How long before its issue the JWT is valid. Without it, there is no `nbf`. */
+  /** How many seconds before the time of issue the JWT becomes valid. If absent, the JWT has no `nbf` claim. */
   readonly earlySeconds?: number
   /** Whether each JWT gets a random `jti`. */
   readonly hasId?: boolean

@@ -33,7 +33,10 @@ export function limitsOfGroup(limits: GroupLimits, id: string): LimitOf {
   return (topic) => candidates.find((entry) => topicMatcher(entry)(topic)) ?? limits.byDefault
 }
 
-/** Parallel to `ids`, which keeps its identity while the groups stay the same. */
+/**
+ * The limits of each group, in the order of `ids`. Memoizing works because `ids` stays the same array while the groups
+ * stay the same.
+ */
 export const limitsOfAll = memoize((ids: readonly string[], limits: GroupLimits) =>
   ids.map((id) => limitsOfGroup(limits, id)),
 )
@@ -43,7 +46,7 @@ export interface Bounds {
   readonly maxRecords: number
 }
 
-/** A lag within these bounds is within every entry's limit. */
+/** The lowest limits of all entries. A lag within these bounds is within every entry's limit. */
 export function strictestOf({ entries, byDefault }: GroupLimits): Bounds {
   return {
     maxLagMs: Math.min(byDefault.maxLagMs, ...entries.map(({ maxLagMs }) => maxLagMs)),
@@ -51,7 +54,10 @@ export function strictestOf({ entries, byDefault }: GroupLimits): Bounds {
   }
 }
 
-/** Group id -> the entry that names it exactly, or else the earlier one that applies in its place. */
+/**
+ * The groups that must exist because an entry names them exactly: group id -> that entry, or an earlier entry that
+ * applies in its place.
+ */
 export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string, GroupLimit> => {
   const expected = new Map<string, GroupLimit>()
   for (const id of limits.entries.flatMap(({ groups, isIgnored }) => (isIgnored ? [] : groups.filter(isExactName)))) {
@@ -62,7 +68,10 @@ export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string,
   return expected
 })
 
-/** An entry for certain groups that names a topic exactly says that they must read all of it. */
+/**
+ * Whether the entry's groups must read all partitions of the topic. That is so if the entry lists groups, and names the
+ * topic exactly.
+ */
 export function expectsTopic({ groups, topics }: GroupLimit, topic: string): boolean {
   return groups.length > 0 && topics.includes(topic)
 }

@@ -1,8 +1,8 @@
 /** Which clients of the web port may make changes: take, force or release turns, run a failover test, reload. */
 export interface Roles {
-  /** No client may, whatever `admins` says. */
+  /** No client may make changes, whatever `admins` says. */
   readonly isReadOnly: boolean
-  /** undefined: every client that may read. */
+  /** The clients that may make changes. If undefined, every client that may read may also make changes. */
   readonly admins: readonly Identity[] | undefined
 }
 

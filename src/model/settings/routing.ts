@@ -4,7 +4,10 @@ import type { GroupLimit } from './group-limits.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** `warning` is left out, because an entry that states the default must not cause a second alert. */
+/**
+ * The routing labels of an entry. The severity `warning` is left out, because an entry that only states the default
+ * must not cause a second alert.
+ */
 export function routingOf({ labels, severity }: GroupLimit): Labels {
   return severity === 'critical' ? { ...labels, severity } : labels
 }
@@ -20,7 +23,10 @@ export function isSameRouting(a: Labels, b: Labels): boolean {
   return names.length === Object.keys(b).length && names.every((name) => a[name] === b[name])
 }
 
-/** Stands for the labels in PromQL, which cannot match on names that it does not know. Empty for no labels. */
+/**
+ * A hash that represents the routing labels in PromQL, which cannot match on label names that it does not know. Empty
+ * if there are no labels.
+ */
 export function routingIdOf(routing: Labels): string {
   const pairs = Object.entries(routing).map((pair) => pair.join('='))
   return pairs.length === 0 ? '' : createHash('sha256').update(pairs.sort().join('\n')).digest('hex').slice(0, 12)

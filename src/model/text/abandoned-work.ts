@@ -19,10 +19,13 @@ const texts = new Map<string, (fields: EventFields) => string>([
   ],
 ])
 
-/** undefined for any other event. The log line itself often says no more than "Error due to". */
+/**
+ * Describes the failed task, because the log line itself often says no more than "Error due to". Returns undefined for
+ * any other event.
+ */
 export function abandonedWorkText({ event, fields }: Pick<LogEvent, 'event' | 'fields'>): string | undefined {
   const text = texts.get(event)?.(fields)
-  // The exception's message may quote a record or a setting.
+  // Show only the exception's class, because its message may quote a record or a setting.
   const exception = /^[\w.$]*?(\w+(?:Exception|Error))\b/.exec(fields.reason?.slice(0, 200) ?? '')?.[1]
   return text && truncate(exception === undefined ? text : `${text} (${exception})`, 400)
 }

@@ -1,7 +1,7 @@
 /**
- * Words any advice to add an ACL. With `allow.everyone.if.no.acl.found`, a resource is open only while it has no ACL at
- * all, so an ACL for the exporter can lock out applications and even brokers. Kafka does not report the value of that
- * setting, and other authorizers have their own, so the caution is never left out.
+ * The warning that goes with all advice to add an ACL. With `allow.everyone.if.no.acl.found`, a resource is open only
+ * while it has no ACL at all, so an ACL for the exporter can lock out applications and even brokers. Kafka does not
+ * report the value of that setting, and other authorizers have their own, so the warning is never left out.
  */
 
 export const aclCaution =

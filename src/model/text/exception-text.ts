@@ -1,12 +1,21 @@
 /** Reduces a chain of Java exceptions to the words that an operator would search for. Its input is already redacted. */
 
-/** A wrapper repeats its cause with the class, so a name can also stand in the middle of a message. */
+/**
+ * Matches an exception's class name anywhere in a message, because a wrapping exception repeats its cause together with
+ * the class name.
+ */
 const className = /(?<![\w.$])(?:[a-z]\w{0,40}\.){1,12}((?:[A-Z][\w$]{0,100})?(?:Exception|Error|Throwable)): /g
 
-/** Says nothing without its class: a path, a host or a class name, as after NoSuchFileException. */
+/**
+ * Matches a message that is only a path, a host or a class name, as after NoSuchFileException. Such a message is
+ * meaningless without the exception's class.
+ */
 const onlyName = /^\S+(?: -> \S+)?$/
 
-/** The JVM's own errors keep their names, because "Map failed" or "Metaspace" is known only as an OutOfMemoryError. */
+/**
+ * Removes the class names from an exception. The JVM's own errors keep their names, because "Map failed" or "Metaspace"
+ * is recognizable only as an OutOfMemoryError.
+ */
 export function withoutClassNames(exception: string): string {
   return exception.replace(className, (found: string, name: string, at: number) => {
     const message = exception.slice(at + found.length)
