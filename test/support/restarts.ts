@@ -3,13 +3,24 @@ import type { FailureReason } from '../../src/model/helpers/result.ts'
 import { takeTurn } from '../../src/answers/turns/turns.ts'
 import { stopOf, type ServerName } from '../../src/model/records/turns.ts'
 import { serversInMaintenance } from '../../src/engine/tracking/turn-phases.ts'
-import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import {
+  configs,
+  down,
+  liveness,
+  offsets,
+  textOf,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 
 interface Observation {
   /** Brokers that do not answer the exporter. */
   readonly silent?: Readonly<Record<number, FailureReason>>
   /** Brokers that Kafka does not list, and that are therefore in no ISR. */
+  /** The brokers with a late response among their last probes. */
+  readonly slow?: readonly number[]
   readonly unlisted?: readonly number[]
   /** Brokers that are listed, but in no ISR. */
   readonly outOfSync?: readonly number[]
@@ -45,7 +56,8 @@ export class Restarts extends TestStore {
       return { leader: isr.find((id) => !following.includes(id)) ?? -1, replicas, isr, epoch }
     })
     const probe = (id: number) => (silent[id] ? down(silent[id]) : up({ brokerIds, controllerId, kraft: this.#kraft }))
-    this.pass(ms).receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
+    const slow = look.slow && new Map(look.slow.map((id) => [textOf(id), { probeMs: 20_000 }]))
+    this.pass(ms).receives('liveness', { ...liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }), slow })
     const metadata = topology({ brokers: brokerIds, controllerId, topics: { orders } })
     this.pass(1).receives('topology', metadata).receives('offsets', offsets(metadata, this.now.mono))
     return this.receives('reassignments', { access: 'granted', partitions: [] }).receives(

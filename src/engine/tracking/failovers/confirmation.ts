@@ -30,6 +30,7 @@
  * |  7 | `one_sided`                                                    | unchanged                                  |
  * |  8 | Kafka has noticed the failure (`isNoticedByKafka`)             | `confirmed`; own host alone: `one_sided`   |
  * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
+ * |    | or that hang ended less than 10 s ago (ended-hang.ts)          | `probable`; once prompt: `confirmed`       |
  * | 10 | back with current metadata                                     | `refuted`; if it restarted: `confirmed`    |
  * | 11 | it has exited                                                  | `probable`                                 |
  * | 12 | back, without current metadata                                 | unchanged                                  |
@@ -59,6 +60,7 @@ import type { AllUnresponsivePeriod, Confirmation, FailedServer, Failover } from
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { isQuorumLost } from './departure.ts'
+import { isJustBackFromHang, respondsPromptly } from './ended-hang.ts'
 import {
   epochOutcomeOf,
   hasKeptHanging,
@@ -177,6 +179,7 @@ function ofBroker(member: FailedServer, { members }: Failover, situation: Situat
   if (isNoticedByKafka(member, failedAlike(member, members), situation))
     return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed' // 8
   if (hangs) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable' // 9
+  if (isJustBackFromHang(member, situation)) return respondsPromptly(member, situation) ? 'confirmed' : 'probable' // 9
   if (isBackInMetadata) return hasExited(member) && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted' // 10
   if (hasExited(member)) return 'probable' // 11
   if (isBack) return last // 12

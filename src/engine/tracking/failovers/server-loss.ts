@@ -35,6 +35,7 @@ import {
   withDeregistration,
   type MetadataAfterFailure,
 } from './departure.ts'
+import { isJustBackFromHang } from './ended-hang.ts'
 
 export const failedServerShifts: FieldShifts<FailedServer> = {
   lostAt: time,
@@ -150,13 +151,14 @@ function followBroker(before: FailedServer, situation: Situation): FailedServer 
   const member = withDeregistration(before, situation)
   const id = Number(member.id)
   const metadata = metadataAfterFailure(member, situation)
+  const isRecovered = isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation)
   const updated = {
     ...member,
     ...reregistrationProgress(member, situation),
     ...electionProgress(member, metadata, situation),
     ...causeFields(member, situation),
     sessionMs: member.sessionMs ?? knownSessionTimeoutMs(situation, id),
-    overAt: isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation) ? at.wall : undefined,
+    overAt: isRecovered && !isJustBackFromHang(member, situation) ? at.wall : undefined,
   }
   return { ...updated, cause: causeOf(updated, situation) }
 }
@@ -250,7 +252,8 @@ function hasStayedUnresponsive(member: FailedServer, situation: Situation): bool
   if (member.hasEnded) return false
   if (sessionEndOf(member, situation)?.kind === 'expired') return true
   const isReal = member.givenUpAt !== undefined || isQuorumLost(situation) || member.lastReason === 'hung'
-  return isReal && !member.isFoundLost && situation.at.wall - member.lostAt > minOutageMs
+  const until = (isJustBackFromHang(member, situation) ? member.backAt : undefined) ?? situation.at.wall
+  return isReal && !member.isFoundLost && until - member.lostAt > minOutageMs
 }
 
 /** The cause that the last failed probe suggests, for a server that did not stop cleanly. */

@@ -19,6 +19,7 @@ interface Look {
   readonly isQuorumUnread?: boolean
   readonly reason?: FailureReason
   readonly unlisted?: readonly number[]
+  readonly slow?: readonly number[]
 }
 
 class Scene {
@@ -35,11 +36,11 @@ class Scene {
 
   run(
     seconds: number,
-    { brokers = all, epoch, reason = 'timeout', unlisted = [], isQuorumUnread = false }: Look,
+    { brokers = all, epoch, reason = 'timeout', unlisted = [], slow = [], isQuorumUnread = false }: Look,
   ): this {
     const silent = Object.fromEntries(all.filter((id) => !brokers.includes(id)).map((id) => [id, reason]))
     for (let second = 0; second < seconds; second++) {
-      if (brokers.length > 0) this.#cluster.poll(999, { silent, unlisted })
+      if (brokers.length > 0) this.#cluster.poll(999, { silent, unlisted, slow })
       else
         this.#cluster.pass(1_000).receives('liveness', liveness({ 1: down(reason), 2: down(reason), 3: down(reason) }))
       if (isQuorumUnread) continue
@@ -134,7 +135,14 @@ describe.each(setups)('%s', (setup) => {
     ['all servers', { brokers: [] }],
   ])('reports no outage if %s responded only after 20 s, and Kafka lost none', (_, look) => {
     const scene = new Scene(setup).run(20, { ...look, reason: 'hung' })
-    expect(scene.run(2, { ...look, brokers: [1], reason: 'hung' }).run(10, { epoch: 5 }).verdicts).toEqual(noOutage)
+    scene.run(2, { ...look, brokers: [1], reason: 'hung', slow: [1] }).run(20, { epoch: 5, slow: all })
+    expect(scene.run(10, { epoch: 5 }).verdicts).toEqual(noOutage)
+  })
+
+  it('reports an outage if a broker is prompt again after a pause that Kafka has not noticed', () => {
+    const scene = new Scene(setup).run(12, { brokers: [1, 3], epoch: 5, reason: 'hung' })
+    scene.run(3, { epoch: 5, slow: [2] }).run(10, { epoch: 5 })
+    expect(scene.verdicts).toEqual({ ...outage, countedBrokers: 1 })
   })
 
   it.each([
