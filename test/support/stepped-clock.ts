@@ -35,9 +35,12 @@ export function useFastClock(stepMs = 20, { hasRealDate = false } = {}): void {
   let timer: NodeJS.Timeout | undefined
   beforeEach(() => {
     vi.useFakeTimers({ toFake: hasRealDate ? [...toFake] : [...toFake, 'Date'] })
+    let areSocketsWorking = false
     timer = real.setInterval(() => {
-      if (!process.getActiveResourcesInfo().some((name) => /^FSReq|CloseReq$/.test(name)))
-        vi.advanceTimersByTime(stepMs)
+      if (areSocketsWorking || process.getActiveResourcesInfo().some((name) => /^FSReq|CloseReq$/.test(name))) return
+      vi.advanceTimersByTime(stepMs)
+      areSocketsWorking = true
+      void letSocketsWork().then(() => (areSocketsWorking = false))
     }, 1)
   })
   afterEach(() => {
@@ -46,11 +49,19 @@ export function useFastClock(stepMs = 20, { hasRealDate = false } = {}): void {
   })
 }
 
+/**
+ * Waits for ten iterations of the event loop. A round trip over a socket takes several. On a busy machine each iteration
+ * would otherwise be a step of the clock, and the round trip would seem slow.
+ */
+async function letSocketsWork(): Promise<void> {
+  for (let i = 0; i < 10; i++) await new Promise(setImmediate)
+}
+
 /** Advances a fake clock, and lets the sockets work between its steps. */
 export async function pass(ms: number, stepMs = 50): Promise<void> {
   for (let passed = 0; passed < ms; passed += stepMs) {
     vi.advanceTimersByTime(stepMs)
-    for (let i = 0; i < 10; i++) await new Promise(setImmediate)
+    await letSocketsWork()
   }
 }
 
