@@ -18,12 +18,18 @@ export interface Context {
   readonly logsEndAt: number
   /** False if input was skipped or not understood. */
   readonly isInputComplete: boolean
-  /** Kafka's own topics and the canary's. They never stand for what clients suffered. */
+  /**
+   * Whether the topic is one of Kafka's internal topics or the canary's. The impact on these topics is not reported as
+   * impact on clients.
+   */
   readonly isInternal: (topic: string) => boolean
   readonly cite: Cite
 }
 
-/** The canary's topic is the given one, or one that the exporter's log names. Without either, its name has to show it. */
+/**
+ * Builds `isInternal`. The canary's topic is `canaryTopic`, or one that the exporter's log names. If neither is known,
+ * any topic with "canary" in its name counts.
+ */
 export function internalTopicsOf(
   events: readonly TimedEvent[],
   canaryTopic: string | undefined,
@@ -36,7 +42,7 @@ export function internalTopicsOf(
 /** A healthy server logs little, so a log counts as complete for this long after its last line. */
 const quietMs = 60_000
 
-/** The time for which some logs of one server, or of one quorum, are evidence. */
+/** The period that the logs of one server, or of one quorum, cover. */
 export interface LogCoverage {
   readonly from: number
   readonly lastAt: number
@@ -51,7 +57,7 @@ export function coverageOf(files: readonly LogFileFacts[]): LogCoverage {
 
 /**
  * Whether the input has every broker's server log, with INFO lines, for the whole incident. Only then does the absence
- * of a line mean anything. The log of a broker that never returned ends with its loss.
+ * of a line mean anything. The log of a broker that never returned may end at its failure.
  */
 export function hasAllBrokerLogs(
   { timeline: { brokers, files }, isInputComplete }: Context,

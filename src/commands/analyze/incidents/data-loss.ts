@@ -24,7 +24,10 @@ export const isAboutDataLoss = ({ event }: TimedEvent): boolean =>
 
 interface Premises {
   readonly hasAllBrokerLogs: boolean
-  /** A replica truncates its log only after it has returned. */
+  /**
+   * Whether the incident has ended. Data loss cannot be ruled out before that, because a replica truncates its log only
+   * after it has returned.
+   */
   readonly isOver: boolean
 }
 
@@ -75,7 +78,10 @@ function truncationLossOf(truncations: readonly TimedEvent[]): IncidentDataLoss 
   }
 }
 
-/** Several replicas, and the exporter, may report the same records of one topic. */
+/**
+ * The number of truncated records of one topic. Several replicas and the exporter may report the same records, so the
+ * highest of their counts is used and not the sum.
+ */
 function recordsIn(lines: readonly TimedEvent[]): number | undefined {
   const perExporter = lines.reduce((sum, { facts }) => sum + (Number(facts?.['records']) || 0), 0)
   const byPartition = new Map<string, number>()

@@ -16,7 +16,7 @@ interface Facts {
   readonly isMinIsrUnknown: boolean
 }
 
-/** Undefined if the rule does not explain an end at `at`. */
+/** One possible explanation of why the impact or the incident ended at `at`. Returns undefined if it does not apply. */
 type Rule = (at: number, facts: Facts) => Omit<Ending, 'at'> | undefined
 
 export function endingOf(impact: Span | undefined, facts: Facts): Ending {
@@ -84,7 +84,7 @@ const removals: ReadonlySet<PhaseName> = new Set([
   'partitions available',
 ])
 
-/** Kafka went on without a broker that was still down. */
+/** The impact ended because Kafka failed over from a broker that was still down. */
 const failover: Rule = (at, facts) => {
   const { parts, brokers, isMinIsrUnknown } = facts
   const failures = brokerFailuresOf(facts)
@@ -94,7 +94,8 @@ const failover: Rule = (at, facts) => {
       phases.some((phase) => removals.has(phase.name) && (isNear(phase.at, at) || isNear(phase.until, at))),
     )
     .flatMap((one) => one.losses.filter((failure) => down.includes(failure)))
-  // A failover that had to wait for the return of a broker or the quorum is the effect of that return.
+  // If the failover had to wait for a broker or the quorum to return, it was that return that ended the impact. Leave
+  // this case to the later rules.
   const hasWaited =
     parts.totalOutages.some(({ until }) => isJustBefore(at, until)) ||
     failures.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= simultaneousWithinMs) ||
@@ -112,7 +113,7 @@ const failover: Rule = (at, facts) => {
     : { kind: 'failover', text: `Kafka failed over from ${servers}` }
 }
 
-/** Leaders went on without a follower that was running. */
+/** The impact ended because the leaders removed a running follower from the ISR. */
 const shrink: Rule = (at, { lines }) => {
   const removed = lines
     .filter((line) => line.event === 'kafka_isr_shrink' && line.at === at)

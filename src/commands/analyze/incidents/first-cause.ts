@@ -1,4 +1,4 @@
-/** Finds what caused an incident, the first cause first, and leaves out consequences and repairs. */
+/** Finds the causes of an incident, in time order. Leaves out events that were consequences or repairs. */
 import type { IncidentCause } from '../../../answers/incidents/cause-kinds.ts'
 import { degradedLabels } from '../../../answers/incidents/failure-text.ts'
 import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
@@ -17,7 +17,10 @@ import { serverKindOf, serverFailuresOf, failedServersText, traitsOf } from './s
 
 export const systemOf = ({ system }: QuorumLoss): string => (system === 'kraft' ? 'KRaft' : 'ZooKeeper')
 
-/** Kafka logs a silent failure only after a timeout, so its symptoms may be logged this much earlier. */
+/**
+ * How long after the first symptom a failure may be logged and still count as its cause. Kafka logs an unresponsive
+ * server only after a timeout, so the symptoms can come first.
+ */
 const detectionMs = 60_000
 /** A title quotes at most this much of a logged error. */
 const maxDetailLength = 160
@@ -81,7 +84,10 @@ function firstSymptomOf({
   )
 }
 
-/** The exit of a broker with a failed directory, or a broker that merely lost its session for want of a quorum. */
+/**
+ * Whether the failover is a consequence of another fault: a broker with a failed log directory exited, or a broker lost
+ * its session only because there was no quorum.
+ */
 function isConsequence(
   { from, how, nodes, scope }: LoggedFailover,
   { directoryFailures, quorumGaps }: IncidentParts,
@@ -93,7 +99,10 @@ function isConsequence(
   return scope === 'broker' && (how === 'silent' || how === 'unknown') && quorumGaps.some(isDuring)
 }
 
-/** While ZooKeeper keeps its quorum, the loss of one of its servers does not explain what a broker's exit cost. */
+/**
+ * Whether a ZooKeeper server's failure merely coincided with a broker's exit. While ZooKeeper keeps its quorum, the
+ * failure of one of its servers does not explain unavailable partitions.
+ */
 const isBystander = (
   { scope }: LoggedFailover,
   { failovers, unavailable, quorumGaps, zookeeperGaps }: IncidentParts,
@@ -103,7 +112,10 @@ const isBystander = (
   quorumGaps.length + zookeeperGaps.length === 0 &&
   failovers.some(({ how }) => how === 'stop' || how === 'crash')
 
-/** A controller that resumes after a pause fences the healthy brokers whose heartbeats it has missed. */
+/**
+ * Whether this broker only appears cut off because a hung controller fenced it. A controller that resumes after a pause
+ * fences the healthy brokers whose heartbeats it has missed.
+ */
 function isFencedByHungController(
   { process, how }: ProcessFailure,
   { losses }: LoggedFailover,
@@ -119,7 +131,7 @@ function isFencedByHungController(
     )
 }
 
-/** The first broker that the exporter found degraded, if that was before any server was lost. */
+/** The first broker that the exporter found degraded, if that was before any server went down. */
 function degradedCauseIn(lines: readonly TimedEvent[], before: number): IncidentCause | undefined {
   const line = lines.find((other) => isOf(other, 'broker_degraded') && other.at < before)
   const { broker: id, reason = '' } = line?.facts ?? {}
@@ -136,7 +148,10 @@ const handovers: ReadonlySet<PhaseName> = new Set([
   'partitions unavailable',
 ])
 
-/** Beside another cause, a clean stop is a cause only if harm began while a server that had been healthy was missing. */
+/**
+ * Whether a clean stop added to the impact: a previously healthy server was stopped, and an impact began before it had
+ * recovered. Only such a stop is listed beside another cause.
+ */
 function hasAddedImpact(
   stop: LoggedFailover,
   { failovers, unavailable, quorumGaps, totalOutages }: IncidentParts,
@@ -145,7 +160,8 @@ function hasAddedImpact(
     ({ how, from, nodes, scope }) =>
       how !== 'stop' && from < stop.from && scope === stop.scope && stop.nodes.every((id) => nodes.includes(id)),
   )
-  // A broker that was drained before its decommissioning held no replica.
+  // A broker that never returned and handed nothing over was drained for decommissioning. It held no replica, so its
+  // stop had no impact.
   const isDrained =
     stop.until === undefined &&
     quorumGaps.length + totalOutages.length === 0 &&
@@ -206,7 +222,7 @@ function verbOf(failure: ProcessFailure, { alone }: LoggedFailover): string {
   return detail === undefined ? traitsOf(failure).verb : truncateQuoting(detail, maxDetailLength)
 }
 
-/** In time order. A cause that recurs, as in a crash loop, is listed once. */
+/** Sorts the causes by time. A cause that recurs, as in a crash loop, is listed once, with its count. */
 function joined(causes: IncidentCause[]): IncidentCause[] {
   return [
     ...groupBy(

@@ -1,6 +1,6 @@
 /**
- * Decides which findings of the timeline form one incident: everything that overlaps, from the first sign until clients
- * are served and redundancy is back. The stops of a rolling restart are joined too.
+ * Decides which findings of the timeline form one incident: everything that overlaps, from the first symptom until
+ * clients are served and redundancy is back. The stops of a rolling restart are joined too.
  */
 import { maxRestartMs } from '../../../answers/incidents/rolling-restart.ts'
 import type {
@@ -33,11 +33,14 @@ export interface IncidentParts extends IncidentFindings {
   reach: number
 }
 
-/** A new sign this soon after the end continues the incident, as in the running exporter. */
+/** A new symptom this soon after the end continues the incident, as in the running exporter. */
 const reopenMs = 15_000
 /** Clean stops at most this far apart are one rolling restart, as in the running exporter. */
 const rollingRestartGapMs = 10 * 60_000
-/** A server that never returns may have been decommissioned, so it does not join all later failures into one incident. */
+/**
+ * A finding without an end draws later findings into its incident only for this long. A server that never returns may
+ * have been decommissioned, and must not join all later failures into one incident.
+ */
 const maxOpenReachMs = 3_600_000
 
 interface Symptom {
@@ -53,13 +56,18 @@ const symptomsOf = <T extends { readonly from: number; readonly until: number | 
 ): Symptom[] =>
   items.map((item) => ({ from: item.from, until: endOf(item), addTo: (into) => void listIn(into).push(item) }))
 
-/** Redundancy is back once the broker has rejoined the ISRs. */
+/**
+ * When redundancy was restored after a failover: the server was back and, if a line shows that, had rejoined the ISRs.
+ */
 export function recoveryOf({ from, until, phases, isDurationUnknown }: LoggedFailover): number | undefined {
   if (until === undefined) return isDurationUnknown ? from : undefined
   return Math.max(until, phases.find(({ name }) => name === 'back in ISR')?.until ?? until)
 }
 
-/** An ended session of an unknown owner may be any client's, so it is not an incident. */
+/**
+ * Whether the failover is about a server. A ZooKeeper session with an unknown owner may be any client's, so its end is
+ * not an incident.
+ */
 export const isOfServer = ({ scope }: LoggedFailover): boolean => scope !== 'client'
 
 /** Returns the incidents in time order. */
@@ -97,7 +105,10 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
   return withRollingRestartsJoined(incidents)
 }
 
-/** Only clean stops, with no failed start, no late recovery and no effect on clients, replication or the quorum. */
+/**
+ * Whether the findings are planned maintenance: only clean stops, with no failed start, no late recovery and no effect
+ * on clients, replication or the quorum.
+ */
 export const isMaintenance = ({ failovers, ...others }: IncidentFindings): boolean =>
   failovers.every(({ how, losses }) => how === 'stop' && losses.every(({ detail }) => detail === undefined)) &&
   failovers.every((failover) => (recoveryOf(failover) ?? failover.from) - failover.from <= maxRestartMs) &&

@@ -6,7 +6,7 @@ import type { Context } from './context.ts'
 
 type SpellInterval = Omit<Spell, 'steps'>
 
-/** A stretch of time in which at least one partition was unavailable. */
+/** An interval in which at least one partition was unavailable. */
 export interface Spell {
   readonly from: number
   readonly until: number
@@ -30,7 +30,8 @@ export function spellsOf(
   const spells: Spell[] = []
   /** The number of open periods of each partition. A partition has two while it takes neither reads nor writes. */
   const open = new Map<string, number>()
-  // The exporter counts the same partitions without naming them, so the counts are not added.
+  // The exporter's log counts the same partitions as the brokers' logs, but does not name them. So its counts are kept
+  // apart, and the highest count is used instead of the sum.
   let perExporter = 0
   let withoutTopic = 0
   let current: { readonly from: number; partitions: number; steps: SpellInterval[] } | undefined

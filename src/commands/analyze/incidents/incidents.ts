@@ -25,9 +25,9 @@ import { repeatedErrorText } from './repeated-errors.ts'
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
   readonly incident: Incident
-  /** `4,603 writes were rejected with NotEnoughReplicas (orders)` */
+  /** A sentence about rejected writes, such as `4,603 writes were rejected with NotEnoughReplicas (orders)`. */
   readonly rejections: string | undefined
-  /** Why the figures say "at least". */
+  /** The reasons why the incident's figures are only lower bounds ("at least"). */
   readonly limits: readonly string[]
 }
 
@@ -47,7 +47,7 @@ export function incidentsOf(context: Context, range: TimeRange): LogIncident[] {
   const ids = new Map<string, number>()
   const built = all.flatMap((parts, index) => {
     if (parts.from > range.to || (parts.until !== undefined && parts.until < range.from)) return []
-    // A replica truncates its log after its return, which may be just after the end.
+    // Include the lines just after the incident's end, because a replica truncates its log only after its return.
     const linesUntil = Math.min(parts.reach, (all[index + 1]?.from ?? Infinity) - 1)
     return {
       parts,
@@ -98,7 +98,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const { logsEndAt, cite } = context
   const topics = topicImpactsOf(unavailable, context)
   const ofUsers = unavailable.filter(({ topic }) => topic === undefined || !context.isInternal(topic))
-  // Internal topics stand in for the users' only if the logs show no other.
+  // Measure the impact on clients by the user topics. Fall back on the internal topics only if the logs show no
+  // affected user topic.
   const ofClients = ofUsers.length > 0 ? { ...parts, unavailable: ofUsers } : parts
   const impact = impactOf(ofClients)
   const isCovered = hasAllBrokerLogs(context, parts)
@@ -120,7 +121,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const story = tellStory({
     ...facts,
     ...causesOf(parts, lines, brokers),
-    // Logs may show only the topics with steady writes, and those are often the canary's and the offsets'.
+    // Name only user topics. Logs may show only the topics with steady writes, and those are often the canary's topic
+    // and `__consumer_offsets`.
     topics: userTopics,
     stretches: allIntervalsOf(ofUsers, logsEndAt),
     blindSpot: (otherLimits[0] ?? minIsrLimit[0])?.blindSpot,
@@ -175,7 +177,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   return { incident: { ...incident, summary: { ...incident.summary, cause } }, rejections: rejections?.text, limits }
 }
 
-/** These show that there are other servers, but name none. */
+/** Events that show that the quorum has other members, although they do not name one. */
 const ensembleEvents: ReadonlySet<string> = new Set([
   'zk_following',
   'zk_learner_goodbye',
@@ -187,7 +189,10 @@ const ensembleEvents: ReadonlySet<string> = new Set([
 /** A broker receives the states of its partitions, and logs errors about them, within this time after its start. */
 const afterStartMs = 30_000
 
-/** A missing rejoin alone may be a missing log, and an error alone may be harmless. */
+/**
+ * Whether a broker returned but failed to rejoin the ISR: no line shows the rejoin, and the broker logged an error.
+ * Both are required, because the rejoin may be in a missing log, and an error alone may be harmless.
+ */
 const hasFailedToRejoin = ({ lacksRejoin, nodes, from, until }: LoggedFailover, { errors }: Context): boolean =>
   lacksRejoin &&
   until !== undefined &&
@@ -201,13 +206,17 @@ const hasFailedToRejoin = ({ lacksRejoin, nodes, from, until }: LoggedFailover, 
       firstAt <= until + afterStartMs,
   )
 
-/** Redundancy needs a second server. One that is alone in the logs may be the only one. */
+/**
+ * The kind of an incident that had no impact on clients. It is `reduced_redundancy` only if the logs show a second
+ * server. Otherwise the failed server may be the only one, and the kind is `unconfirmed`.
+ */
 function kindWithoutImpact(parts: IncidentParts, context: Context): Incident['kind'] {
   const { events } = context
   const { files, brokers } = context.timeline
   if (isMaintenance(parts) && !parts.failovers.some((failover) => hasFailedToRejoin(failover, context)))
     return 'maintenance'
-  // A ZooKeeper server is no spare for a broker, or the other way around.
+  // Count only servers of the kind that failed, because a ZooKeeper server cannot take over from a broker, or the other
+  // way around.
   const failed = parts.failovers.flatMap(serverFailuresOf).map(({ process }) => process)
   const isZookeeper = failed.length > 0 && failed.every(({ role }) => role === 'zookeeper')
   const ids = [
@@ -225,7 +234,7 @@ function kindWithoutImpact(parts: IncidentParts, context: Context): Incident['ki
 function lostQuorumOf({ quorumGaps }: IncidentParts): Consequence[] {
   const gap = quorumGaps.find(({ seenBy }) => seenBy === undefined)
   if (gap === undefined) return []
-  // A combined KRaft node is named as a broker.
+  // A KRaft quorum loss involves brokers as well as controllers, because a combined node has the kind `broker`.
   return [
     { kind: 'quorum_lost', at: gap.from, involves: ({ kind }) => (kind === 'zookeeper') !== (gap.system === 'kraft') },
   ]
@@ -247,7 +256,10 @@ function impactOf({ unavailable, totalOutages }: IncidentParts): Span | undefine
   )
 }
 
-/** Something that the logs do not show: as a clause of the opening sentence, and in full. */
+/**
+ * Something that the logs do not show. `blindSpot` is a clause for the summary's opening sentence, and `note` is the
+ * full text.
+ */
 interface BlindSpot {
   readonly blindSpot: string
   readonly note: string
@@ -303,7 +315,10 @@ function limitsOf(
   return limits.flatMap(([applies, blindSpot, note]) => (applies ? { blindSpot, note } : []))
 }
 
-/** What cost clients most. Without an impact, a lost quorum. */
+/**
+ * The period with the worst impact on clients. If there was no impact, the longest period without a quorum or without
+ * ZooKeeper.
+ */
 function worstOf(parts: IncidentParts, isLowerBound: boolean, context: Context): Incident['worst'] {
   const { logsEndAt } = context
   const moment = ({ from, until }: Span, text: string): Incident['worst'] => ({ from, until, text })

@@ -20,12 +20,14 @@ interface ProcessFault {
   readonly until: number | undefined
 }
 
-/** Enough to show that a warning is much older than the fault. */
+/**
+ * How far before a fault the log is searched. This is enough to recognize a warning that is much older than the fault.
+ */
 const lookBackMs = 900_000
 
 const isZookeeper = ({ role }: LoggedProcess): boolean => role === 'zookeeper'
 
-/** The sentence for the first fault that has a complaint. */
+/** A sentence that quotes the repeated error of the first faulty server that has one. */
 export function repeatedErrorText(parts: IncidentParts, context: Context): string | undefined {
   const failures = parts.failovers.flatMap(serverFailuresOf)
   for (const { process, from, until = context.logsEndAt } of faultsOf(parts, context)) {
@@ -45,7 +47,8 @@ function faultsOf(
   context: Context,
 ): readonly ProcessFault[] {
   const { timeline } = context
-  // Kafka logs a failure other than an exit only after a timeout.
+  // Builds a fault whose start is moved back by the detection time, because Kafka logs any failure other than an exit
+  // only after a timeout.
   const late = (
     role: LoggedProcess['role'],
     id: number,
@@ -68,12 +71,16 @@ function faultsOf(
       gap.system === 'kraft' ? nodes.map((id) => late('node', id, gap)) : myids.map((id) => late('zookeeper', id, gap)),
     ),
     ...fetchStalls.map((stall) => late('broker', stall.follower, stall)),
-    // A broker names ZooKeeper's servers by address, so its lines cannot be related to a server that is down.
+    // Skip these brokers if a ZooKeeper server was down. A broker names ZooKeeper's servers by address, so its lines
+    // about the failed server could not be recognized and left out.
     ...(hasLostZookeeper ? [] : zookeeperGaps).flatMap((gap) => gap.brokers.map((id) => late('broker', id, gap))),
   ]
 }
 
-/** A start that fails continues the server's recent losses, unless a start has succeeded in between. */
+/**
+ * When the server's fault began. If a start failed, the fault goes back to the server's first recent failure since its
+ * last successful start.
+ */
 function faultStartOf({ process, from, hasFailedStart }: ProcessFailure, { events, timeline }: Context): number {
   if (!hasFailedStart || isZookeeper(process)) return from
   const started = between(events, from - lookBackMs, from).findLast(
@@ -97,11 +104,13 @@ function linesOf(
     const facts = timeline.files.find((each) => each.file === file)
     return (self ?? (isZookeeper(process) ? facts?.myid : facts?.node)) === process.id
   }
-  // A count covers the whole file, so it may be that of single lines on several days.
+  // An error's count covers the whole file, so it may come from single lines on several days. Keep only errors that
+  // repeated closely, or that ended by about the end of the fault.
   const dense = errors.filter(
     ({ isRepeating, lastAt, isOverflow }) => !isOverflow && (isRepeating || lastAt <= until + maxRepeatGapMs),
   )
-  // An old error begins anew in each rotated file.
+  // Leave out the errors that were already repeating before the fault. Each rotated file has its own counts, so an old
+  // error looks new in the next file.
   const older = errors.filter(({ firstAt, lastAt }) => firstAt < from && lastAt >= from - maxRepeatGapMs).filter(isOwn)
   const oldKinds = new Set(older.map(({ kind }) => kind))
   return [

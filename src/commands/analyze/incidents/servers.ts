@@ -1,4 +1,4 @@
-/** Describes the servers of an incident: each loss with its cause and steps. */
+/** Describes the servers of an incident: each failure with its cause and steps. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { CauseKind } from '../../../answers/incidents/cause-kinds.ts'
 import type { Event, ServerEpisode } from '../../../model/records/incident.ts'
@@ -30,7 +30,10 @@ const causes: Readonly<
   unknown: { cause: 'unknown', kind: 'down', label: 'lost', verb: 'failed for an unknown reason' },
 }
 
-/** A shutdown request alone does not show how the process ended. */
+/**
+ * The cause and wording of a failure. An unfinished shutdown gets the cause `unknown`, because the request alone does
+ * not show how the process exited.
+ */
 export const traitsOf = ({ how, isUnfinished }: ProcessFailure): (typeof causes)[How] =>
   isUnfinished ? { ...causes.unknown, label: 'stopping' } : causes[how]
 
@@ -48,9 +51,12 @@ const nouns = { broker: 'broker', controller: 'controller', zookeeper: 'ZooKeepe
 export const serverName = (process: LoggedProcess, brokers: readonly number[]): string =>
   process.id === undefined ? loggedProcessName(process) : `${nouns[serverKindOf(process, brokers)]} ${process.id}`
 
-/** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
+/**
+ * Replaces "node" in a text with "broker" or "controller". The timeline calls every KRaft process a node, but an
+ * incident uses one name for each server, that of `serverName`.
+ */
 export function withServerNames(text: string, { losses }: LoggedFailover, brokers: readonly number[]): string {
-  // With ZooKeeper, a node is a host with two processes.
+  // Keep "node" in ZooKeeper mode, where it means a host with both a broker and a ZooKeeper server.
   if (losses.some(({ process }) => process.role === 'zookeeper')) return text
   return text.replace(/\b([Nn])ode(s? \d+(?:(?:, | and )\d+)*)/g, (whole, initial: string, ids: string) => {
     const [noun, other] = new Set(
@@ -66,7 +72,10 @@ export function failoverNotesOf(failover: LoggedFailover, { timeline: { brokers 
   return failover.notes.map((note) => `${capitalize(failedServersText(serverFailuresOf(failover), brokers))}: ${note}.`)
 }
 
-/** The incident's events have these for every lost quorum, whether or not a server was lost. */
+/**
+ * Steps that are left out of a server's episode. The incident's events already list every quorum loss, whether or not a
+ * server failed.
+ */
 const quorumPhases: ReadonlySet<PhaseName> = new Set(['ZooKeeper quorum lost', 'KRaft quorum lost'])
 const clusterPhases: ReadonlySet<PhaseName> = new Set([
   'ZooKeeper leader elected',

@@ -18,9 +18,12 @@ import type {
   Unavailability,
 } from './types.ts'
 
-/** A leader handover takes less than this, and clients retry through it without an error. */
+/**
+ * The shortest unavailability that is reported. A leader handover takes less than this, and clients retry through it
+ * without an error.
+ */
 const minUnavailableMs = 1000
-/** Bounds the memory if many brokers fail many times. */
+/** The most periods that are collected. This bounds the memory if many brokers fail many times. */
 const maxPeriods = 500_000
 
 interface Period {
@@ -28,7 +31,7 @@ interface Period {
   readonly until: number
   readonly isOffline: boolean
   readonly isLowerBound: boolean
-  /** The first line, and the last if there is one. */
+  /** The log line that starts the period, and the line that ends it if there is one. */
   readonly proof: readonly ProofLine[]
 }
 
@@ -110,7 +113,10 @@ const maxFailoverMs = 30_000
 
 const isLongerThanFailover = ({ from, until }: Period): boolean => until !== openEnd && until - from > maxFailoverMs
 
-/** A restarted broker replays old metadata, and so may announce a leader that is still down. That ends no period. */
+/**
+ * Extends each leaderless period by the leader's downtime that directly follows it. A restarted broker replays old
+ * metadata, and so may announce a leader that is still down. Such an announcement must not end the period.
+ */
 function prolonged(periods: readonly Period[], leaderAway: readonly Period[]): Period[] {
   const ends = new Set(periods.map(({ until }) => until))
   const all = [...periods]
@@ -176,12 +182,12 @@ const allBrokersDown: Rule = ({ states, downtime }) =>
     return { from, ...endingAt(until, led, takeOverMs, proof), isOffline: true, isLowerBound: earliestFrom < from }
   })
 
-/** A stretch of time in which a partition's leader and ISR did not change. */
+/** An interval in which a partition's leader and ISR did not change. */
 interface LeadershipInterval {
   readonly from: number
   readonly leader: number | undefined
   readonly isr: readonly number[]
-  /** The state that ends the stretch. */
+  /** The state that ends the interval. */
   readonly next: PartitionState | undefined
 }
 
@@ -192,8 +198,9 @@ function intervalsOf({ states, downtime }: PartitionFacts): LeadershipInterval[]
 }
 
 /**
- * Logs usually begin long after a partition's last change. But if its first line comes just as the controller removes a
- * broker, that broker was in its ISR, and the line may show that it was the leader.
+ * Infers a partition's leader and ISR before its first log line, because logs usually begin long after its last change.
+ * If that line comes just as the controller removes a broker, that broker was in the ISR, and the line may show that it
+ * was the leader.
  */
 function intervalBefore(first: PartitionState, { all }: BrokerDowntime): LeadershipInterval {
   const { event, fields } = first.event
@@ -206,7 +213,7 @@ function intervalBefore(first: PartitionState, { all }: BrokerDowntime): Leaders
   return { from: -Infinity, leader, isr, next: first }
 }
 
-/** The downtimes of a broker that overlap the stretch. */
+/** The downtimes of a broker that overlap the interval. */
 function downsIn({ from, next }: LeadershipInterval, id: number, { byBroker }: BrokerDowntime): BrokerDown[] {
   const downs = byBroker.get(id) ?? []
   const overlapping = downs.slice(Math.max(0, countUntil(downs, from) - 1), countUntil(downs, next?.at ?? openEnd))
@@ -222,7 +229,8 @@ const leaderDown: Rule = (facts) =>
     const { leader, isr, next } = interval
     if (leader === undefined) return []
     return downsIn(interval, leader, facts.downtime).flatMap((down) => {
-      // A broker takes over its partitions just before it logs that it has started.
+      // Skip a leadership that began with the broker's return. A broker takes over its partitions just before it logs
+      // that it has started, so it still counts as down at that moment.
       if (interval.from > down.removedAt || (interval.from > down.from && interval.from > down.until - followMs))
         return []
       // If another replica could take over, it did, even if the log that says so is missing.
@@ -250,7 +258,10 @@ const leaderStarting: Rule = ({ states, downtime }) =>
     return { from: at, until: start.at, isOffline: true, isLowerBound: false, proof: [event, start.event] }
   })
 
-/** A restarted broker can fetch before it is registered again. If it left the ISR and is back in it, it is fetching. */
+/**
+ * Whether the broker left the ISR between its failure and this interval, in which it is in the ISR again. If so, it is
+ * fetching and blocks no writes: a restarted broker can fetch before it is registered again.
+ */
 const hasRejoined = ({ id, from }: BrokerDown, interval: LeadershipInterval, { states }: PartitionFacts): boolean =>
   between(states, from, interval.from).some(({ isr }) => isr?.includes(id) === false)
 
@@ -272,7 +283,8 @@ function waitFor(down: BrokerDown, interval: LeadershipInterval): Period {
   const end = endingAt(down.removedAt, interval.next, followMs, down.proof)
   if (earlyFetch === undefined || earlyFetch.at > end.until)
     return { from, ...end, isOffline: false, isLowerBound: !down.isExact }
-  // The follower still has to catch up, and no line shows when it has.
+  // The length is a lower bound: after its first fetch the follower still has to catch up, and no line shows when it
+  // has.
   const proof = [...down.proof, ...earlyFetch.proof]
   return { from, until: earlyFetch.at, proof, isOffline: false, isLowerBound: true }
 }
@@ -292,10 +304,16 @@ const followerStalled: Rule = (facts) =>
     }),
   )
 
-/** A leader removes a silent follower within 1.5 times `replica.lag.time.max.ms`, which is 30 s by default. */
+/**
+ * The longest time for which a follower stays in the ISR after it has stopped fetching. The leader removes it within
+ * 1.5 times `replica.lag.time.max.ms`, which is 30 s by default.
+ */
 const maxShrinkMs = 50_000
 
-/** A follower in a failed directory stops fetching, but may stay in the ISR until its leader removes it. */
+/**
+ * The periods in which the leader waited for a follower whose log directory had failed. Such a follower stops fetching,
+ * but may stay in the ISR until the leader removes it.
+ */
 const directoryOffline: Rule = ({ directoryFailures, partition, states }) =>
   directoryFailures.flatMap(({ broker, from, until = openEnd, partitions, proof }) => {
     const removal = between(states, from, Math.min(from + maxShrinkMs, until + followMs)).find(
@@ -314,7 +332,11 @@ const directoryOffline: Rule = ({ directoryFailures, partition, states }) =>
     }
   })
 
-/** Kafka rarely logs that a partition is under min ISR unless it rejects a write, so these periods are in doubt. */
+/**
+ * The periods in which a replicated partition had one in-sync replica, apart from those in `unwritable`. Whether it
+ * took writes in them is unknown, because Kafka rarely logs that a partition is under min ISR unless it rejects a
+ * write.
+ */
 function singleReplicaTimes({ partition, states }: PartitionFacts, unwritable: readonly Period[]): SingleReplicaTime[] {
   const isReplicated = states.some(
     ({ isr = [], event }) => Math.max(isr.length, event.fields.isrBefore?.length ?? 0) > 1,
@@ -346,8 +368,9 @@ const loggedUnderMinIsr: Rule = ({ states }) =>
   )
 
 /**
- * Rejected writes show an ISR that is too small only while a producer keeps trying. They are extended to the ISR changes
- * around them, but no further than this, because min.insync.replicas may have been changed meanwhile.
+ * How far a period of rejected writes is extended to reach the ISR changes around it. Rejections show that the ISR is
+ * too small only while a producer keeps trying. The extension is limited, because min.insync.replicas may have been
+ * changed meanwhile.
  */
 const maxWithoutRejectionMs = 60_000
 

@@ -43,15 +43,15 @@ const brokerPeerEvent = /^(?:kafka_(?:broker_|replica_removed)|kraft_(?:broker_|
 /** Events that only a KRaft controller logs. */
 const controllerEvent = /^kraft_(?:controller_|raft_(?:leader|candidate|prospective))/
 
-/** The leader from which the line's writer replicates. */
+/** The leader from which the broker that logged this line replicates, if the line shows it. */
 function leaderFetchedIn({ event, text, fields }: TimedEvent): number | undefined {
   if (event === 'kafka_fetcher_added') return fields.leader
   return event.startsWith('kafka_fetch') || text.startsWith('[ReplicaFetcher') ? fields.peer : undefined
 }
 
 /**
- * Whether any line shows which brokers hold replicas. If none does, the logs may be those of one broker among many, and
- * the loss of every broker that they mention proves no outage.
+ * Whether any line shows which brokers hold replicas. If none does, the logs may be those of one broker among many. The
+ * failure of every broker that they mention then does not prove a total outage.
  */
 const showsReplicas = ({ events }: ParsedLogs): boolean =>
   events.some((event) => event.fields.isr !== undefined || leaderFetchedIn(event) !== undefined)
@@ -130,7 +130,10 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
   return { all, byBroker, totalOutages: showsReplicas(record) ? totalOutagesIn(withoutClients, brokers.length) : [] }
 }
 
-/** Without the controller's log, assume that it removed a lost broker after the longest default session timeout. */
+/**
+ * The longest default session timeout. If the controller's log is missing, it is assumed to have removed a failed
+ * broker after this time.
+ */
 const maxSessionTimeoutMs = 18_000
 
 /** The lines in which a broker that was asked to stop goes on to close its listeners. */
@@ -155,17 +158,20 @@ function startOf(
     const at = left?.at ?? (isUnfinished ? (downtime?.start?.at ?? openEnd) : from)
     return { from: at, earliestFrom: at, isExact: !isUnfinished }
   }
-  // A broker that was repeating an error would have gone on, so its last line is the time of its exit.
+  // Whether the broker was repeating an error up to its last line. It would have logged further repeats while it ran,
+  // so that last line gives the time of its exit.
   const wasRepeating = (): boolean =>
     between(record.events, from - maxRepeatingMs, from).some(
       (event) => event.repeats > 0 && event.lastAt >= from - lastRepeatMs && isOwn(event),
     )
   if (isOnlyRestart && !wasRepeating()) return { from: downtime?.start?.at ?? from, earliestFrom: from, isExact: false }
-  // Peers notice a crash at once, unless none is connected. The first sign is then the end of the broker's session.
+  // Peers notice a crash at once, unless none is connected. In that case the first evidence is the end of the broker's
+  // session, so the crash happened earlier.
   const isCrashUnlogged = cause.how === 'crash' && dropped !== undefined && Math.abs(dropped.at - from) <= sameEventMs
   if (cause.how === 'frozen' || (cause.how === 'crash' && !isCrashUnlogged))
     return { from, earliestFrom: from, isExact: true }
-  // Only a timeout reveals any other failure, so the first line about it is late.
+  // Only a timeout reveals any other failure, so the first line about it is late. Move the start back by the part of
+  // the session timeout that must have passed.
   const timeoutMs = dropped?.event.fields.durationMs ?? minSessionTimeoutMs
   const at = dropped === undefined ? from : Math.min(from, dropped.at - Math.round(timeoutMs * missedHeartbeatShare))
   const lastLineAt = isCrashUnlogged ? downtime?.lastLine?.at : undefined
@@ -178,18 +184,27 @@ const minSessionTimeoutMs = 6000
 /** A broker sends three heartbeats per session timeout, so it had failed for this share of the timeout at its expiry. */
 const missedHeartbeatShare = 2 / 3
 
-/** Bounds the search for the first line of a series of repeats. */
+/** How far back to search for the first line of a series of repeated errors. */
 const maxRepeatingMs = 3_600_000
-/** Kafka retries a failed connection at least once a second. */
+/**
+ * An error counts as still repeating for this long after its last repeat. Kafka retries a failed connection at least
+ * once a second.
+ */
 const lastRepeatMs = 2000
 
-/** If the broker's own log is missing, so may be its return. It is then known to be down only until the last line. */
+/**
+ * When the broker's downtime ended. If the broker's own log is missing, the line about its return may be missing too.
+ * The broker is then known to be down only until the last line about its failure.
+ */
 function endOf({ backAt, ownLog, exporterOutage, until }: ExplainedOutage, next: ExplainedOutage | undefined): number {
   if (backAt !== undefined) return backAt
   return ownLog === undefined && exporterOutage === undefined ? until : (next?.from ?? openEnd)
 }
 
-/** A running broker that timed out, but was never removed, logs no return. It is not known to be down any longer. */
+/**
+ * Whether the only evidence against a running broker is that requests to it timed out. Such a broker was never removed
+ * and so logs no return. It is known to be down only until the last timeout.
+ */
 const hasOnlyTimedOut = (outage: ExplainedOutage): boolean =>
   outage.cause.how === 'silent' &&
   outage.backAt === undefined &&
@@ -214,7 +229,7 @@ function removalOf({ observations, exporterOutage, backAt = openEnd }: Explained
   return lines.find((line) => line !== undefined)?.at ?? exporterOutage?.clusterNotice?.at
 }
 
-/** The line that is closest to the start of the absence. */
+/** The line that is closest to the start of the outage. */
 function proofOf({ from, observations, downtime }: ExplainedOutage): ProofLine[] {
   const first = observations.find(({ at }) => at >= from - sameEventMs)?.event
   const lines = [first, downtime?.lastLine].filter((line) => line !== undefined)

@@ -18,8 +18,8 @@ export function countUntil(list: readonly Timed[], at: number): number {
 }
 
 /**
- * The items from `from` to `to`, inclusive. Uses binary search, because the list may have 250,000 events and an
- * failover needs only a few hundred.
+ * The items from `from` to `to`, inclusive. Uses binary search, because the list may have 250,000 events and a failover
+ * needs only a few hundred.
  */
 export function between<T extends Timed>(list: readonly T[], from: number, to: number): T[] {
   const end = countUntil(list, to)

@@ -12,7 +12,10 @@ import { openEnd } from './timing.ts'
 export interface OutageCause {
   readonly how: How
   readonly because: readonly ProvenReason[]
-  /** What the lines show, if the usual words for `how` would claim more. It follows the server's name. */
+  /**
+   * Replaces the usual wording of `how` where that would claim more than the log lines show. In a sentence, this text
+   * follows the server's name.
+   */
   readonly detail?: string | undefined
   /** A shutdown was requested, but no line shows its end. */
   readonly isUnfinished?: true
@@ -55,7 +58,7 @@ const ofKind = (outage: ProcessOutage, ...kinds: ObservationKind[]): readonly Ob
   untilBack(outage).filter(({ kind }) => kinds.includes(kind))
 
 /**
- * The connections that closed right when the process was lost. Ignores those that closed later or after the session
+ * The connections that closed right when the process failed. Ignores those that closed later or after the session
  * expired, because they do not indicate the cause.
  */
 function closedImmediately(outage: ProcessOutage): readonly Observation[] {
@@ -90,7 +93,8 @@ const loggedItsExit: Rule = (outage) => {
   const end = completions.length > 0 ? 'the shutdown completed' : 'no line shows that the shutdown completed'
   const requested = requests.length > 0 ? [reason(`${name} logged a shutdown request`, requests)] : []
   const because = [...requested, reason(end, completions)]
-  // A separate KRaft controller logs only the signal, so its restart has to stand for the completion.
+  // A separate KRaft controller logs only the signal, and not the end of its shutdown. So its restart is taken as
+  // evidence that the shutdown completed.
   const isControllerBack = outage.downtime?.start !== undefined && requests.every(({ kind }) => kind === 'signal')
   const isComplete = exitLinesOf(outage, 'stopped', 'closed').length > 0 || isControllerBack
   if (!isComplete) return unfinishedStop(because)
@@ -165,7 +169,7 @@ const keptRunning: Rule = (outage) => {
   return { how: 'silent', because: [reason(text, dropped), ...unanswered] }
 }
 
-/** This rule and the following ones work without the log of the lost process. */
+/** This rule and the following ones work without the log of the failed process. */
 const requestedControlledShutdown: Rule = (outage) => {
   const leaving = ofKind(outage, 'leaving')
   if (leaving.length === 0) return undefined
@@ -212,7 +216,7 @@ const refusedConnections: Rule = (outage) => {
   const observations = ofKind(outage, 'refused')
   if (observations.length === 0) return undefined
   const because = [reason('connections to its port were refused', observations)]
-  // The server may not have been started yet.
+  // Say only that the server was down, and not that it exited: it may not have been started yet.
   const detail = 'was down (connection refused)'
   return { how: outage.process.role === 'zookeeper' ? 'ended' : 'unknown', because, detail }
 }

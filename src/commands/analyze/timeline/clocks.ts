@@ -58,8 +58,8 @@ function isOutlier(file: LogFileFacts, files: readonly LogFileFacts[]): boolean 
 }
 
 /**
- * Warns about logs that are still in another time zone. The sign is that they record the same events as the other logs,
- * but offset by a multiple of half an hour.
+ * Warns about logs that are still in another time zone. Such logs record the same events as the other logs, but offset
+ * by a multiple of half an hour.
  */
 export function zoneWarningsOf(events: readonly TimedEvent[], processes: ProcessResolver): string[] {
   const newest = new Map<string, TimedEvent>()

@@ -9,7 +9,10 @@ import { directoryExceptionIn } from './error-text.ts'
 import { followMs, openEnd, simultaneousMs } from './timing.ts'
 import type { DirectoryFailure } from './types.ts'
 
-/** In the order of their start. A broker has one failure until it restarts, however many of its directories fail. */
+/**
+ * Returns the failures in the order of their start. A broker has at most one failure until it restarts, however many of
+ * its directories fail.
+ */
 export function directoryFailuresIn(
   events: readonly TimedEvent[],
   processes: ProcessResolver,
@@ -30,9 +33,11 @@ export function directoryFailuresIn(
     const own = between(events, at - followMs, at + followMs).filter(
       (other) => other.component === 'kafka' && processes.writerOf(other) === broker,
     )
-    // The exit of a broker that lost its last directory is a loss, with the disk as its cause.
+    // A broker exits when its last directory fails. Skip that case: it is reported as a server failure, with the disk
+    // as its cause.
     if (own.some(isFatalEvent)) continue
-    // The controller may report the old directory of a broker that returns with a new disk.
+    // The controller may report the old directory of a broker that returns with a new disk. So during a restart, count
+    // a failure only if the broker logged it too.
     const hasReturned = exits.some(({ from, backAt = from }) => from < at && at <= backAt + followMs)
     const path = own.find((other) => other.event === 'kafka_logdir_failed')?.fields.name
     if (path === undefined && hasReturned) continue

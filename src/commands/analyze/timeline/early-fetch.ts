@@ -19,7 +19,7 @@ export interface EarlyFetch {
 /** The lines in which a broker begins to follow, the most direct first. The second is in state-change.log. */
 const followEvents = ['kafka_fetcher_added', 'kafka_follower_starts']
 
-/** No broker fetches sooner than this after its exit. */
+/** The shortest time from a broker's exit to its first fetch after the restart. */
 const minRestartMs = 2000
 
 /** A broker that is back this soon after its removal may have been running already, and retrying its registration. */

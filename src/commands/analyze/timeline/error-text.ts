@@ -1,10 +1,10 @@
-/** Words a logged error. Where its name says little, the text quotes the exception. */
+/** Describes a logged error. Where the error's name says little, the text quotes the exception. */
 import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
 import { type ServerExit } from '../../../engine/subjects/brokers/exit-causes.ts'
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 
-/** `Unable to load database on disk (java.io.EOFException)` */
+/** The line's message and its exception, as in `Unable to load database on disk (java.io.EOFException)`. */
 export function errorTextOf(event: TimedEvent): string {
   const message = messageOf({ ...event, fields: {} })
   return event.fields.reason === undefined ? message : `${message} (${messageOf(event)})`
@@ -16,7 +16,10 @@ export function directoryExceptionIn(lines: readonly TimedEvent[]): string | und
   return error && messageOf(error)
 }
 
-/** Any IOException fails a log directory, so only the exception shows whether the disk is at fault. */
+/**
+ * Describes an exit cause. For a failed log directory it quotes the exception: any IOException fails a directory, so
+ * only the exception shows whether the disk is at fault.
+ */
 export function describeExitCause({ cause, detail }: ServerExit, lines: readonly TimedEvent[]): string {
   const exception = cause === 'disk_failed' ? directoryExceptionIn(lines) : undefined
   if (exception === undefined) return exitCauseText[cause](detail)

@@ -1,4 +1,7 @@
-/** Merges the server failures in the exporter's log (outages) with those in Kafka's and ZooKeeper's logs (absences). */
+/**
+ * Merges the server failures in the exporter's log (`ExporterOutage`) with those in Kafka's and ZooKeeper's logs
+ * (`ProcessOutage`).
+ */
 import { pageTextOfLogLine, type KindName } from '../../../answers/journal/kinds.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { loggedProcessKey } from './processes.ts'
@@ -96,7 +99,10 @@ function toProcessOutage(process: LoggedProcess, exporterOutage: ExporterOutage)
   }
 }
 
-/** ZooKeeper logs nothing at shutdown, so a stop and a crash of a ZooKeeper server look the same. */
+/**
+ * The cause of an outage that the exporter logged, and the reason for it. `isServer` means a ZooKeeper server.
+ * ZooKeeper logs nothing at shutdown, so its stop and its crash look the same.
+ */
 function causeOf(exporterOutage: ExporterOutage, isServer: boolean): readonly [How, string] {
   const { record, hasExited, clusterNotice, reason, isWithoutQuorum } = exporterOutage
   if (!isProven(exporterOutage))

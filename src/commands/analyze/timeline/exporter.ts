@@ -60,7 +60,10 @@ export interface ExporterView {
   readonly unavailable: readonly Span[]
   /** Periods in which writes with acks=all were stalled. */
   readonly stalled: readonly Span[]
-  /** Periods in which writes still failed after one of those had ended, as under min ISR. */
+  /**
+   * Periods in which writes still failed after an `unavailable` or `stalled` period had ended, for example because
+   * partitions were under min ISR.
+   */
   readonly unwritable: readonly Span[]
 }
 
@@ -171,14 +174,18 @@ function spansOf(events: readonly TimedEvent[], begins: readonly KindName[], end
   return spans
 }
 
-/** Each span begins at a line with the number of partitions, `unwritable`. */
+/**
+ * The periods in which partitions rejected writes. Each begins at a line whose field `unwritable` gives the number of
+ * partitions.
+ */
 function unwritableSpansOf(events: readonly TimedEvent[]): Span[] {
   const spans: Span[] = []
   for (const [index, event] of events.entries()) {
     const last = spans.at(-1)
     const isBegin = event.facts?.['unwritable'] !== undefined
     if (last !== undefined && (isBegin || isOf(event, 'partitions_writable'))) last.until ??= event.at
-    // A new process does not log the end of what the previous one saw.
+    // A restarted exporter does not log the end of a period that its previous process saw. So end the period at the
+    // last line before the restart.
     if (last !== undefined && event.event === 'exporter_listening') last.until ??= events[index - 1]?.at
     if (isBegin) spans.push({ from: event.at, until: undefined, proof: [event] })
   }

@@ -36,11 +36,17 @@ export function withoutFalseAlarms(
   )
 }
 
-/** A broker whose old registration is in the way has a session, but is no member of the cluster. */
+/**
+ * Whether the broker opened a session but then failed to register, because its old registration still existed. Such a
+ * broker has not rejoined the cluster.
+ */
 const isUnregistered = ({ kind, at, event }: Observation, conflicts: readonly TimedEvent[]): boolean =>
   kind === 'session' && between(conflicts, at, at + followMs).some(({ file }) => file === event.file)
 
-/** A failed heartbeat says nothing about the broker while the last leader of the quorum is down or being replaced. */
+/**
+ * Whether a heartbeat failed while the last leader of the quorum was down or being replaced. Such a failure says
+ * nothing about the broker that logged it.
+ */
 function isWithoutController(
   { event, at }: Observation,
   elections: readonly TimedEvent[],
@@ -56,7 +62,10 @@ function isWithoutController(
   return downtimes.some(({ from, until = openEnd }) => from <= at && event.lastAt <= until + settleMs)
 }
 
-/** A controller with a hung disk does not learn of its successor. It fences brokers, but cannot commit that. */
+/**
+ * Whether the line is a fencing by a controller that had already been replaced. A controller with a hung disk does not
+ * learn of its successor. It goes on fencing brokers, but cannot commit those records.
+ */
 function isByDeposedController(
   { event, at }: Observation,
   elections: readonly TimedEvent[],
@@ -64,12 +73,16 @@ function isByDeposedController(
 ): boolean {
   if (event.event !== 'kraft_broker_fenced') return false
   const writer = processes.writerOf(event)
-  // Its own election is dated by the same clock as the fencing. Only the successor's may be skewed.
+  // Allow for clock skew only in the successor's election. This controller's own election has a timestamp from the same
+  // clock as the fencing.
   const own = elections.findLastIndex((line) => line.at <= at && processes.writerOf(line) === writer)
   return own >= 0 && own < countUntil(elections, at - clockSkewMs) - 1
 }
 
-/** A controller logs its decision, and replays the record before it is committed. */
+/**
+ * Whether the line is about one of `fencings`. One fencing has several lines, because a controller logs its decision
+ * and also replays the record before it is committed.
+ */
 const isPartOf = ({ kind, by, process, at }: Observation, fencings: readonly Observation[]): boolean =>
   kind === 'fenced' &&
   fencings.some(
@@ -124,8 +137,8 @@ const isShuttingDown = ({ from, start }: LoggedDowntime, at: number): boolean =>
   from <= at && (start === undefined || at < start.at)
 
 /**
- * Finds old records that a KRaft node replays while it catches up on the metadata log. The sign is that it logs a
- * broker as fenced and as unfenced almost at once.
+ * Finds old records that a KRaft node replays while it catches up on the metadata log. A replaying node logs a broker
+ * as fenced and as unfenced almost at once.
  */
 function replayedWhileCatchingUp(observations: readonly Observation[]): Set<Observation> {
   const replayed = new Set<Observation>()

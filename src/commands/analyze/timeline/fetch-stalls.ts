@@ -22,7 +22,7 @@ export function fetchStallsIn({ events, files }: ParsedLogs): FetchStall[] {
   return stalls.sort((a, b) => a.from - b.from)
 }
 
-/** Whether one of the two brokers was already known to be lost when the stall began. */
+/** Whether the follower or the leader was already known to have failed when the stall began. */
 export const isExplainedBy = ({ follower, leader, from }: FetchStall, failovers: readonly LoggedFailover[]): boolean =>
   failovers.some(
     ({ from: lostAt, until = openEnd, nodes, scope }) =>

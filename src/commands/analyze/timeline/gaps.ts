@@ -62,7 +62,10 @@ const loggedChanges = (states: MemberStates, includeStarts: boolean): MemberChan
       .map(({ at, serves, event }) => ({ at, member, serves: serves === true, proof: event })),
   )
 
-/** A leader that no other voter replaced during its pause logs no election. Only its decisions show that it is back. */
+/**
+ * Marks a KRaft controller as serving whenever it unfences a broker. A paused leader that no other voter has replaced
+ * logs no election when it resumes, so only its decisions show that it is back.
+ */
 const changesByDecision = ({ events }: ParsedLogs): MemberChange[] =>
   events.flatMap((proof) => {
     const { event, at, fields } = proof
@@ -82,7 +85,8 @@ function changesByOutage(outages: readonly ExplainedOutage[], states: MemberStat
     if (cause.how === 'unknown' && observations.every(({ kind, isOwn }) => isOwn && kind === 'alone')) return []
     // A combined node stops its broker first. Its controller serves until that shutdown has completed.
     const stoppedAt = cause.how === 'stop' ? downtime?.exitLines.at(-1)?.at : undefined
-    // A member with a full disk may still win an election between its first error and its exit.
+    // Mark the member as not serving again at its fatal error. With a full disk, it may still win an election between
+    // its first error and its exit.
     const exitedAt = downtime?.exitLines.find(isFatalEvent)?.at ?? []
     return [stoppedAt ?? from, exitedAt].flat().map((at) => ({ at, member: id, serves: false, proof: undefined }))
   })

@@ -11,7 +11,7 @@ import { electionMs, type MemberStates } from './member-states.ts'
 import { expiryDelayMs, openEnd } from './timing.ts'
 import type { How, ZookeeperLoss } from './types.ts'
 
-/** When a host fails, all its processes are reported lost within this time. */
+/** When a host fails, the failures of all its processes appear in the logs within this time. */
 const sameHostFailureMs = 5000
 /**
  * When a host is cut off, the timeouts for its processes are at most this far apart. Its ZooKeeper server times out
@@ -51,8 +51,8 @@ export function groupsOf(
     else if (!outage.isConfirmed && !lostItsQuorum(outage, states)) unconfirmed.push(outage)
     else place(outage, groups)
   }
-  // Failed connections alone do not prove that a process was lost. Report it only with more evidence, such as another
-  // process on its host being cut off.
+  // Failed connections alone do not prove that a process failed. Report a failure only with more evidence, such as
+  // another process on its host being cut off.
   for (const outage of unconfirmed) {
     const group = groupsNear(outage, groups).find(
       (group) =>
@@ -63,7 +63,7 @@ export function groupsOf(
     if (group !== undefined) add(outage, group, groups)
     else if (isNetworkPartition(outage, unconfirmed, states)) place(outage, groups)
     else if (wasCutOff(outage, zookeeperLosses, connectivity)) place(outage, groups)
-    // The logs show only that this process was unreachable, so it is not grouped with other absences.
+    // The logs show only that this process was unreachable, so it is not grouped with other outages.
     else if (
       wasGoneForController(outage) ||
       wasUnreachable(outage, zookeeperLosses, connectivity) ||

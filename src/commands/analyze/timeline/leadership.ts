@@ -76,9 +76,9 @@ export function leadershipIn(events: readonly TimedEvent[], processes: ProcessRe
 }
 
 /**
- * A leader logs "Shrinking ISR" before it asks ZooKeeper or the controller. A leader that was replaced or is cut off
- * asks in vain to remove its healthy followers. So a shrink counts only if the leader's next line about that ISR shows
- * it without them.
+ * Finds the "Shrinking ISR" lines that are not known to have taken effect. A leader logs this line before it asks
+ * ZooKeeper or the controller, and a leader that was replaced or is cut off asks in vain to remove its healthy
+ * followers. So a shrink counts only if the leader's next line about that ISR no longer lists the removed followers.
  */
 function unconfirmedShrinksIn(events: readonly TimedEvent[]): ReadonlySet<TimedEvent> {
   const unconfirmed = new Set<TimedEvent>()
@@ -94,7 +94,7 @@ function unconfirmedShrinksIn(events: readonly TimedEvent[]): ReadonlySet<TimedE
   return unconfirmed
 }
 
-/** Undefined if the line says nothing about the leader or the ISR. */
+/** The partition's state after this line. Undefined if the line says nothing about the leader or the ISR. */
 function stateAfter(
   event: TimedEvent,
   before: PartitionState | undefined,
@@ -102,14 +102,16 @@ function stateAfter(
 ): PartitionState | undefined {
   const { at, fields } = event
   if (event.event === 'kafka_partition_deleted') {
-    // A reassignment also deletes replicas, but never the leader's.
+    // Treat the partition as deleted only if its leader logged the deletion, or if it had no leader. A reassignment
+    // also deletes replicas, but never the leader's.
     const isGone = before !== undefined && (before.leader === undefined || processes.writerOf(event) === before.leader)
     return isGone ? { at, leader: undefined, isr: undefined, event } : undefined
   }
   const isr = isrEvents.has(event.event) ? fields.isr : undefined
   const leader = isIsrUpdate(event) ? fields.self : (announcedLeader(event) ?? leaderAfterRemoval(event))
   if (leader === undefined && isr === undefined && !isLeaderless(event)) return undefined
-  // A follower's line has no ISR. A replaced leader has usually left it, and nothing shows that this one has stayed.
+  // A follower's line has no ISR, so keep the previous ISR, but without the former leader. A replaced leader has
+  // usually left the ISR, and nothing shows that this one has stayed.
   const formerLeader = leader === undefined || leader === before?.leader ? undefined : before?.leader
   const knownIsr = isr ?? before?.isr?.filter((id) => id !== formerLeader)
   return { at, leader: isLeaderless(event) ? undefined : (leader ?? before?.leader), isr: knownIsr, event }
@@ -186,7 +188,10 @@ class IsrTracker {
   readonly #leftAt = new Map<string, number>()
   readonly #droppedAt = new Map<number, number>()
 
-  /** KRaft removes a fenced or stopping broker from all ISRs at once, and only their leaders log that. */
+  /**
+   * Records when a broker was fenced or allowed to shut down. KRaft then removes it from all ISRs at once, but only the
+   * partitions' leaders log those changes.
+   */
   dropped(broker: number, at: number): void {
     this.#droppedAt.set(broker, at)
   }

@@ -106,7 +106,10 @@ const leads: Rule = (event, context) => {
   return [...serves(event, context), [isReplaced ? before : undefined, 'replaced']]
 }
 
-/** Unless a client logged it, a fatal error comes from a server, even if the logs do not show its id. */
+/**
+ * Attributes a fatal error to the server that logged it. If the logs do not show the server's id, it is named by its
+ * file. A client's fatal error is ignored.
+ */
 const fatalError: Rule = (event, { self, processes }) => {
   if (!isFatalEvent(event) || processes.isByClient(event)) return []
   const role = event.component === 'zookeeper' ? 'zookeeper' : processes.kraft ? 'node' : 'broker'

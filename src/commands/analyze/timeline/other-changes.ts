@@ -1,6 +1,6 @@
 /**
- * Finds the controller elections and ISR changes that are no step of any failover. The lines do not tie them to a lost
- * server, but they may be late effects of one, or the only trace of a loss that the logs do not show otherwise.
+ * Finds the controller elections and ISR changes that are not a step of any failover. The lines do not tie them to a
+ * failed server. But they may be late effects of a failure, or its only trace in the logs.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -16,7 +16,10 @@ const directions = [
   { side: 'joined', step: 'back in ISR', verb: 'joined' },
 ] as const
 
-/** In time order, from the first failover on. Before it, the cluster's start would fill the list. */
+/**
+ * Returns the changes in time order. Those before the first failover are left out, because the cluster's start would
+ * fill the list.
+ */
 export function otherChangesIn(
   events: readonly TimedEvent[],
   isrs: readonly LoggedIsrChange[],

@@ -176,7 +176,10 @@ class LifecycleTracker {
   #open: MutableDowntime | undefined
   /** The time at which the restarting process first took part in an election. */
   #electingSince: number | undefined
-  /** The downtime in which a broker has logged its start. A separate controller or ZooKeeper is up once it votes. */
+  /**
+   * The latest downtime in which the process logged the start of a broker. Only in such a downtime does a signal count
+   * as a failed start, because a separate controller or a ZooKeeper server is up as soon as it votes.
+   */
   #withBrokerStart: MutableDowntime | undefined
 
   constructor(files: readonly LogFileFacts[], initialStart: TimedEvent | undefined, isStarting: boolean) {
@@ -191,7 +194,8 @@ class LifecycleTracker {
     const endsStart = isFatalEvent(event) || (name === 'kafka_signal' && this.#withBrokerStart === this.#open)
     if (this.#open !== undefined && this.#isRestarting && endsStart) {
       this.#open.failedStart = event
-      // The controller of a combined node joins the quorum before the broker fails. The node was never back.
+      // Forget the election: the controller of a combined node joins the quorum before its broker fails to start, so
+      // the node was never back.
       this.#electingSince = undefined
     }
     if (pause !== undefined || shutdownEvents.has(name) || isFatalEvent(event) || firstLineEvents.has(name))
@@ -211,8 +215,8 @@ class LifecycleTracker {
 
   /**
    * Ends the downtime if the process logs a line long after its shutdown, because it must have been restarted. The line
-   * about its start is then in a missing file, or in a file shared with another process. A line about a failed start
-   * shows no return.
+   * about its start is then in a missing file, or in a file shared with another process. If the late line reports a
+   * failed start, the downtime continues.
    */
   #inferMissingStart(event: TimedEvent): void {
     if (this.#open === undefined || this.#isRestarting || startEvents.has(event.event)) return

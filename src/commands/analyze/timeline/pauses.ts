@@ -1,6 +1,6 @@
 /**
  * Detects from a process's own log that it was paused (SIGSTOP, swapping, a long GC, a suspended machine): a timeout
- * fired far too late, or the log fell silent while the process should have been logging retries.
+ * fired far too late, or the log has a gap while the process should have been logging retries.
  */
 import { isTimeout, maxLogGaps, type TimedEvent, type LogFileFacts, type LogGap } from '../parsed-logs.ts'
 import { between, countUntil } from './by-time.ts'
@@ -36,9 +36,9 @@ export function pausesIn(files: readonly LogFileFacts[], events: readonly TimedE
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /**
- * Detects a pause from a timeout that fired too late. For example, a ZooKeeper client gives up on a silent server after
- * two thirds of the session timeout. If the client took longer than the whole session timeout to do so, its process was
- * paused.
+ * Detects a pause from a timeout that fired too late. For example, a ZooKeeper client gives up on an unresponsive
+ * server after two thirds of the session timeout. If the client took longer than the whole session timeout to do so,
+ * its process was paused.
  */
 function pausesByLateTimeout(events: readonly TimedEvent[]): Pauses {
   const pauses = new Map<TimedEvent, Pause>()

@@ -1,6 +1,6 @@
 /**
- * Lists the steps of one failover in time order, each with its log lines. They run from the first sign of the failure
- * until the broker rejoins the ISR.
+ * Lists the steps of one failover in time order, each with its log lines. They run from the first symptom of the
+ * failure until the broker rejoins the ISR.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, fullList } from '../../../model/text/text.ts'
@@ -104,7 +104,7 @@ export function controllerText({ fields: { self: id, epoch } }: TimedEvent): str
   return `${controller} became the controller${epoch === undefined ? '' : `, epoch ${epoch}`}`
 }
 
-/** The kinds of line in which another process reports that a server was lost. */
+/** The kinds of line in which another process reports that a server went down. */
 const failureKinds: readonly ObservationKind[] = [
   'disconnected',
   'timeout',
@@ -117,7 +117,10 @@ const failureKinds: readonly ObservationKind[] = [
   'replaced',
 ]
 
-/** Neither an announced stop nor a closed session shows that contact was lost. */
+/**
+ * Describes how a peer noticed that `process` went down. An announced shutdown and a closed session have their own
+ * wording, because neither shows that contact was lost.
+ */
 function noticeText(kind: ObservationKind | undefined, process: string): string {
   if (kind === 'leaving') return `learned that ${process} was shutting down`
   return kind === 'closed' ? `closed the session of ${process}` : `lost contact with ${process}`
@@ -141,7 +144,7 @@ function addObservations({ group, ids, processes }: FailoverFacts, add: AddPhase
     const { process, event } = observation
     add(name, text(loggedProcessName(process), writerName(observation, processes)), [event])
   }
-  /** Adds one step for all lost processes together, with the first matching line of each. */
+  /** Adds one step for all failed processes together, with the first matching line of each. */
   const addForAll = (
     name: PhaseName,
     kinds: readonly ObservationKind[],
@@ -275,7 +278,7 @@ function addLeaders(facts: FailoverFacts, add: AddPhase): void {
   add('fetchers moved', `replica fetchers changed on ${brokersText(brokers)}`, moves)
 }
 
-/** Adds the steps in which the lost brokers left and rejoined the ISRs. */
+/** Adds the steps in which the failed brokers left and rejoined the ISRs. */
 function addIsr(facts: FailoverFacts, add: AddPhase): void {
   const { left, joined } = isrChangesOf(facts)
   add('ISR shrunk', `${partitionsText(left)}: removed from the ISR`, eventsOf(left))
@@ -289,7 +292,7 @@ export function lacksRejoin(facts: FailoverFacts): boolean {
 }
 
 function isrChangesOf({ group, until, leadership }: FailoverFacts) {
-  // A ZooKeeper server may have the id of a broker that was never lost.
+  // Leave out ZooKeeper servers, because one may have the same id as a broker that never failed.
   const brokers = group.outages.filter(({ process }) => process.role === 'broker' || process.role === 'node')
   const isrs = between(leadership.isrs, group.from, until)
   const left = isrs.filter((change) =>
@@ -301,7 +304,7 @@ function isrChangesOf({ group, until, leadership }: FailoverFacts) {
   return { left, joined }
 }
 
-/** The changes in which a broker rejoined the ISRs that it had left in this absence, and not in a later one. */
+/** The changes in which a broker rejoined the ISRs that it had left in this outage, and not in a later one. */
 function rejoinsOf({ process: { id }, backAt }: ProcessOutage, isrs: readonly LoggedIsrChange[]): LoggedIsrChange[] {
   if (id === undefined || backAt === undefined) return []
   const joins = isrs.filter(({ at, joined }) => joined.includes(id) && at >= backAt - followMs)

@@ -1,8 +1,8 @@
 /**
- * Decides when each process was down or unreachable. Such a period is called an absence.
+ * Decides when each process was down or unreachable. Such a period is called a process outage.
  *
  * The process's own log is the best evidence of when it exited and started. The other logs then add the details. If its
- * own log shows no downtime, only unambiguous lines in the other logs can prove that the process was lost.
+ * own log shows no downtime, only unambiguous lines in the other logs can prove that the process failed.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
@@ -56,7 +56,7 @@ const separateFailureMs = 30_000
 const restartMs = 300_000
 
 const returnKinds: ReadonlySet<ObservationKind> = new Set(['started', 'registered', 'back', 'session', 'serving'])
-/** One line of any of these kinds proves that a process was lost. A failed connection does not. */
+/** One line of any of these kinds proves that a process went down. A failed connection does not. */
 const conclusiveKinds: ReadonlySet<ObservationKind> = new Set([
   'fatal',
   'leaving',
@@ -134,8 +134,8 @@ function peersIn({ files, events }: ParsedLogs, processes: ProcessResolver): (pr
 }
 
 /**
- * If a process kept running, report it as lost only if at least one of its peers was up at the time. If all peers were
- * down, the failure was theirs.
+ * If a process kept running, report it as failed only if at least one of its peers was up at the time. If all peers
+ * were down, the failure was theirs.
  */
 const hadRunningPeer = (
   { process, from, downtime, ownLog }: ProcessOutage,
@@ -400,7 +400,7 @@ function splitByFailure(observations: readonly Observation[], downtimes: readonl
   return lists
 }
 
-/** The first proof that the process was lost: a conclusive line, or simultaneous timeouts at several peers. */
+/** The first proof that the process failed: a conclusive line, or simultaneous timeouts at several peers. */
 function firstConclusive(failureLines: readonly Observation[], isRunning: boolean): Observation | undefined {
   const timeouts = failureLines.filter(({ kind, isOwn }) => kind === 'timeout' && !isOwn)
   const isShared = ({ by, at }: Observation): boolean =>
@@ -483,7 +483,10 @@ function outageFrom(
   }
 }
 
-/** Two ZooKeeper servers also close an election connection if both have opened one. They then reconnect at once. */
+/**
+ * Whether the line reports a closed ZooKeeper election connection. That does not prove an exit: two servers also close
+ * one connection if both have opened one, and then reconnect at once.
+ */
 export const isElectionClose = ({ event: { event } }: Observation): boolean =>
   event === 'zk_sendworker_left' || event === 'zk_recvworker_interrupts'
 

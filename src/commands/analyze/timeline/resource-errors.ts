@@ -12,7 +12,10 @@ const repeatMs = 3_600_000
 const nearMs = 60_000
 const maxErrors = 20
 
-/** A failover already reports the cause of an exit. */
+/**
+ * The error that a line reports, if any. `isExitCause` marks an error that can make a process exit. Such an error is
+ * not listed near a failover, because the failover already reports the cause of the exit.
+ */
 function errorIn(event: TimedEvent): { kind: string; text: string; isExitCause: boolean } | undefined {
   const exit = event.class === 'disk' || event.class === 'fatal' ? exitCauseIn([event]) : undefined
   if (exit !== undefined && exit.cause !== 'fatal_error')

@@ -1,6 +1,7 @@
 /**
- * A start script that is run for a running server starts a second process, which writes to the same log and exits. Its
- * lines would read as a crash and a restart of the first process.
+ * Removes the log lines of second processes. If the start script is run for a server that is already running, a second
+ * process writes to the same log and exits. Its lines would otherwise read as a crash and a restart of the first
+ * process.
  */
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
@@ -11,15 +12,21 @@ import { between } from './by-time.ts'
 import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './lifecycle-events.ts'
 import type { ResourceError } from './types.ts'
 
-/** Only a living process holds the lock of a log directory. */
+/**
+ * This error proves that another process is running, because only a running process holds the lock of a log directory.
+ */
 const lockIsHeld = /Failed to acquire lock on file \.lock/
-/** A controller and ZooKeeper fail on their port instead. Any program may hold it, so this proves no exit either way. */
+/**
+ * The error with which a second controller or ZooKeeper process fails. Any program may hold the port, so the error does
+ * not show whether the first process is still running.
+ */
 const portIsHeld = /Address already in use/
-/** Only a server that has started logs these. */
+/** Events that a server logs only after it has started successfully. */
 const workEvent = /^(?:kafka_(?:isr_|group_|fetcher_added|controlled_shutdown_ok)|zk_session_created)/
 /**
- * A second process connects, replays old metadata, and shuts down. Its lines about elections stay, because it acts in the
- * node's name: if the first process leads the quorum, the second one resigns for it.
+ * The events that a second process logs when it connects, replays old metadata and shuts down. Election events are left
+ * out, so that they stay in the timeline. The second process acts under the node's id: if the first process leads the
+ * quorum, the second one makes the node resign.
  */
 const attemptEvent = /^(?:zkc_|kafka_(?:stopped|bind_failed)|kraft_(?:broker_seen_|registration_|\w+_shutting_down))/
 const removalEvents: ReadonlySet<string> = new Set(['kraft_broker_fenced', 'kafka_broker_failed'])
@@ -27,7 +34,10 @@ const removalEvents: ReadonlySet<string> = new Set(['kraft_broker_fenced', 'kafk
 const maxStartMs = 120_000
 /** After its first fatal line, a process logs its shutdown for up to this long. */
 const shutdownMs = 5_000
-/** The parser reports one fatal line in this time, so a quick retry has none. */
+/**
+ * The parser reports only one fatal line within this time, so a start that is retried sooner has no fatal event of its
+ * own.
+ */
 const fatalOnceMs = 5_000
 /** Kafka removes a dead broker within this time. */
 const removalMs = 20_000
@@ -59,7 +69,8 @@ export function withoutSecondProcesses(record: ParsedLogs): {
     between(removals, error.at - maxStartMs, error.at + removalMs).some(
       ({ fields }) => fields.peer === processes.writerOf(error),
     )
-  // A new process may rotate the log, so the first one's lines can be in another file.
+  // Group by server and not by file. A new process may rotate the log, so the first process's lines can be in another
+  // file.
   const byServer = groupBy(events, (e) => `${e.component === 'zookeeper'} ${processes.writerOf(e) ?? e.file}`)
   const found = [...byServer.values()].flatMap((own) => secondProcessesIn(attemptsIn(own), wasRemoved))
   const dropped = new Set(found.flatMap(({ lines }) => lines))
@@ -105,7 +116,10 @@ const says = ({ fields }: TimedEvent, words: RegExp): boolean => words.test(fiel
 const isReady = ({ event }: TimedEvent): boolean => readyEvents.has(event)
 const isExit = (event: TimedEvent): boolean => isFatalEvent(event) || shutdownEvents.has(event.event)
 
-/** The failed starts after which the server worked on, although no start had succeeded. */
+/**
+ * The failed starts after which the server kept working, although no later start had succeeded. The first process must
+ * still have been running.
+ */
 function outlivedAmong(attempts: readonly LoggedStartAttempt[]): ReadonlySet<LoggedStartAttempt> {
   const outlived = new Set<LoggedStartAttempt>()
   let worksOn = false
@@ -118,7 +132,10 @@ function outlivedAmong(attempts: readonly LoggedStartAttempt[]): ReadonlySet<Log
   return outlived
 }
 
-/** A signal that follows the failure, and the shutdown after it, are the first process's. */
+/**
+ * The lines that a second process logged around its failure. A signal, and the shutdown lines after it, are left out,
+ * because they come from the first process.
+ */
 function linesOfSecondProcess(events: readonly TimedEvent[], failedAt: number): readonly TimedEvent[] {
   const near = between(events, failedAt - maxStartMs, failedAt + shutdownMs)
   const signal = near.findIndex(({ event }) => event === 'kafka_signal')
@@ -151,7 +168,7 @@ function failureIn(events: readonly TimedEvent[], lastError: TimedEvent | undefi
     return { at: lastError.at + fatalOnceMs, error: lastError }
   }
   if (!isFatalEvent(end)) return undefined
-  // KRaft names the port in a line before the fatal one.
+  // Prefer the line about the failed bind: KRaft names the port there, and not in the fatal line that follows.
   const onPort = between(events, from, end.at).find(({ event }) => event === 'kafka_bind_failed')
   return { at: end.at, error: onPort ?? end }
 }

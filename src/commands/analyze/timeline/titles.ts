@@ -50,7 +50,8 @@ export function exitTextOf(outage: ExplainedOutage, logs: ParsedLogs, processes:
   const { cause, downtime } = outage
   const fatalErrors = exitLinesOf(outage, 'fatal').map(({ event }) => event)
   const first = cause.how === 'crash' ? fatalTextOf(outage, fatalErrors, logs, processes) : cause.detail
-  // A start that fails on its configuration may log nothing but the error.
+  // After a stop, take a fatal error as a failed start, because a start with an invalid configuration may log nothing
+  // but the error.
   const failedStart = downtime?.failedStart ?? (cause.how === 'stop' ? fatalErrors.at(-1) : undefined)
   const later = failedStart && fatalTextOf(outage, [failedStart], logs, processes)
   if (later === undefined || later === first) return first
@@ -80,7 +81,8 @@ function fatalTextOf(
   const explained = fatalErrors.find(({ fields }) => fields.reason !== undefined)
   const message = explained && messageOf(explained)
   const isDisk = fatalErrors.some(({ event }) => event === 'kafka_logdirs_all_failed')
-  // Without its stack trace, the line says no more than that the start failed.
+  // A `start_failed` line counts as an explanation only with its exception. Without the stack trace, it says no more
+  // than that the start failed.
   const isExplained = hasName || (exit?.cause === 'start_failed' && message !== undefined)
   const why = isExplained ? describeExitCause(exit, lines) : isDisk ? 'all log directories are offline' : message
   const isStart =
@@ -89,7 +91,7 @@ function fatalTextOf(
   return `${isStart ? 'failed to start' : 'exited'}: ${why}`
 }
 
-/** The cause of one loss, as the rest of a sentence that begins with the server's name. */
+/** The cause of one process failure, as the rest of a sentence that begins with the server's name. */
 export function causeTextOf(
   outage: ExplainedOutage,
   describeExit: (outage: ExplainedOutage) => string | undefined,

@@ -23,7 +23,7 @@ export interface LoggedProcess {
   readonly isNamedByFile?: true
 }
 
-/** How a process was lost. */
+/** How a process went down. */
 export type How =
   /** The process was asked to shut down. */
   | 'stop'
@@ -45,13 +45,13 @@ export interface ProvenReason {
   readonly proof: readonly ProofLine[]
 }
 
-/** One process that was lost. */
+/** One process that went down. A clean stop counts too. */
 export interface ProcessFailure {
   readonly process: LoggedProcess
   readonly how: How
   /** `how` in words, such as `exited: disk full (/data)`. */
   readonly causeText: string
-  /** The same, if it says more than `how` does. */
+  /** Equal to `causeText` if that says more than `how` does. Otherwise undefined. */
   readonly detail: string | undefined
   /** A shutdown was requested, but no line shows its end. */
   readonly isUnfinished: boolean
@@ -229,12 +229,15 @@ export interface DirectoryFailure {
   /** Undefined if only the controller's log shows the failure. */
   readonly path: string | undefined
   readonly isFull: boolean
-  /** Undefined if the logs lack it. */
+  /** The exception for which Kafka took the directory offline. Undefined if the logs lack it. */
   readonly exception: string | undefined
   readonly from: number
-  /** Only a restart brings a directory back, so this is when the broker's process began to exit. */
+  /**
+   * When the broker's process began to exit. That ends the failure, because only a restart brings a directory back
+   * online.
+   */
   readonly until: number | undefined
-  /** The first of the partitions that had a replica in it. */
+  /** The partitions that had a replica in the directory. Of a long list, only the first ones are known. */
   readonly partitions: ReadonlySet<string>
   readonly proof: readonly ProofLine[]
 }
@@ -253,7 +256,7 @@ export interface Unavailability {
   /** Undefined if the exporter's log is the source, which has only the number of partitions. */
   readonly partition: string | undefined
   readonly partitions: number
-  /** Without a running leader, reads fail too. */
+  /** True if the partition had no running leader, so that reads failed too. */
   readonly isOffline: boolean
   readonly from: number
   readonly until: number | undefined
@@ -277,7 +280,7 @@ export interface Timeline {
   /** Whether any line shows a partition's leader or ISR. */
   readonly hasPartitions: boolean
   readonly totalOutages: readonly TotalOutage[]
-  /** The stalls that began while neither broker was known to be lost. */
+  /** The stalls that began while neither broker was known to have failed. */
   readonly fetchStalls: readonly FetchStall[]
   /** In the order of their start. */
   readonly unavailable: readonly Unavailability[]
