@@ -23,14 +23,14 @@ export interface RemoteLogsSettings extends Pick<SidecarAccess, 'tls'>, Configur
 
 interface Options extends Pick<LogsOptions, 'clock' | 'pace' | 'trigger' | 'alert' | 'warn'> {
   readonly local: LogsSource | undefined
-  /** Returns another object after a reload. */
+  /** Returns the current settings. The result is a new object after each reload. */
   readonly settings: () => RemoteLogsSettings
 }
 
 interface Reader {
   readonly logs: OriginLogs
   readonly stop: AbortController
-  /** The name under which the same sidecar is read already. */
+  /** Set if this reader was stopped as a duplicate: the name under which its sidecar is already being read. */
   sameAs?: string
 }
 
@@ -44,7 +44,7 @@ export class AllLogsSource implements Source<Logs> {
   readonly #localLogs: OriginLogs | undefined
   #lastLocal: Logs | undefined
   #targets: ReadonlyMap<string, SidecarTarget> = new Map()
-  /** What the targets were made of. */
+  /** The settings and hosts from which `#targets` was built. It is rebuilt when either changes. */
   #basis: { readonly settings: RemoteLogsSettings; readonly hosts: string } | undefined
   readonly #servers = new LogServers()
   #pods: PodLogs | undefined
@@ -142,7 +142,10 @@ export class AllLogsSource implements Source<Logs> {
     this.#merged.remove(logs)
   }
 
-  /** Keeps one of the names under which a sidecar responds. A server's own name precedes one that may be load-balanced. */
+  /**
+   * If `added` reaches the same sidecar as another reader, stops one of the two and returns true. The reader of the
+   * earlier target is kept: a server's own name precedes a name that may be load-balanced.
+   */
   #joinSameSidecar(added: Reader, run: string): boolean {
     const [kept, other] = [...this.#targets.keys()]
       .flatMap((name) => this.#readers.get(name) ?? [])

@@ -9,8 +9,9 @@ export class BackgroundReads<Result> {
   #reads = new Map<number, Read<Result>>()
 
   /**
-   * Resolves with the results that have arrived since the last call, and starts a read for each of these brokers that has
-   * none under way. The reads of other brokers are dropped, because the poll itself reads newer values from them.
+   * Resolves with the results that have arrived since the last call, and starts a read for each broker in `reads` that
+   * has none under way. The reads of other brokers are dropped, because the poll itself reads newer values from those
+   * brokers.
    */
   next(reads: ReadonlyMap<number, () => Promise<Result>>): Promise<readonly Result[]> {
     const finished: Promise<Result>[] = []

@@ -9,27 +9,41 @@ import type { FrameBudget } from '../net/framer.ts'
 import { thousands } from '../../model/text/text.ts'
 import { aclCaution } from '../../model/text/acl-advice.ts'
 
-/** The verdicts on one change are computed in one piece. bench/isolation.ts measures how that delays other clusters. */
+/**
+ * The most partitions of one cluster in a fleet. The verdicts on a change are computed without yielding, so a large
+ * cluster delays the others. bench/isolation.ts measures that delay.
+ */
 export const maxPartitionsOfMember = 300_000
-/** A larger cluster gets only spare room. So it never displaces a cluster that fitted in 1.0.0, which had this limit. */
+/**
+ * Clusters up to this size have priority, and a larger cluster gets only spare room. This was the size limit in 1.0.0,
+ * so a larger cluster never displaces one that fitted in that release.
+ */
 const maxPartitionsWithPriority = 100_000
-/** Each broker takes a dozen connections, and a probe every second. */
+/** The most brokers of one cluster in a fleet. Each broker takes a dozen connections, and a probe every second. */
 const maxBrokersOfMember = 500
-/** Beyond this, one core cannot poll and render all partitions in time. */
+/**
+ * The most partitions of all clusters together. Beyond this, one core cannot poll and render all partitions in time.
+ */
 const maxPartitionsOfFleet = 500_000
-/** Leaves room for one cluster of the largest size, however many small ones there are. */
+/**
+ * The most room that reservations (see `#room`) can withhold from a cluster without priority. This leaves room for one
+ * cluster of the largest size, however many small ones there are.
+ */
 const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
 
 /** The memory that a process needs without partitions, and for each partition at its peak: see bench/limits.ts. */
 const baseBytes = 128 * 2 ** 20
 const bytesPerPartition = 3_500
-/** A small cluster, with its connections: see bench/fleet.ts. */
+/** The memory that a small cluster needs, including its connections: see bench/fleet.ts. */
 const bytesPerCluster = 1.5 * 2 ** 20
-/** Even with a memory limit that is too low by these figures, a few small clusters fit. */
+/** The minimum capacity, so that a few small clusters fit even if the memory limit is too low by the figures above. */
 const minClusters = 10
 const minPartitionsOfFleet = 10_000
 
-/** A partition takes about 45 bytes in Metadata and 80 in ListOffsets. The rest is for consumer groups. */
+/**
+ * The response budget for each partition. A partition takes about 45 bytes in Metadata and 80 in ListOffsets. The rest
+ * is for consumer groups.
+ */
 const responseBytesPerPartition = 256
 const minResponseBytes = 32 * 2 ** 20
 
@@ -62,7 +76,7 @@ export const singleCluster: CapacityShare = {
 
 export class FleetCapacity {
   readonly #spareBytes: number
-  /** In the order of joining. */
+  /** The number of partitions of each cluster, in the order of joining. */
   readonly #taken = new Map<CapacityShare, number>()
 
   /** `memoryBytes` is the memory limit of the container, if there is one. */
@@ -86,8 +100,8 @@ export class FleetCapacity {
   }
 
   /**
-   * Takes the room of very large clusters back, the last to join first, until the rest fits. If they kept it, two of
-   * them could block each other although one fits.
+   * Records a cluster's size. If the total no longer fits, takes back the room of clusters without priority, the last
+   * to join first, until the rest fits. If they kept their room, two of them could block each other although one fits.
    */
   #record(capacityShare: CapacityShare, partitions: number): void {
     this.#taken.set(capacityShare, partitions)
@@ -122,8 +136,9 @@ export class FleetCapacity {
   }
 
   /**
-   * A cluster keeps what it has, and may grow into what the others leave. Up to half of the capacity is reserved in
-   * equal parts, so that a large cluster cannot take the room that a small one needs to start or to add a topic.
+   * The most partitions that a cluster may have. It keeps what it has (`own`), and may grow into what the others leave.
+   * Up to half of the capacity is reserved in equal parts, so that a large cluster cannot take the room that a small
+   * one needs to start or to add a topic.
    */
   #room(own: number, others: readonly number[], reserveLimit: number): number {
     const reserved = Math.floor(Math.min(this.#partitions / 2, reserveLimit) / this.#taken.size)
@@ -159,7 +174,7 @@ export class FleetCapacity {
 /** The capacity of this process. */
 export const fleetCapacity = new FleetCapacity(process.constrainedMemory())
 
-/** From this size on, judging a new fact takes longer than a slice may. */
+/** From this number of partitions on, judging a new fact takes longer than a slice of the event loop may last. */
 const largePartitions = 20_000
 /** The owner of the slices in which small clusters are judged. */
 const judgements = {}
@@ -171,6 +186,7 @@ const judgements = {}
 export function sliceToJudge(fact: FactName, { lastTopology }: View): Promise<void> | undefined {
   if (fact === 'liveness') return undefined
   if ((lastTopology?.partitions.leader.length ?? 0) >= largePartitions) return nextLongSlice()
-  // A source does not poll while it waits. So in an overload the polls slow down, and the iterations stay short.
+  // In an overload, small clusters wait for a slice too. A source does not poll while it waits, so the polls slow down,
+  // and the iterations of the event loop stay short.
   return overload.holds ? nextSlice(judgements) : undefined
 }

@@ -51,18 +51,24 @@ interface HandshakeAttempt {
 }
 
 const usualIntervalMs = 60_000
-/** While a chain is rejected or about to end, and after a failed handshake. */
+/** The interval while a chain is rejected or about to expire, and after a failed handshake. */
 const shortIntervalMs = 5_000
-/** For a controller with which no handshake has ever succeeded. A plain listener logs a stack trace for each. */
+/**
+ * The interval for a controller with which no handshake has ever succeeded. It is long, because a plaintext listener
+ * logs a stack trace for each handshake.
+ */
 const longIntervalMs = 300_000
 const maxConcurrent = 16
 
-/** A handshake would only wait, or fill the accept backlog of a paused process. */
+/**
+ * No handshake is tried while a server's probes fail for one of these reasons. It would only wait, or fill the accept
+ * backlog of a paused process.
+ */
 const unresponsiveReasons: ReadonlySet<FailureReason | undefined> = new Set(['refused', 'timeout', 'no_route', 'hung'])
 
 const keyOf = ({ kind, member }: CertificateHolder): string => `${kind} ${member}`
 
-/** A change of one of these is a reason to read the chain again at once. */
+/** The values whose change causes a target's chain to be read again at once. */
 const circumstancesOf = ({ address, failure, rejectsHandshakes, tls }: Target): readonly unknown[] => [
   address,
   failure,
@@ -76,7 +82,10 @@ export class CertificatesSource implements Source<Certificates> {
   readonly pace: Pace
   readonly #setup: CertificatesSetup
   readonly #attempts = new Map<string, HandshakeAttempt>()
-  /** The targets with a handshake under way. It outlives its poll, so that a slow server is read and delays no other. */
+  /**
+   * The targets with a handshake under way. A handshake may outlive its poll, so that a slow server is still read and
+   * delays no other.
+   */
   readonly #underWay = new Set<string>()
   #last: Certificates = []
 
@@ -92,12 +101,13 @@ export class CertificatesSource implements Source<Certificates> {
     const targets = this.#targets(view)
     const keys = new Set(targets.map(keyOf))
     for (const key of this.#attempts.keys()) if (!keys.has(key)) this.#attempts.delete(key)
-    // Bootstrap servers are compared with the brokers, so their readings must not be older.
+    // Read the bootstrap servers whenever a broker is due. Their certificates are compared with the brokers', so their
+    // readings must not be older.
     const isAnyBrokerDue = targets.some((target) => target.kind === 'broker' && this.#isDue(target, now))
     const queue = targets.filter((target) => (target.isBootstrap ? isAnyBrokerDue : this.#isDue(target, now)))
     const attemptedAt = (target: Target): number => this.#attempts.get(keyOf(target))?.at.mono ?? 0
     queue.sort((a, b) => attemptedAt(a) - attemptedAt(b))
-    // What does not fit into this poll comes first in the next.
+    // Targets that do not fit into this poll come first in the next.
     const work = async (): Promise<void> => {
       for (let next = queue.shift(); next && clock().mono - now.mono < this.#stepMs; next = queue.shift())
         await deadline(this.#attempt(next), 2 * this.#stepMs)

@@ -9,12 +9,18 @@ import { isOutOfValidity, type Failure } from '../../model/helpers/result.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import type { Clock } from '../../model/time/instant.ts'
 
-/** The first pause. It grows only while the settings do not fit, because other rejections can end by themselves. */
+/**
+ * The first pause. It grows only if the exporter's TLS or SASL settings may be wrong, because other rejections can end
+ * by themselves.
+ */
 const firstPauseMs = 30_000
 const pauseFactor = 4
 const maxPauseMs = 300_000
 
-/** How often a controller that has responded before may reject a probe without a pause, as one that is stopping does. */
+/**
+ * How many probes in a row a controller that has responded before may reject without causing a pause. A controller that
+ * is shutting down rejects probes too.
+ */
 const toleratedRejections = 2
 
 interface BackoffSetup {
@@ -57,7 +63,8 @@ export class ControllerBackoff {
   answerOf(failure: Failure): QuorumAnswer | undefined {
     const { reason, detail } = failure
     if (!isRejected(failure)) return undefined
-    // A proxy in front of a dead controller closes connections too.
+    // A closed connection counts as a rejection only if the controller was found listening, because a proxy in front of
+    // a dead controller closes connections too.
     if (reason === 'closed' && this.#setup.hasAnswered() && this.#wasListening !== true) return undefined
     const isMisfit = mayBeMisfit(failure) && (reason !== 'closed' || this.#wasListening !== false)
     return {
@@ -81,7 +88,7 @@ export class ControllerBackoff {
     const pauseMs = mayBeMisfit(failure) ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs
     this.#retryAt = clock().mono + pauseMs
     this.#wasListening = await isListening(failure.reason === 'closed' ? clock().mono - probedAt : 0)
-    // A proxy without servers is probed in every poll, so that the return of its controller shows at once.
+    // This looks like a proxy whose controller is down. Do not pause, so that the controller's return shows at once.
     if (failure.reason === 'closed' && this.#wasListening === false) {
       this.#rejections--
       this.#retryAt = -Infinity
@@ -89,7 +96,10 @@ export class ControllerBackoff {
   }
 }
 
-/** A throttled login is left out, because the probe has its own backoff for it. */
+/**
+ * Whether the server rejected the connection. A throttled login does not count, because the probe has its own backoff
+ * for it.
+ */
 function isRejected(failure: Failure): boolean {
   return ['tls', 'auth', 'protocol', 'closed'].includes(failure.reason) && !isThrottled(failure)
 }

@@ -66,7 +66,10 @@ export function loadedMetadataVersion(features: Features | undefined): string | 
 
 const knownFeatures = new WeakMap<Connection, Features>()
 
-/** Read once for each connection. A controller in migration mode is asked again until it knows its metadata.version. */
+/**
+ * The controller's features, read once for each connection. A controller in migration mode is asked again until it
+ * knows its metadata.version.
+ */
 async function featuresOn(connection: Connection, deadlineMs: number): Promise<Features | undefined> {
   const known = knownFeatures.get(connection)
   if (known !== undefined && (!known.zkMigrationReady || loadedMetadataVersion(known) !== undefined)) return known

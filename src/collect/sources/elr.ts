@@ -35,7 +35,7 @@ const maxPages = 10
 /** Topic -> partition numbers. */
 type Due = ReadonlyMap<string, ReadonlySet<number>>
 
-/** Always the same object, so that the store recognizes a repeat. */
+/** The fact if no partition is due. It is always the same object, so that the store sees that nothing has changed. */
 const noneDue: Elr = { partitions: new Map() }
 
 export class ElrSource extends BrokerSource implements Source<Elr> {

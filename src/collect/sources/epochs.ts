@@ -52,7 +52,10 @@ interface Outcome {
   readonly unanswered: readonly UnansweredQuery[]
 }
 
-/** Always the same object for a layout, so that the store recognizes a repeat. */
+/**
+ * The fact without any results. It is always the same object for a layout, so that the store sees that nothing has
+ * changed.
+ */
 const noEnds = memoize((layout: Layout): EpochEnds => ({ layout, ends: [] }))
 
 /** Sends one request to each leader that has queries, all in parallel. */

@@ -93,7 +93,10 @@ export class ForwardedQuorum {
     return { answer: answerOfFailure(isPending ? waiting : (this.#lastFailure ?? waiting), since), responseMs }
   }
 
-  /** Call this when a controller's state has changed, because a response from before that is outdated. */
+  /**
+   * Forgets the last response if it has been reported. Call this when a controller's state has changed, because a
+   * response from before the change is outdated.
+   */
   forgetReported(): void {
     if (this.#latest?.isReported === true) this.forget()
   }
@@ -107,7 +110,10 @@ export class ForwardedQuorum {
     this.#pool.close()
   }
 
-  /** While the preferred broker is slow but on time, asking equally slow brokers would only add to their load. */
+  /**
+   * The brokers to ask, in order. While the preferred broker is slow but its response is not overdue, equally slow
+   * brokers are left out, because asking them would only add to their load.
+   */
   #candidates(brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
     const hasSlowProbes = ({ address }: AnsweringBroker): boolean =>
       this.#pool.gates.of(address).probeMs > slowResponseMs
@@ -145,7 +151,8 @@ export class ForwardedQuorum {
     const described = await this.#pool.request(broker.address, describeQuorumCall, forwardedRequestMs)
     const result = described.ok ? readAnswer(described.value) : described
     const epoch = result.ok && result.value.kind === 'described' ? result.value.quorum.leaderEpoch : undefined
-    // Unless one leader was in office throughout, the request may have waited for an election, which is no response time.
+    // Discard the measured response time unless the leader epoch is unchanged, because the request may have waited for
+    // an election.
     if (epoch === undefined || epoch !== epochBefore) lane.forgetResponseTime('DescribeQuorum')
     if (!result.ok) {
       this.#lastFailure = result.failure
@@ -155,13 +162,15 @@ export class ForwardedQuorum {
     // A quicker broker has overtaken this request, and stays the preferred one.
     if (sequence < (this.#latest?.sequence ?? 0)) return result
     const isChange = this.#latest?.answer.kind !== result.value.kind || epoch !== this.#epoch
-    // Slow brokers that took turns as the preferred one would all be asked without a pause.
+    // A slow broker does not replace the preferred one. If slow brokers alternated in that role, all of them would be
+    // asked without a pause.
     if (this.#latest === undefined || this.#responseMsOf(broker) <= slowResponseMs) this.#preferred = broker.text
     this.#latest = { answer: result.value, receivedAt: clock().mono, sequence, isReported: false }
     this.#epoch = epoch ?? this.#epoch
     this.#unansweredSince = undefined
     if (poll.state !== 'waiting' && isChange) alert()
-    // A second response to an answered poll is no news. Slow responses are followed up, so that a recovery shows at once.
+    // Trigger a poll if the last one ended without a response. A second response to an answered poll needs none, unless
+    // it was slow: slow responses are followed up, so that a recovery shows at once.
     else if (poll.state === 'missed' || lane.ownResponseMs('DescribeQuorum') > slowResponseMs) trigger()
     return result
   }

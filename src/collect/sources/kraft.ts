@@ -6,8 +6,8 @@
  *
  * In ZooKeeper mode only the controllers are queried. During a migration, the brokers' configs name them.
  *
- * A poll waits only briefly, so that a slow server does not delay the news of another server's failure. The requests go
- * on, and a later poll reports their responses.
+ * A poll waits only briefly, so that a slow server does not delay the report of another server's failure. The requests
+ * go on, and a later poll reports their responses.
  */
 import type { ConnectionOptions } from '../kafka/connection.ts'
 import { answerOfFailure } from '../kafka/describe-quorum.ts'
@@ -51,7 +51,10 @@ interface QuorumSetup extends TimedBrokerSetup, Triggers {
   readonly controllers: readonly Address[]
   /** How to connect to controllers. Default: `connection`, which is for the brokers. */
   readonly controllerConnection?: ConnectionOptions | undefined
-  /** How often the credentials for the controllers have been renewed. A controller that rejected the old ones is probed at once. */
+  /**
+   * How many times the credentials for the controllers have been renewed. After a renewal, a controller that rejected
+   * the old ones is probed at once.
+   */
   readonly renewals?: () => number
   /** Spells an option as a flag, or as a key of the cluster's entry in a fleet. */
   readonly option?: OptionName
@@ -85,7 +88,7 @@ const minVoterChangeIntervalMs = 30_000
 
 const foreignQuorum = 'it describes a different quorum than the brokers do'
 
-/** The fact in ZooKeeper mode. It is always the same object, so that the store recognizes a repeat. */
+/** The fact in ZooKeeper mode. It is always the same object, so that the store sees that nothing has changed. */
 const noQuorum: KraftQuorum = { controllers: new Map() }
 
 export class KraftSource extends BrokerSource<QuorumSetup> implements Source<KraftQuorum> {
@@ -186,7 +189,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       const state = this.#probers.get(text)?.state
       return { answer, receivedAt: state?.up === true ? state.view.receivedAt : undefined }
     })
-    // The engine uses the first description of the highest epoch.
+    // Find the description that the engine will use: the first one with the highest epoch.
     const [newest] = [...direct, ...(forwarded ? [forwarded] : [])]
       .flatMap(({ answer, receivedAt = startedAt }) =>
         answer.kind === 'described' ? [{ epoch: answer.quorum.leaderEpoch, receivedAt }] : [],
@@ -316,8 +319,9 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   }
 
   /**
-   * A slow controller's response triggers the poll that reports it. After an overload, these polls also bring the
-   * controller's response time down at once, and with it the deadline of its probes. Resolves with the failure, if any.
+   * Probes one controller, and resolves with the failure, if any. A slow response triggers another poll, which reports
+   * it. After an overload, these extra polls also bring the controller's measured response time down at once, and with
+   * it the deadline of its probes.
    */
   async #probeOne(prober: Prober<ControllerView>): Promise<Failure | undefined> {
     await prober.probe()
@@ -386,7 +390,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const now = this.setup.clock().mono
     const { since, isForeign: wasForeign } = this.#unconfirmed.get(text) ?? { since: now, isForeign: false }
     const hasWaited = now - since >= confirmMs
-    // The descriptions of slow servers differ in age, and so for longer after an election.
+    // Allow slow servers more time. Their descriptions differ in age, so they disagree for longer after an election.
     const isForeign = wasForeign || (byBrokers !== undefined && now - since >= stretchedNoticeMs(confirmMs, responseMs))
     this.#unconfirmed.set(text, { since, isForeign })
     if (isForeign) return 'foreign'
@@ -395,7 +399,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
 
   /** The outcome for each controller whose probe has finished at least once. */
   #answers({ liveness, lastTopology }: View): ReadonlyMap<string, QuorumAnswer> {
-    // A controller of another cluster does not become this cluster's when the last broker exits.
+    // Fall back to the last topology's cluster id, so that another cluster's controller is still recognized after the
+    // last broker has exited.
     const cluster = (liveness && prevailingCluster(liveness.value)) ?? lastTopology?.clusterId
     const answers = new Map<string, QuorumAnswer>()
     for (const [text, prober] of this.#probers) {
@@ -429,7 +434,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       isListening: async (closedAfterMs) => {
         if (!this.#counted.has(text)) return undefined
         const listens = await isListening(address, this.#waitMs, closedAfterMs)
-        // A later failure of the controller must not be dated from its first rejection.
+        // The controller is running. Reset `unansweredSince`, so that a later failure does not appear to have begun
+        // with the first rejection.
         if (listens) prober.unansweredSince = undefined
         return listens
       },

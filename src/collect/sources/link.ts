@@ -1,4 +1,4 @@
-/** Measures how far away a cluster is, before any source runs. */
+/** Measures the network latency to a cluster, before any source runs. */
 import { Connection, type ConnectionOptions } from '../kafka/connection.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import type { Result } from '../../model/helpers/result.ts'
@@ -9,9 +9,9 @@ import { firstAnswer } from '../net/first-answer.ts'
 const nearbyMs = 300
 
 export interface NetworkLink {
-  /** By how much all waits are longer than for a cluster nearby. At least 1. */
+  /** The factor by which all waits are longer than for a nearby cluster. At least 1. */
   readonly slowness: number
-  /** No bootstrap server responded, and at least one was waited for in vain. */
+  /** No bootstrap server responded, and at least one timed out. */
   readonly isSilent: boolean
 }
 

@@ -145,7 +145,8 @@ export class LivenessSource implements Source<Liveness> {
     this.#lastAddresses = nextLastAddresses(this.#lastAddresses, this.#knownBrokers, { targets, cluster })
     const own = this.#onOwnHost.size > 0 && { onOwnHost: [...this.#onOwnHost].sort() }
     const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...this.#fromGates, ...own }
-    // Each topology brings a new list of known brokers, which rarely changes the result.
+    // Return the previous object if the result is unchanged. Each topology brings a new list of known brokers, which
+    // rarely changes the result.
     const isSame = [...targets.values()].every(({ up }) => up) && isDeepStrictEqual(result, this.#lastResult)
     return (this.#lastResult = isSame ? (this.#lastResult ?? result) : result)
   }

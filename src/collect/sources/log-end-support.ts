@@ -5,9 +5,12 @@
 import type { ListedOffsets } from '../kafka/list-offsets.ts'
 import type { Result } from '../../model/helpers/result.ts'
 
-/** A restart or a leader change can make one or two polls look like a refusal. */
+/**
+ * The cluster counts as not reporting log end offsets after this many refused polls. A restart or a leader change can
+ * make one or two polls look like a refusal.
+ */
 const minRefusedPolls = 3
-/** The request is then repeated this rarely, because each try may cost the poll. */
+/** How rarely log end offsets are requested from a cluster that refuses them. Each try may make the whole poll fail. */
 const retryMs = 300_000
 
 export class LogEndSupport {

@@ -13,7 +13,7 @@ const serversAt = (program: WantedServer['program'], addresses: readonly Address
   addresses.map((address) => ({ id: addressText(address), program, address, ownsAddress: true }))
 
 export class LogServers {
-  /** Both are kept while the quorum does not respond. */
+  /** The last known controllers and voters. Both are kept while the quorum does not respond. */
   #controllers: readonly Address[] = []
   #voters: ReadonlyMap<number, Address> = new Map()
 
@@ -29,7 +29,8 @@ export class LogServers {
       const address = knownBrokers.get(id)?.address ?? this.#voters.get(id)
       return { id: String(id), program: 'kafka', address, ownsAddress: listed.has(id) || !knownBrokers.has(id) }
     })
-    // After a start in an outage, only the configuration may have the address of a broker that is down.
+    // Add the bootstrap servers if an address is missing. If the exporter started during an outage, only its
+    // configuration may have the address of a broker that is down.
     const lacksAddress = knownBrokers.size === 0 || nodes.some(({ address }) => address === undefined)
     return [
       ...nodes,

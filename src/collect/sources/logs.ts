@@ -24,7 +24,7 @@ export interface LogsOptions {
   /** The events that the rules can find in the followed logs. */
   readonly countable: readonly Countable[]
   readonly timeZone: string | undefined
-  /** Whether a new line that is off by a time zone's offset is dated by this machine's clock. */
+  /** Whether to correct the timestamp of a new line that differs from this machine's clock by a time zone's offset. */
   readonly correctsZone?: boolean
   readonly ignoredErrors?: readonly string[]
   readonly clock: Clock
@@ -58,7 +58,10 @@ const maxReadMs = 250
  * After this long a poll checks no further files, so that a hung disk does not hold back the events from other files.
  */
 const diskTimeoutMs = 2_000
-/** In a flood of stack traces some event is always held, and the positions must still advance. */
+/**
+ * The longest time for which an event that a parser holds back delays saving the file positions. In a flood of stack
+ * traces some event is always held, and the positions must still advance.
+ */
 const maxHeldMs = 3_000
 
 interface FileParser {
@@ -161,7 +164,8 @@ export class LogsSource implements Source<Logs> {
   }
 
   async committed(): Promise<void> {
-    // A restart must read a held event again, and its line may be far behind the position.
+    // Do not save the positions while a parser holds back an event. The exporter must read that event again after a
+    // restart, and its line may be far behind the current position.
     const isHolding = [...this.#parsers.values()].some(({ parser }) => parser.isHolding)
     const { mono } = this.#options.clock()
     this.#heldSince = isHolding ? (this.#heldSince ?? mono) : undefined
@@ -267,8 +271,9 @@ export class LogsSource implements Source<Logs> {
   }
 
   /**
-   * An error is dated by its line, so that an old one is not taken for a current one, but never in the future. JVM
-   * output has no time, and the line before it may be hours old. So it is dated now, unless it is part of a backlog.
+   * Records an error with the timestamp of its line, so that an old error is not taken for a current one, but never
+   * with a future time. JVM output has no timestamp, and the line before it may be hours old. So it gets the current
+   * time, unless it is part of a backlog.
    */
   #error(file: string, error: ErrorLine, isBacklog: boolean): void {
     if (isIgnored(error, this.#options.ignoredErrors)) return

@@ -21,7 +21,10 @@ const highWatermarkPendingErrors: ReadonlySet<number> = new Set([
   errorCodes.leaderNotAvailable,
 ])
 
-/** The broker has no working log as the partition's leader: its disk has failed, or the log has another topic id. */
+/**
+ * The errors which mean that the broker has no working log as the partition's leader: its disk has failed, or the log
+ * has another topic id.
+ */
 const notServingErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
 
 /** The errors that consumers get too. Others, such as a missing ACL, prove neither an outage nor its end. */
@@ -140,7 +143,10 @@ export function storeHighWatermarks(commits: CommitChecks, { listed, rows }: Led
   }
 }
 
-/** Followers report a log end offset too. Only a broker that also reported the high watermark is still the leader. */
+/**
+ * Stores the log end offsets of the partitions whose high watermark is known. Followers report a log end offset too, so
+ * only the high watermark proves that the broker is still the leader.
+ */
 export function storeLogEnds(commits: CommitChecks, { listed, rows }: LedOffsets): void {
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i] ?? -1

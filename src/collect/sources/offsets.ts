@@ -46,11 +46,17 @@ import {
 
 /** A request for more partitions is split, so that decoding a response does not block the event loop for long. */
 const rowsPerRequest = 50_000
-/** A request for fewer partitions is encoded faster than it could wait for a slice. */
+/**
+ * A request for fewer partitions than this is encoded at once, because that is faster than waiting for a slice of the
+ * event loop.
+ */
 const minRowsForSlice = 200
 /** A sanity limit, because a malformed Metadata response may list a different leader for every partition. */
 const maxLeaders = 10_000
-/** Healthy followers copy a record within milliseconds, so few partitions are still behind after this time. */
+/**
+ * The delay before the second look, which reads again the high watermarks that were below the log end offset. Healthy
+ * followers copy a record within milliseconds, so few partitions are still behind after this time.
+ */
 const secondLookDelayMs = 1_000
 /** The second look is left to the next poll if the poll's deadline leaves less than this for its response. */
 const minSecondLookMs = 500
@@ -157,8 +163,8 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
   }
 
   /**
-   * Stores a read from before this poll. Its leader epochs are left out, because the check for lost records takes a value
-   * with an epoch as one that was requested in this poll.
+   * Stores a read from before this poll. Its leader epochs are left out, because the check for lost records assumes
+   * that a value with an epoch was requested in this poll.
    */
   #storeEarlier(columns: Columns, partitions: Partitions, read: LeaderRead): void {
     const { leaderEpoch: _, ...withoutEpochs } = columns

@@ -85,7 +85,10 @@ export class ReplicaSelection {
     return recent
   }
 
-  /** Takes partitions with traffic, those of the last sample first. An idle partition proves nothing. */
+  /**
+   * Samples partitions with traffic, preferring those of the last sample. An idle partition does not show whether
+   * replication works.
+   */
   #nextSample(partitions: Partitions, selected: Uint8Array): readonly number[] {
     const { layout } = partitions
     const [earlier, current] = [this.#earlierOffsets, this.#offsets]
@@ -145,7 +148,10 @@ function isDegraded({ leader, replicas, isr }: Partitions, row: number, answerin
   return false
 }
 
-/** While any of the canary's writes fails, all partitions that it writes to. The others are the comparison. */
+/**
+ * The partition of each broker's last canary attempt, while any of those attempts has failed. The partitions whose
+ * writes succeed are included for comparison.
+ */
 function failingCanaryRows({ canary }: View, { layout }: Partitions): readonly number[] {
   const topic = canary && topicsByName(layout).get(canary.value.topic)
   if (canary === undefined || topic === undefined) return []

@@ -18,7 +18,10 @@ import { indexOfRow } from '../../model/helpers/int-lists.ts'
  */
 const maxTimestampLookups = 500
 
-/** Always the same object for a layout, so that the store recognizes a repeat. */
+/**
+ * The fact if no partition is selected. It is always the same object for a layout, so that the store sees that nothing
+ * has changed.
+ */
 const noEnds = memoize((layout: Layout): ReplicaEnds => ({ layout, byBroker: new Map() }))
 
 export class ReplicasSource extends BrokerSource implements Source<ReplicaEnds> {

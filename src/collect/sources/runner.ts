@@ -26,7 +26,7 @@ export interface RunnerDeps<Fact> {
   readonly mode: () => 'calm' | 'alert'
   /** How long the source has blocked the event loop since the last call. */
   readonly takeBusyMs: () => number
-  /** Whether the process is writing a scrape. */
+  /** Whether the process is writing the response to a scrape. */
   readonly isScraped?: () => boolean
   /** How much longer than its deadline a poll may take now, because its requests wait for a quota. */
   readonly quotaWaitMs?: () => number
@@ -34,7 +34,7 @@ export interface RunnerDeps<Fact> {
   readonly responseMs?: () => number
   /** Set for a source that polls before each regular scrape. */
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
-  /** Returns a promise if the report has to wait for a slice. */
+  /** Returns a promise if the report has to wait for a slice of the event loop. */
   readonly sliceToReport?: () => Promise<void> | undefined
   readonly report: (report: PollReport<Fact>) => void
   /** Called with an unexpected exception, such as one from `report`. */
@@ -47,20 +47,20 @@ const minGapMs = 50
 const defaultBusyShare = 10
 /** At alert pace, a bulk source's polls and their judgements take at most a fiftieth of the time. */
 const bulkShare = 50
-/** A poll that costs this many times as much as the one before it has had a change to process. */
+/** A poll that costs this many times as much as the one before it is assumed to have processed a change. */
 const changeCostFactor = 2
 /** Polls that `refresh` requests start at least this far apart, regardless of the number of callers. */
 const minRefreshGapMs = 1_000
 /** How long `stop` waits for the source to close, for example to write the positions file. */
 const closeTimeoutMs = 2_000
 /**
- * At calm pace, polls are moved forward to a multiple of this time since the start. The sources of a cluster then wake
- * the process together, and waking up costs more CPU than most polls do.
+ * At calm pace, polls are moved forward to a multiple of this time since the start (a "beat"). The sources of a cluster
+ * then wake the process together. That saves CPU, because waking up costs more than most polls do.
  */
 const beatMs = 500
 /** The first poll after the alert pace is moved forward to a multiple of this, the calm interval of most sources. */
 const longBeatMs = 5_000
-/** A timer fires a few milliseconds early or late. */
+/** The tolerance for comparing times, because a timer fires a few milliseconds early or late. */
 const timerSlackMs = 10
 
 /** A poll that callers of `refresh` share. */
@@ -71,7 +71,10 @@ class SharedPoll {
   readonly result = new Promise<boolean>((resolve) => (this.settle = resolve))
 }
 
-/** Creates its signal only for a source that asks for it, because a signal costs more than a poll that sends nothing. */
+/**
+ * The `Poll` that a source gets. Its `signal` is created on first use, because an AbortSignal costs more than a poll
+ * that sends nothing.
+ */
 class RunningPoll implements Poll {
   readonly view: View
   readonly refreshAt: number | undefined
@@ -115,7 +118,7 @@ export class Runner<Fact> {
   /** For a bulk source, how long a poll and its judgement block the event loop. Otherwise 0. */
   #bulkCostMs = 0
   #lastCostMs = Infinity
-  /** Since when the next poll has been waiting for a scrape. */
+  /** Since when the next poll has been waiting for a scrape to finish. */
   #waitingSince: number | undefined
   /** When the next poll is scheduled, on the clock of `performance.now`. */
   #dueAt = 0
@@ -123,7 +126,10 @@ export class Runner<Fact> {
   #isTriggered = false
   /** Whether a trigger has caused the poll that is running or due. */
   #followsChange = false
-  /** Set if the next poll was moved forward: `from` the time that its cost allows, to start `at` an earlier one. */
+  /**
+   * Set if the next poll was moved forward to precede a scrape. `at` is its new start, and `from` is the start that its
+   * cost would have allowed.
+   */
   #move: { readonly at: number; readonly from: number } | undefined
   #stopped = true
   /** The last poll that was started for `refresh`. `#nextRefresh` is the upcoming poll that callers are waiting for. */
@@ -192,7 +198,10 @@ export class Runner<Fact> {
     this.#timer = setTimeout(() => this.#pollAfterScrape(), Math.max(0, this.#dueAt - performance.now()))
   }
 
-  /** A poll waits in proportion to its cost, and never beyond the calm pace, on which the verdicts rely. */
+  /**
+   * Starts the poll, but lets a running scrape finish first. The wait is limited in proportion to the poll's cost, and
+   * never exceeds the calm interval, on which the verdicts rely.
+   */
   #pollAfterScrape(): void {
     const retryAt = performance.now() + minGapMs
     this.#waitingSince ??= performance.now()
@@ -232,7 +241,7 @@ export class Runner<Fact> {
       (fact) => ({ fact, failure: undefined }),
       (error: unknown) => ({ fact: undefined, failure: { reason: 'internal' as const, detail: String(error) } }),
     )
-    // Read only now, because a source adapts its deadline to the cluster's size as the poll begins.
+    // Read the pace only now, because a source adapts its deadline to the cluster's size as the poll begins.
     const { pace } = this.#source
     const result = poll.unlessAborted(polling)
     const { outcome, waitedMs } = await this.#withinDeadline(result, pace.deadlineMs)
@@ -255,13 +264,16 @@ export class Runner<Fact> {
     }
     shared?.settle(outcome?.fact !== undefined)
     if (outcome === undefined) await polling
-    // Its view would keep old facts in memory until the next poll.
+    // Release the poll, because its view would keep old facts in memory until the next poll.
     this.#current = undefined
     this.#isPolling = false
     this.#scheduleNext(this.#nextPollAt(judgedMs))
   }
 
-  /** The deadline is read again whenever it has passed, because a server may turn out to be slow during the poll. */
+  /**
+   * Waits for `result` until the poll's deadline. The deadline is computed again whenever it has passed, because a
+   * server may turn out to be slow during the poll.
+   */
   async #withinDeadline<T>(result: Promise<T | undefined>, usualMs: number) {
     const { responseMs, quotaWaitMs } = this.#deps
     let [waitedMs, deadlineMs] = [0, usualMs]
@@ -281,7 +293,7 @@ export class Runner<Fact> {
     const costMs = busyMs + judgedMs
     const isAfterChange = this.#followsChange || this.#wasAlert || costMs > changeCostFactor * this.#lastCostMs
     this.#followsChange = this.#isTriggered
-    // One slow poll may be a garbage collection.
+    // Use the lower cost of the last two polls, because one slow poll may be due to a garbage collection.
     this.#bulkCostMs = isBulk === true ? Math.min(this.#lastCostMs, costMs) : 0
     this.#lastCostMs = costMs
     // After an expensive poll, the next one must still be able to finish before the fact goes stale.
@@ -295,7 +307,8 @@ export class Runner<Fact> {
     const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
     const usual = { lastStartedAt: this.#startedAt, intervalMs, cooledDownAt }
     const beforeScrapeAt = this.#deps.beforeScrapes?.next(usual, performance.now())
-    // An interval that the cost has set leaves no time for a further poll before a scrape, so a poll moves there.
+    // The poll's cost has lengthened the interval, which leaves no time for an extra poll before a scrape. So move the
+    // regular poll to precede the scrape.
     if (this.#wasAlert && affordableMs > alertMs) {
       const from = countedFrom + Math.max(intervalMs, this.#cooldownMs)
       const latestAt = Math.max(this.#startedAt + calmMs, cooledDownAt)

@@ -1,39 +1,51 @@
 /**
- * Times the polls that read offsets so that one begins a fixed time before each visit of a regular scraper. The
- * scraper then gets fresh values, and values that are equally old, which is what keeps `rate` and `irate` steady.
+ * Times the polls that read offsets so that one begins a fixed time before each scrape of a regular scraper. The
+ * scraper then gets values that are fresh and always equally old, which keeps `rate` and `irate` steady.
  *
- * A request never causes a poll. Only a rhythm does, so the load on Kafka is bounded by `maxSchedules` and `minPeriodMs`.
- * All times are on the clock of `performance.now`.
+ * A single scrape never causes a poll. Only a recognized schedule does, so the load on Kafka is bounded by
+ * `maxSchedules` and `minPeriodMs`. All times are on the clock of `performance.now`.
  */
 import type { Scraper } from '../../model/sources.ts'
 
-/** A pair of Prometheus servers. Those that were recognized first keep their places. */
+/**
+ * The most schedules that are followed, which is enough for a pair of Prometheus servers. The schedules that were
+ * recognized first are kept.
+ */
 const maxSchedules = 2
-/** A faster scraper gets what the usual pace provides. */
+/** The shortest scrape interval that is followed. A faster scraper gets the values that the usual pace provides. */
 const minPeriodMs = 5_000
-/** This many visits at equal distances make a rhythm. */
+/** This many scrapes at equal intervals are recognized as a schedule. */
 const scrapesToRecognize = 4
-/** Scrape intervals are multiples of this, and the distances between the visits of a new rhythm round to the same one. */
+/**
+ * Scrape intervals are assumed to be multiples of this. To form a new schedule, the gaps between scrapes must all round
+ * to the same multiple.
+ */
 const periodStepMs = 500
-/** A known scraper's visit may be this far from its expected time. A scraper that misses one has to be recognized anew. */
+/**
+ * A known scraper's scrape may be this far from its expected time. A scraper that misses a scrape has to be recognized
+ * anew.
+ */
 const toleranceMs = 750
-/** Visits are kept for this many clients. A client that has not come for the longest time is dropped first. */
+/**
+ * Scrape times are kept for this many clients. The client that has not scraped for the longest time is dropped first.
+ */
 const maxClients = 64
 
 interface ScrapeSchedule extends Scraper {
   readonly periodMs: number
-  /** When the last visit would have come without delays. */
+  /** When the last scrape would have arrived without delays. */
   lastAt: number
 }
 
 export class ScrapeSchedules {
   #schedules: ScrapeSchedule[] = []
-  /** By client, its newest visits that belong to no rhythm. */
+  /** Client -> the times of its newest scrapes that belong to no schedule. */
   readonly #unexplained = new Map<string, readonly number[]>()
 
   visit(scraper: Scraper, at: number): void {
     this.#forgetMissed(at)
-    // Health checks of /metrics are regular too, and begin before the first scrape.
+    // Ignore other clients once a Prometheus server has a schedule. Health checks of /metrics are regular too, and
+    // begin before the first scrape.
     if (!scraper.isPrometheus && this.#schedules.some(({ isPrometheus }) => isPrometheus)) return
     const known = this.#schedules.find(
       (schedule) =>
@@ -43,7 +55,8 @@ export class ScrapeSchedules {
       this.#learn(scraper, at)
       return
     }
-    // A request can only be delayed. So an early visit shows the true time, and a late one is mostly noise.
+    // A request can only be delayed. So an early scrape shows the true time and corrects the schedule fully, while a
+    // late one is mostly noise and corrects it by an eighth.
     const lateMs = at - known.lastAt - known.periodMs
     known.lastAt += known.periodMs + (lateMs < 0 ? lateMs : lateMs / 8)
   }
@@ -53,7 +66,8 @@ export class ScrapeSchedules {
     this.#forgetMissed(now)
     const starts = this.#schedules.flatMap((schedule) => {
       const start = scrapeAfter(schedule, earliest + leadMs) - leadMs
-      // A poll that runs during another scraper's visit would reach that scraper only sometimes. Both share its poll.
+      // Skip a poll that would run during another scraper's scrape, because that scraper would get its values only
+      // sometimes. Both scrapers then share the poll before the earlier scrape.
       const isShared = (at: number): boolean =>
         this.#schedules.some((other) => other !== schedule && scrapeAfter(other, at) < at + leadMs - 1)
       return [start, start + schedule.periodMs].filter((at) => !isShared(at))
@@ -83,7 +97,10 @@ export class ScrapeSchedules {
   }
 }
 
-/** The newest visits, if they are regular. Otherwise every second one, because a pair behind one proxy alternates. */
+/**
+ * Returns the newest scrapes and their interval, if they are regular. Otherwise tries every second scrape, because two
+ * scrapers behind one proxy alternate.
+ */
 function regularAmong(scrapes: readonly number[]): { own: readonly number[]; periodMs: number } | undefined {
   for (const candidates of [scrapes, scrapes.filter((_, i) => (scrapes.length - i) % 2 === 1)]) {
     const own = candidates.slice(-scrapesToRecognize)
@@ -102,17 +119,29 @@ function scrapeAfter({ lastAt, periodMs }: ScrapeSchedule, time: number): number
   return lastAt + (Math.floor((time - lastAt) / periodMs) + 1) * periodMs
 }
 
-/** Enough for a poll of the offsets with its second look, which waits a second. */
+/**
+ * The minimum lead, which is the time from the start of a poll to the scrape. It is enough for a poll of the offsets
+ * with its second look, which waits a second.
+ */
 const minLeadMs = 1_500
 const leadMarginMs = 300
-/** The lead changes in steps and seldom, because each change shows in one rate. */
+/**
+ * The lead is rounded up to a multiple of this. It should change seldom, because each change distorts one value of
+ * `rate`.
+ */
 const leadStepMs = 250
 const pollsForLead = 20
-/** A poll that waited for a dead broker says nothing about the next ones. */
+/**
+ * This many of the slowest recent polls are ignored for the lead, because a poll that waited for a dead broker says
+ * nothing about the next ones.
+ */
 const ignoredSlowPolls = 2
-/** A poll that began this shortly before its planned time was that poll. */
+/** A poll that began up to this long before a planned time counts as the planned poll. */
 const samePollMs = 250
-/** The most by which a poll follows a late scraper, beyond the usual interval. A timer is no more exact. */
+/**
+ * How much the usual interval may be exceeded to follow a scraper that drifts later. A timer is no more exact than
+ * this.
+ */
 const driftMs = 10
 
 export interface UsualSchedule {
@@ -143,7 +172,10 @@ export class PollsBeforeScrapes {
     return Math.max(lastStartedAt + gapMs, cooledDownAt)
   }
 
-  /** The first start of a poll before a scrape that is after `earliest`. Undefined if no scrape is expected. */
+  /**
+   * The first time after `earliest` at which a poll should start to precede a scrape. Undefined if no scrape is
+   * expected.
+   */
   firstAfter(lastStartedAt: number, earliest: number, now: number): number | undefined {
     const neededMs = (this.#durationsMs.toSorted((a, b) => b - a)[ignoredSlowPolls] ?? 0) + leadMarginMs
     const leadMs = Math.max(minLeadMs, Math.ceil(neededMs / leadStepMs) * leadStepMs)

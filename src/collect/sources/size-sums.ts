@@ -1,4 +1,7 @@
-/** Adds up the replicas' sizes by topic and by partition, as each broker's response arrives, so that none is kept. */
+/**
+ * Adds up the replicas' sizes by topic and by partition as each broker's response arrives, so that no response has to
+ * be kept.
+ */
 import type { LogDir } from '../kafka/describe-log-dirs.ts'
 import type { Sizes, TopicOnDisk } from '../../model/facts/disks.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'

@@ -28,7 +28,10 @@ export class TimeBudget {
     return this.#startedAt + totalMs - clock().mono
   }
 
-  /** The deadline for the next request. It is never stretched here, because its lane does that for a slow broker only. */
+  /**
+   * The deadline for the next request. It is not stretched here, because the request's lane stretches it, and only for
+   * a slow broker.
+   */
   get requestMs(): number {
     return Math.max(1, Math.min(this.leftMs, this.#partOf(this.#setup.pace.deadlineMs)))
   }

@@ -1,6 +1,6 @@
 /**
- * The source `timestamps`: the time of each topic's oldest and newest record. Each lookup makes a leader read its disk or
- * remote storage, so lookups are rationed, and repeated mainly after an offset has moved.
+ * The source `timestamps`: the time of each topic's oldest and newest record. Each lookup makes a leader read its disk
+ * or remote storage, so lookups are limited, and repeated mainly after an offset has moved.
  */
 import type { RecordEnd, Timestamps } from '../../model/facts/timestamps.ts'
 import type { Layout, Offsets, Topic } from '../../model/facts/topology.ts'
@@ -20,8 +20,8 @@ interface Setup extends TimedBrokerSetup {
 /** What is known about one end of a partition. `askedAt` and `confirmedAt` are in `mono` ms. */
 interface Reading {
   /**
-   * -1 if the leader finds none: for the newest record once all segments are in remote storage, and for the oldest one
-   * while the first segment has no readable record.
+   * The record's timestamp, or -1 if the leader finds none. That happens for the newest record once all segments are in
+   * remote storage, and for the oldest one while the first segment has no readable record.
    */
   time: number
   /** The log start offset or the high watermark to which `time` belongs. */
@@ -42,7 +42,10 @@ const ends = {
 } as const
 /** For how long a time is used after its offset has moved. */
 const maxAgeMs = 900_000
-/** Compaction removes records without moving an offset. A tiered topic is never compacted. */
+/**
+ * A time is read again after this long even if its offset has not moved, because compaction removes records without
+ * moving an offset. Tiered topics are exempt, because they are never compacted.
+ */
 const compactionMs = 3_600_000
 
 export class TimestampsSource extends BrokerSource<Setup> implements Source<Timestamps> {
@@ -59,7 +62,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     const offsets = view.offsets?.value
     if (offsets === undefined) return { oldest: new Map(), newest: new Map() }
     this.pool.retainOnly(answeringBrokers(view).map(({ address }) => address))
-    // The oldest comes last, because remote storage may hold up the connection.
+    // Read the oldest records last, because remote storage may hold up the connection.
     return { newest: await this.#read('newest', offsets, view), oldest: await this.#read('oldest', offsets, view) }
   }
 
@@ -74,7 +77,8 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     const isEmpty = (row: number): boolean =>
       offsets.earliest[row] === offsets.latest[row] && now - readAt(row) <= maxAgeMs
 
-    // A partition without a newest time has nothing recent. One without an oldest time may have the topic's oldest record.
+    // Only a missing oldest time leaves the topic's value unknown, because that partition may have the topic's oldest
+    // record. A partition without a newest time has no recent record, and can be ignored.
     const isUnanswered = ({ time }: Reading): boolean => end === 'oldest' && time < 0
 
     const due: Lookup[] = []

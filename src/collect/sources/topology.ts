@@ -46,7 +46,10 @@ const hiddenTopicsShare = 1 / 6
 /** A cluster that is too large is read again this rarely, because each attempt transfers all its metadata. */
 const retryTooLargeAfterMs = 60_000
 
-/** In a huge cluster, a response takes so long that the responses of many brokers would all miss the deadline. */
+/**
+ * The most brokers that one poll queries in a huge cluster. A response takes so long there that the responses of many
+ * brokers would all miss the deadline.
+ */
 const maxAskedInHugeCluster = 3
 
 interface TopologySetup extends TimedBrokerSetup {
@@ -153,7 +156,10 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     return new Set(up.length > 0 ? up : bootstrapServers.filter((text) => answers.has(text)))
   }
 
-  /** Brokers whose metadata lane is free come first, then those with prompt probes, then the one that responded last. */
+  /**
+   * Sorts the brokers in the order in which to query them. The criteria are, most important first: a free metadata
+   * lane, prompt probes, and having responded last.
+   */
   #ordered(candidates: Iterable<string>, liveness: Liveness | undefined, last: string | undefined): readonly string[] {
     const rankOf = (text: string): number =>
       (this.#gateOf(text).isFree('metadata') ? 0 : 4) +
@@ -185,8 +191,9 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   }
 
   /**
-   * Uses half of the usual timeout, so that a hung broker does not hold back the responses of the others. The responses
-   * of a huge cluster need all of it. Slow brokers are awaited only if no prompt broker responds.
+   * Queries all brokers, or a few in a huge cluster, and merges their responses. The timeout is half of the usual one,
+   * so that a hung broker does not hold back the responses of the others. A huge cluster gets the full timeout, because
+   * its responses need it. Slow brokers are awaited only if no prompt broker responds.
    */
   async #readFromAll(
     candidates: Candidates,
@@ -203,7 +210,7 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     const cluster = prevailingCluster(liveness)
     const isKraft = hasKraftTakenOver || modeOf(liveness) === 'kraft'
     const isPrompt = asked.map(
-      // In a huge cluster, the size of a response makes it slow on every broker.
+      // In a huge cluster only the probes count, because the size of a Metadata response makes it slow on every broker.
       (text) => !hasSlowProbes(text, liveness) && (this.#isHuge || this.#responseMs(text) <= slowResponseMs),
     )
     const responses: (MetadataResponse | undefined)[] = asked.map(() => undefined)
@@ -230,7 +237,7 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     cluster: string | undefined,
     deadlineMs?: number,
   ): Promise<Result<ClusterMetadata>> {
-    // The other brokers would send the same response.
+    // Once the cluster was found too large, ask no other broker. It would send the same response.
     if (this.#isRefused()) return failed('protocol', 'the cluster is too large')
     const answer = await this.#request(text, 'all', deadlineMs)
     if (!answer.ok && answer.failure.isTooLarge) this.#refuse(answer.failure.detail)

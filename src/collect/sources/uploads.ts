@@ -41,7 +41,8 @@ export class UploadWatch {
     const partitions = view.topology?.value.partitions
     if (partitions === undefined) return []
     const configs = view.configs?.value
-    // The first poll comes before the configs, and `check` has no second one.
+    // Without a topic's configs, assume that it may be tiered, unless they were denied. The first poll comes before the
+    // configs, and `check` has no second poll.
     const mayUpload = ({ topic }: LargeTopic): boolean =>
       configs?.topics.has(topic) === true
         ? view.service.tieredTopics.has(topic)
@@ -86,7 +87,8 @@ export class UploadWatch {
 
 /**
  * A low estimate of the share of the local log's bytes that are not uploaded. Records differ in size, so offsets give
- * the exact share only if nothing is uploaded. A log that is mostly uploaded has no backlog that holds up its retention.
+ * the exact share only if nothing is uploaded. Returns 0 for a log that is mostly uploaded, because no backlog holds up
+ * its retention.
  */
 function waitingShare(localStart: number, lastUploaded: number, end: number): number {
   if (lastUploaded < localStart) return 1

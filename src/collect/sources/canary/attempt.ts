@@ -14,9 +14,12 @@ import { canaryRecord, type CanaryConnection } from './connection.ts'
 import type { AcknowledgedRecord, CanaryLedger, Found, PartitionLeader, RecordId } from './ledger.ts'
 
 export interface CanaryDeadlines {
-  /** For each step of connecting. */
+  /** The deadline for each step of connecting. */
   readonly connectMs: number
-  /** Produce's own timeout. It is shorter than `writeMs`, so that a leader that waits for a follower can say so. */
+  /**
+   * The timeout in the Produce request. It is shorter than `writeMs`, so that a leader that waits for a follower
+   * responds with REQUEST_TIMED_OUT before the exporter's deadline.
+   */
   readonly replicationMs: number
   readonly writeMs: number
   readonly readMs: number
@@ -30,7 +33,11 @@ export const canaryDeadlines: CanaryDeadlines = {
   readMs: 2_000,
 }
 
-/** The lane stretches the read's deadline. It does not see connecting, nor the wait of a write for a slow follower. */
+/**
+ * Stretches the deadlines for connecting, replicating and writing by `responseMs`. The lane cannot do this, because it
+ * sees neither the connecting nor a write's wait for a slow follower. `readMs` stays as it is, because the lane
+ * stretches it.
+ */
 export function stretchedDeadlines(usual: CanaryDeadlines, responseMs: number): CanaryDeadlines {
   const replicationMs = stretchedWaitMs(usual.replicationMs, responseMs)
   return {
@@ -58,7 +65,7 @@ export interface Outcome {
   readonly throttleTimeMs?: number
 }
 
-/** A canary's whole batch is about 100 bytes. */
+/** The most bytes to fetch from a partition. A canary's whole batch is about 100 bytes. */
 const fetchBytesPerPartition = 512
 
 interface PartitionResult {
@@ -72,7 +79,10 @@ interface Written extends AcknowledgedRecord {
   readonly partition: number
 }
 
-/** `partitions` must not be empty. They share one request, which occupies only one of the broker's request threads. */
+/**
+ * Writes a record to each of `partitions`, which must not be empty, and reads it back. The partitions share one
+ * request, which occupies only one of the broker's request threads.
+ */
 export async function attemptWrite(
   setup: AttemptSetup,
   connection: CanaryConnection,
@@ -154,7 +164,10 @@ export async function attemptWrite(
   }
 }
 
-/** A proxy or a firewall can drop or reset any one connection. */
+/**
+ * Marks a hung or closed connection as `mayBeLost`. A proxy or a firewall can drop or reset any one connection, so this
+ * failure alone does not prove a fault of the broker.
+ */
 function uncertaintyOf({ reason }: Failure): Pick<CanaryAttempt, 'mayBeLost'> {
   return reason === 'hung' || reason === 'closed' ? { mayBeLost: true } : {}
 }
@@ -169,7 +182,10 @@ export function failedAttempt(partition: number, sentAt: Instant, error: CanaryE
   return { partition, sentAt, error, detail, produceMs: undefined, consumeMs: undefined }
 }
 
-/** Of several partitions, the attempt reports the worst. A partition whose leader has moved is no longer this broker's. */
+/**
+ * Ranks the results of partitions, because the attempt reports only the worst. `no_leader` ranks lowest, because a
+ * partition whose leader has moved is no longer this broker's.
+ */
 function weightOf({ error }: PartitionResult): number {
   if (error === 'no_leader') return 0
   if (error === undefined) return 1
@@ -250,7 +266,10 @@ function fetch(
   )
 }
 
-/** The record's offset must be below the log end offset, so that OFFSET_OUT_OF_RANGE can only mean retention. */
+/**
+ * Compares the fetched batch with the record that was written at its offset. That offset must be below the log end
+ * offset, so that OFFSET_OUT_OF_RANGE can only mean retention.
+ */
 function compare(reply: FetchedBatch | undefined, { offset, timestamp }: RecordId): Found {
   if (reply?.errorCode === errorCodes.offsetOutOfRange) return 'removed'
   if (reply?.errorCode !== 0) return 'unknown'

@@ -32,10 +32,15 @@ export interface CanarySetup extends TimedBrokerSetup, TopicSetup, Pick<Triggers
   readonly deadlines?: CanaryDeadlines
 }
 
-/** A new partition has no leader for a moment, which is no outage. */
+/**
+ * How long a new partition may be leaderless without counting as a failure. It waits for its first election, which is
+ * no outage.
+ */
 const firstElectionMs = 5_000
 
-/** A shorter interval ends by itself after at most this long, even if its caller has died. */
+/**
+ * The longest time for which `shortenInterval` applies, so that the usual interval returns even if the caller has died.
+ */
 const maxShortenedMs = 900_000
 
 export class CanarySource extends BrokerSource<CanarySetup> implements Source<Canary> {
@@ -54,7 +59,7 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
   #isClosed = false
 
   async observe({ view }: Poll): Promise<Canary | undefined> {
-    // A producer also keeps its last metadata while no broker provides any.
+    // While no broker provides metadata, use the last topology, as a producer would.
     const topology = view.topology?.value ?? view.lastTopology
     if (this.#isClosed || topology === undefined || view.liveness === undefined) return undefined
     const topic = topicsByName(topology.partitions.layout).get(this.setup.topic)
@@ -62,7 +67,7 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
     this.#assign(view, topic === undefined ? new Map() : this.#tasks(view, topology, topic))
     this.pool.retainOnly(answeringBrokers(view).map(({ address }) => address))
     const topicState = await this.#topic.state(view, topology, this.pace.deadlineMs - requestMarginMs)
-    // A creation can take longer than a poll.
+    // Not awaited, because a creation can take longer than a poll.
     this.#topic.createMissing(view).catch((error: unknown) => (this.#topic.creationProblem = String(error)))
     if (topicState === undefined) return undefined
     const byBroker = new Map<number, CanaryBroker>()
@@ -112,7 +117,10 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
     if ((topic?.count ?? 0) > countBefore) this.#added = { from: countBefore, at: this.setup.clock().mono }
   }
 
-  /** Broker id -> its task. A partition without a leader counts for its preferred leader, unless that leads another. */
+  /**
+   * Broker id -> its task. A leaderless partition counts as a failure of its preferred leader, unless that broker leads
+   * another partition of the topic.
+   */
   #tasks(view: View, { partitions }: Topology, topic: Topic): ReadonlyMap<number, Task> {
     const all = Array.from({ length: topic.count }, (_, i) => topic.first + i).map((row) => ({
       row,
@@ -134,7 +142,8 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
     }
     for (const [id, led] of byLeader) {
       if (id < 0) continue
-      // A write through a bootstrap address would succeed where every client fails.
+      // Do not write to a misrouted broker. A write through a bootstrap address would succeed, although every client
+      // fails.
       const broker = misrouted.has(id) ? undefined : (answering.get(id) ?? atSharedAddress(id, view))
       const chosen = led.slice(0, maxPartitionsPerWrite)
       const task = broker ? writesTo(broker, chosen, view, topic) : unreachable(id, chosen[0]?.partition ?? 0, view)
@@ -165,7 +174,11 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
   }
 }
 
-/** The probes cannot distinguish the brokers behind a proxy that routes each request. A write shows what a client gets. */
+/**
+ * Returns the broker if it shares its advertised address with other brokers, and that address responds. The probes
+ * cannot distinguish the brokers behind a proxy that routes each request, so the canary writes anyway, to show what a
+ * client gets.
+ */
 function atSharedAddress(id: number, { knownBrokers, liveness }: View): AnsweringBroker | undefined {
   const address = knownBrokers.get(id)?.address
   if (address === undefined) return undefined
@@ -197,7 +210,10 @@ function writesTo(
   return writes
 }
 
-/** Why a leader that does not respond at its address gets no write. undefined: no probe has shown that yet. */
+/**
+ * The reason why no write is sent to a leader that does not respond at its address. Undefined if no probe has shown a
+ * failure yet.
+ */
 function unreachable(id: number, partition: number, { knownBrokers, liveness }: View): WriteObstacle | undefined {
   const address = knownBrokers.get(id)?.address
   if (address === undefined) return { partition, error: 'unreachable', detail: 'the leader has no known address' }

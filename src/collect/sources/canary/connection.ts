@@ -1,4 +1,4 @@
-/** The canary's way to one broker: its lane in the broker's gate. Each record is sent once. */
+/** The canary's connection to one broker, which is its lane in the broker's gate. Each record is sent once. */
 import type { ApiVersions, Call } from '../../kafka/api.ts'
 import type { ConnectionOptions } from '../../kafka/connection.ts'
 import type { Gate } from '../../kafka/gate/gate.ts'
@@ -41,7 +41,7 @@ export class CanaryConnection {
     this.#sender = { options: setup.connection, counters: setup.counters, isClosed: false }
   }
 
-  /** Whether an earlier request is unanswered. It may be from before a reload. */
+  /** Whether an earlier request is unanswered, including one that was sent before a reload. */
   get isBusy(): boolean {
     return this.#lane.unanswered !== undefined
   }
@@ -93,7 +93,8 @@ export class CanaryConnection {
     return this.#request({
       api: 'Produce',
       call: (versions) => produceCall(versions, request),
-      // The first record may have been appended, and the ledger identifies a record by its timestamp.
+      // A repeat sends a new record, because the first one may have been appended, and the ledger identifies a record
+      // by its timestamp.
       repeatCall: (versions) => produceCall(versions, { ...request, record: canaryRecord(this.#setup.clock()) }),
       deadlineMs,
     })
@@ -108,7 +109,7 @@ export class CanaryConnection {
     return this.#counted(await this.#gate.request(route, { ...request, sender: this.#sender }))
   }
 
-  /** Call this only with proof that the unanswered write has been appended. */
+  /** Frees the lane of its unanswered write. Call this only with proof that the write has been appended. */
   release(): void {
     this.#lane.release()
   }

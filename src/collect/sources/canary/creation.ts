@@ -12,7 +12,10 @@ export interface CreationOutcome {
   readonly refusals: readonly string[]
 }
 
-/** Ends after a few requests, because each one has fewer settings than the one before. */
+/**
+ * Requests the topic, and after a refusal requests it again with fewer settings. The loop ends after a few requests,
+ * because each one has fewer settings than the one before.
+ */
 export async function createWithFallbacks(
   wanted: NewTopic,
   send: (topic: NewTopic) => Promise<Result<Creation>>,
@@ -35,13 +38,17 @@ const settingErrors: ReadonlySet<number> = new Set([
   errorCodes.policyViolation,
 ])
 
-/** Kafka uses the same codes while brokers are missing. That passes, but a topic with one replica would stay. */
+/**
+ * Matches a refusal that is caused by missing brokers, for which Kafka also uses `settingErrors`. No fallback is tried
+ * after such a refusal: the brokers will return, but a topic created with one replica would stay that way.
+ */
 const lacksBrokers = /available brokers|registered|fenced|cordoned/i
 
 function fallbackAfter({ errorCode, message = '' }: Creation, topic: NewTopic): NewTopic | undefined {
   if (!settingErrors.has(errorCode) || lacksBrokers.test(message)) return undefined
   const named = Object.keys(topic.configs).filter((name) => message.includes(name))
-  // A message may also list the allowed configs. Retention goes last, because it bounds the size of the topic.
+  // Drop a named config only if the message names exactly one, because a message may also list the allowed configs.
+  // Otherwise drop the configs in a fixed order. Retention goes last, because it bounds the size of the topic.
   const fewerConfigs =
     (named.length === 1 ? withoutConfigs(topic, named) : undefined) ??
     withoutConfigs(topic, ['min.insync.replicas', 'segment.ms'])
@@ -63,7 +70,7 @@ function withoutConfigs(topic: NewTopic, names: readonly string[]): NewTopic | u
 function withFreerReplicas(topic: NewTopic): NewTopic | undefined {
   if (topic.assignments !== undefined) return { ...topic, assignments: undefined }
   if (topic.replicationFactor === defaultReplicationFactor) return undefined
-  // The min ISR could be above the default replication factor.
+  // Drop min.insync.replicas too, because it could be above the default replication factor.
   return { ...(withoutConfigs(topic, ['min.insync.replicas']) ?? topic), replicationFactor: defaultReplicationFactor }
 }
 
@@ -75,7 +82,7 @@ function omissions(wanted: NewTopic, sent: NewTopic): readonly string[] {
   ]
 }
 
-/** A broker's error message has no length limit. */
+/** A broker's error message is truncated to this length, because the broker does not limit it. */
 const maxMessageLength = 200
 
 export function refusalText({ errorCode, message }: Creation): string {

@@ -8,7 +8,7 @@ import type { Topology } from '../../../model/facts/topology.ts'
 export class Drains {
   /** The brokers that had a replica of the canary in the last topology. */
   #hosts: readonly number[] = []
-  /** Broker id -> its number of other replicas when last seen. */
+  /** The id of each broker that is being drained -> the number of its replicas of other topics when last seen. */
   readonly #draining = new Map<number, number>()
 
   has(id: number): boolean {

@@ -33,7 +33,10 @@ export interface AcknowledgedRecord extends RecordId {
  */
 export type Found = 'same' | 'replaced' | 'removed' | 'unknown'
 
-/** At the default interval this covers the hour for which the topic retains its records. */
+/**
+ * How many records are remembered for a partition. At the default interval this covers the hour for which the topic
+ * retains its records.
+ */
 const maxRecordsPerPartition = 3_600
 
 /** The records of one partition in ascending order of offsets, in columns to save memory. */
@@ -50,7 +53,7 @@ export class CanaryLedger {
   lostRecords = 0
   readonly #byPartition = new Map<number, PartitionRecords>()
 
-  /** Call this when the topic was deleted or recreated, which is no loss. */
+  /** Forgets all records. Call this when the topic was deleted or recreated, which is no data loss. */
   forget(): void {
     this.#byPartition.clear()
   }
@@ -92,7 +95,11 @@ function isSameLeadership(a: PartitionLeader, b: PartitionLeader): boolean {
   return a.broker === b.broker && a.epoch === b.epoch && a.returnedAt === b.returnedAt
 }
 
-/** Recognizes a recreated topic by what no election can cause, because Kafka before 2.8 has no topic ids. */
+/**
+ * Whether the topic was recreated between the two records. Kafka before 2.8 has no topic ids, so this looks for changes
+ * that no election can cause: an offset that does not grow under one leader, a lower epoch, or two leaders in one
+ * epoch.
+ */
 function isRecreated(last: AcknowledgedRecord, next: AcknowledgedRecord): boolean {
   const [before, after] = [last.leadership, next.leadership]
   if (isSameLeadership(before, after)) return next.offset <= last.offset

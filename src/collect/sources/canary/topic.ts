@@ -33,9 +33,12 @@ export interface TopicSetup {
   readonly topologyIsStale: () => void
 }
 
-/** How often an unlisted topic is requested by name, and how soon a creation is repeated after a passing error. */
+/** How often an unlisted topic is requested by name, and how soon a creation is repeated after a transient error. */
 const retryMs = 5_000
-/** A refusal lasts until an operator acts, and the brokers log each one. */
+/**
+ * How soon a refused creation is repeated. The pause is long, because a refusal lasts until an operator acts, and the
+ * brokers log each one.
+ */
 const refusedRetryMs = 30_000
 
 /** How long the controller may take to create the partitions. The response may take a second more. */
@@ -47,7 +50,10 @@ const creationTimeoutMs = 5_000
  */
 const smallClusterWaitMs = 10_000
 
-/** The wait while a configured address does not respond. It ends, because the address may be out of date. */
+/**
+ * How long the creation waits for more brokers while a configured address does not respond. The wait is limited,
+ * because the address may be out of date.
+ */
 const unresponsiveAddressWaitMs = 300_000
 
 /** A topic that is still missing after this time is a problem, even if Kafka has not refused to create it. */
@@ -55,10 +61,16 @@ const maxCreationMs = smallClusterWaitMs + creationTimeoutMs
 
 const waitingForBrokers = 'it waits until three brokers are up, or all brokers of a smaller cluster for 10 s'
 
-/** A tool that rebalances the cluster may keep taking a broker's partition away. The topic must not grow without end. */
+/**
+ * No partition is added once the topic has this many for each broker. A tool that rebalances the cluster may keep
+ * taking a broker's partition away, and the topic would then grow without end.
+ */
 const maxPartitionsPerBroker = 2
 
-/** Another exporter was faster, or the controller is changing or busy. The next topology shows what is left to do. */
+/**
+ * Transient errors of a creation: another exporter was faster, or the controller is changing or busy. The next topology
+ * shows what is left to do.
+ */
 const passingErrors: ReadonlySet<number> = new Set([
   errorCodes.topicAlreadyExists,
   errorCodes.invalidPartitions,
@@ -74,7 +86,7 @@ export class CanaryTopic {
   /** Why the topic, or a partition for a new broker, could not be created. */
   creationProblem: string | undefined
   omissions: CanaryOmissions | undefined
-  /** The configured addresses for whose brokers the creation waits. */
+  /** The configured addresses that do not respond. The creation waits for their brokers. */
   awaitedAddresses: readonly string[] = []
   readonly #drains = new Drains()
   readonly #setup: TopicSetup
@@ -99,7 +111,10 @@ export class CanaryTopic {
     return clock().mono - this.#missingSince < maxCreationMs
   }
 
-  /** Returns undefined if no broker has said yet why the topic is not listed. */
+  /**
+   * Whether the topic is present, missing or denied. Undefined if the topic is not listed, and no broker has shown why
+   * yet.
+   */
   async state(view: View, topology: Topology, deadlineMs: number): Promise<Canary['topicState'] | undefined> {
     const { topic, clock, topologyIsStale } = this.#setup
     if (topicsByName(topology.partitions.layout).has(topic)) {
@@ -212,10 +227,11 @@ export class CanaryTopic {
     const replicas = Array.from({ length: topic.count }, (_, i) => listOf(partitions.replicas, topic.first + i))
     const preferred = new Set(replicas.map(([first]) => first))
     const leaders = brokers.flatMap(({ id }) => (preferred.has(id) ? [] : [id])).slice(0, room)
-    // Kafka requires the replication factor of the existing partitions. A reassignment lengthens some of their lists.
+    // Kafka requires the replication factor of the existing partitions. Take the shortest replica list, because a
+    // reassignment lengthens some of the lists.
     const replicationFactor = Math.min(...replicas.map(({ length }) => length))
     if (leaders.length === 0 || replicationFactor > brokers.length) return undefined
-    // Only the end of a reassignment shows which brokers stay.
+    // Add no partitions during a reassignment, because only its end shows which brokers stay.
     const isMoving = replicas.some(({ length }) => length > replicationFactor)
     if (isMoving || (view.reassignments?.value.partitions.length ?? 0) > 0) return undefined
     const assignments = assignReplicas(brokers, leaders, replicationFactor)

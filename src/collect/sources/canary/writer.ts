@@ -40,7 +40,7 @@ export interface Writes {
 /** What the loop does in each interval. undefined: nothing, because the broker leads no partition of the topic. */
 export type Task = Writes | WriteObstacle | undefined
 
-/** The verdict `slow` needs a minute of attempts. */
+/** How long attempts are kept. The verdict `slow` needs a minute of them. */
 const keepAttemptsMs = 90_000
 
 /**
@@ -52,7 +52,7 @@ const leaderChangeMs = 2_000
 /** Brokers log each denied request, so after a denial the next write waits this long. */
 const deniedPauseMs = 5_000
 
-/** A broker can announce any throttle time. */
+/** The longest pause after a throttled request. The limit is needed because a broker can announce any throttle time. */
 const maxThrottlePauseMs = 60_000
 
 export class CanaryWriter {
@@ -172,7 +172,10 @@ export class CanaryWriter {
     return this.#link.connection
   }
 
-  /** Whether every partition has grown since the write became overdue. Then only the response is missing. */
+  /**
+   * Whether every partition has grown since the write became overdue. If so, the write counts as appended, and only its
+   * response is missing.
+   */
   #hasAppendedSince(unansweredSince: Instant | undefined, { partitions, highWatermarks }: Writes): boolean {
     if (unansweredSince === undefined) {
       this.#stuckAt.clear()
@@ -198,7 +201,7 @@ export class CanaryWriter {
     return this.#pause !== undefined && now.mono < this.#pause.until ? this.#pause : undefined
   }
 
-  /** The whole intervals that passed while a failed attempt was waiting. */
+  /** Returns a skipped attempt for each further whole interval that passed while a failed attempt was waiting. */
   #missedDuring(
     { partition, sentAt, error, detail = '', mayBeLost }: CanaryAttempt,
     endedAt: number,

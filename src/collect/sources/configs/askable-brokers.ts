@@ -1,16 +1,20 @@
 /**
- * Decides which brokers may be asked for topic configs. If one waits for ZooKeeper, the others probably would too, so they
- * are not asked for a while. See contributing/decisions/0009.
+ * Decides which brokers may be asked for topic configs. If one broker waits for ZooKeeper, the others probably would
+ * too, so they are not asked for a while. See contributing/decisions/0009.
  */
 import type { Gates } from '../../kafka/gate/gates.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 
-/** Then another broker is tried, in case only the first is cut off. The pause doubles with each unanswered request. */
+/**
+ * After an unanswered request, how long no broker is asked for topic configs. Another broker is then tried, in case
+ * only the first has lost ZooKeeper. The pause doubles with each unanswered request.
+ */
 const firstPauseMs = 5 * 60_000
 
 /**
- * The pause ends when any broker responds, or the silent one goes down. It does not apply if ZooKeeper reports a quorum
- * (`hasQuorum`), and only one request is unanswered.
+ * The brokers without an overdue request for topic configs, or none during the pause. The pause ends early when any
+ * broker responds, or when the broker with the unanswered request goes down. There is no pause if ZooKeeper reports a
+ * quorum (`hasQuorum`) and only one request is unanswered.
  */
 export function askableBrokers(
   gates: Gates,

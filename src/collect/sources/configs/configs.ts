@@ -53,7 +53,10 @@ const quorumVerdictDelayMs = 10_000
 interface ConfigsSetup extends TopicConfigReaderSetup {
   /** Whether ZooKeeper has lost its quorum. A request for topic configs would then block a broker's thread. */
   readonly isQuorumLost: () => boolean
-  /** See first-read.ts. Without servers, those of the brokers are asked. Absent for `check`. */
+  /**
+   * The ZooKeeper servers to ask for their quorum: see first-read.ts. If the list is empty, the servers in the brokers'
+   * zookeeper.connect are asked. Absent for `check`.
+   */
   readonly ensemble?: EnsembleAccess | undefined
   /** Replaces the DNS lookup in tests. */
   readonly lookup?: Lookup
@@ -90,7 +93,11 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
    */
   #dueBefore: number | undefined
   #retryMs = firstRetryMs
-  /** `guess_refused` holds back the requests as `no_quorum` does, but is not reported as a sign of a fault. */
+  /**
+   * The result of asking ZooKeeper for its quorum (`#mayReadTopics`). `guess_refused` means that servers taken from the
+   * brokers' configs refused the connection. It holds back the requests as `no_quorum` does, but is not reported as a
+   * symptom of a fault.
+   */
   #quorumTest: 'due' | 'no_quorum' | 'guess_refused' | 'passed' = 'due'
 
   async observe({ view, refreshAt }: Poll): Promise<Configs | undefined> {
@@ -120,7 +127,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // A poll without any response normally reports no fact. The exception is when a broker has started or stopped
     // waiting for ZooKeeper, because the fact includes that.
     const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
-    // The quorum's return is news too: until it is reported, the gates repeat no request.
+    // Also report a fact while requests are held back, and when the quorum returns: until its return is reported, the
+    // gates repeat no request.
     const isHeldBack = this.#quorumTest === 'no_quorum' || this.#quorumTest === 'guess_refused'
     const concernsQuorum = isHeldBack || before?.awaitsQuorum === true
     const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || concernsQuorum
@@ -140,7 +148,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   #plan(view: View, partitions: Partitions, draft: ConfigDraft, now: number, isRefresh: boolean): ReadPlan {
     const brokers = answeringBrokers(view)
     const mayBlock = this.#mayBlock(view, now)
-    // Quick reads would nearly always block a thread in the seconds before a lost quorum is known.
+    // Make no quick reads while the quorum is uncertain. They would nearly always block a thread in the seconds before
+    // a lost quorum is detected.
     const critical = mayBlock || isQuorumUncertain(view) ? new Set<string>() : criticalTopics(partitions, draft, now)
     const ages = { dueBefore: this.#dueBefore, healthyMs: healthyIntervalMs(view, partitions) }
     const due = mayBlock ? [] : dueTopics(partitions, draft, now, ages, critical)
@@ -157,8 +166,9 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   }
 
   /**
-   * If no ZooKeeper server responds at all, only a broker can show whether the fault is the exporter's own. A real loss
-   * then costs one request handler, as it does without `--zookeeper.server`.
+   * The topic with which to test the quorum, if no ZooKeeper server responds at all. In that case only a broker can
+   * show whether the fault is the exporter's own. If the quorum is really lost, the test blocks one request handler, as
+   * it does without `--zookeeper.server`.
    */
   #quorumTestTopic(view: View, draft: ConfigDraft, now: number): readonly string[] {
     const isUnknown = view.zookeeper !== undefined && isUnheard(view.zookeeper.value)
@@ -193,7 +203,10 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     }
   }
 
-  /** `describing` are this poll's requests for broker configs, which name ZooKeeper's servers. */
+  /**
+   * Whether topic configs may be requested. If nothing else shows the state of the quorum, ZooKeeper is asked first.
+   * `describing` holds this poll's requests for broker configs, whose responses name ZooKeeper's servers.
+   */
   async #mayReadTopics(view: View, draft: ConfigDraft, describing: readonly Promise<boolean>[]): Promise<boolean> {
     const { ensemble, clock, counters } = this.setup
     const isUncertain = this.#quorumTest !== 'passed' || this.#topics.unansweredSince !== undefined
@@ -205,7 +218,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       const isListed = ensemble.servers.length > 0
       const evidence = await showsNoQuorum(isListed ? ensemble : found, isNew, counters)
       if (evidence !== false) {
-        // The brokers' addresses need not work from here, so a refusal alone says nothing about ZooKeeper.
+        // The ZooKeeper addresses in the brokers' configs need not work from the exporter's host, so a refused
+        // connection alone says nothing about ZooKeeper.
         const isOnlyGuess = evidence === 'refused' && !isListed && this.#topics.unansweredSince === undefined
         this.#quorumTest = isOnlyGuess ? 'guess_refused' : 'no_quorum'
         return false

@@ -277,14 +277,20 @@ export function fewestInSync({ leader, replicas, isr }: Partitions, { first, cou
   return fewest
 }
 
-/** Stands for the response of a service that does not describe this resource, so that it is not asked again at once. */
+/**
+ * An empty response that stands in for a service that does not describe this resource, so that the resource is not
+ * requested again at once.
+ */
 export function withoutConfigs(name: string): DescribedResource {
   const none = new Set<string>()
   const keys = { sensitiveKeys: none, staticBrokerKeys: none, clusterDefaultKeys: none, topicOverrideKeys: none }
   return { name, errorCode: 0, values: new Map(), ...keys }
 }
 
-/** A list of throttled replicas can have any length, and the value must fit the limit for a label. */
+/**
+ * Exported values are truncated to this length. A value must fit the limit for a label, and a list of throttled
+ * replicas can have any length.
+ */
 const maxExportedLength = 190
 
 function exportedOf(

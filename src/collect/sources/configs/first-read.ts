@@ -1,7 +1,7 @@
 /**
- * Asks ZooKeeper itself before the first request for topic configs. A new exporter does not know of its predecessors'
- * requests, so without a quorum each start would block one more thread of a broker. It is asked again while a request is
- * unanswered, which spares the other brokers.
+ * Asks ZooKeeper whether it has a quorum, before the first request for topic configs. A new exporter does not know of
+ * its predecessors' requests, so without a quorum each start would block one more thread of a broker. ZooKeeper is
+ * asked again while a request is unanswered, so that no thread of another broker is blocked too.
  */
 import type { Address } from '../../../model/helpers/address.ts'
 import { failed, type Result } from '../../../model/helpers/result.ts'
@@ -14,16 +14,23 @@ export interface EnsembleAccess extends Pick<WordRequest, 'tls'> {
   readonly servers: readonly Address[]
 }
 
-/** A firewall often drops these connections, and the first configs then wait this long. */
+/**
+ * The deadline for `srvr`. It is short, because a firewall often drops these connections, and the first read of the
+ * configs then waits this long.
+ */
 const deadlineMs = 1_000
 const nextServerAfterMs = 50
-/** A sanity limit, because the list may come from a broker. */
+/** The most servers that are asked. A sanity limit, because the list may come from a broker. */
 const maxServers = 9
 
 /**
- * Whether ZooKeeper shows that it has no quorum. A firewall can refuse connections too, and one server can be cut off from
- * the others. So such partial signs count only while the process is new, and silence never does. `refused` is the weaker sign:
- * no server has said anything.
+ * Returns the evidence that ZooKeeper has no quorum, or false if any server is serving or the evidence is too weak.
+ * Unresponsive servers are never evidence.
+ *
+ * - `not_serving`: a server reports that it is not serving. One server can be cut off from the others, so this counts
+ *   only while the exporter's process is new, or if a majority is not serving or refuses connections.
+ * - `refused`: a majority refuses connections, and no server has reported its state. A firewall can refuse connections
+ *   too, so this counts only while the process is new.
  */
 export async function showsNoQuorum(
   { servers, tls }: EnsembleAccess,

@@ -43,7 +43,10 @@ const unhealthyIntervalMs = 15_000
  */
 export const criticalIntervalMs = 2_000
 
-/** How long after an ISR has shrunk the quick reads go on. After that, 15 s are at most 5 % of the outage. */
+/**
+ * How long after an ISR has shrunk the quick reads go on. From then on, the interval of 15 s is at most 5 % of the
+ * outage.
+ */
 const maxCriticalMs = 300_000
 
 /** The maximum number of topics that one poll reads early, because their min.insync.replicas is critical. */
@@ -62,8 +65,9 @@ const maxUnhealthyTopics = 1_000
 type DueReason = 'never_read' | 'critical' | 'unhealthy' | 'stale' | 'low_replication'
 
 /**
- * How often the configs of a healthy topic are read. While ZooKeeper's quorum is in doubt, a request could block a
- * broker's thread, which is too high a price for a config that has probably not changed.
+ * How often the configs of a healthy topic are read. The long interval applies if the read is expensive, or while
+ * ZooKeeper's quorum is uncertain. A request could then block a broker's thread, which is too high a price for a config
+ * that has probably not changed.
  */
 export function healthyIntervalMs(view: View, { layout, leader }: Partitions): number {
   const isCheap =
@@ -128,7 +132,8 @@ export function criticalTopics(partitions: Partitions, draft: ConfigDraft, now: 
   const critical = new Set<string>()
   for (const topic of partitions.layout.topics) {
     const config = draft.topicConfig(topic.name)
-    // Older configs are due anyway. If they stay old, then reading them fails, and more attempts would not help.
+    // Skip configs older than `unhealthyIntervalMs`, which are due anyway. If they stay old, reading them is failing,
+    // and more attempts would not help.
     if (config?.minInsyncReplicas === undefined || now - config.observedAt >= unhealthyIntervalMs) continue
     const inSync = fewestInSync(partitions, topic)
     if (inSync === undefined) continue
@@ -147,7 +152,8 @@ export function needsQuickPolls(critical: ReadonlySet<string>): boolean {
 /** How old the broker configs may be, given the topics that a poll reads. Topics may inherit their values. */
 export function brokerIntervalMs(draft: ConfigDraft, due: readonly string[], critical: ReadonlySet<string>): number {
   if (due.length === 0) return maxIntervalMs
-  // A broker that denies its configs is asked for a topic's instead, and in ZooKeeper mode that can block a thread.
+  // No quick reads if a broker denies its configs. Such a broker is asked for a topic's configs instead, and in
+  // ZooKeeper mode that can block a thread.
   if (draft.hasDeniedBrokers || !needsQuickPolls(critical)) return unhealthyIntervalMs
   const isDefaultCritical = [...critical].some((name) => draft.topicConfig(name)?.inheritsMinIsr === true)
   return isDefaultCritical ? criticalIntervalMs : unhealthyIntervalMs
@@ -189,7 +195,10 @@ function inZookeeperMode({ liveness }: View): readonly string[] {
   return [...probeResponsesOf(liveness?.value)].flatMap(([address, { kraft }]) => (kraft ? [] : [address]))
 }
 
-/** In a migration to KRaft, only the response of a broker in ZooKeeper mode proves ZooKeeper's quorum. */
+/**
+ * The brokers to ask for topic configs. While no ZooKeeper server is known to be serving, brokers in ZooKeeper mode are
+ * preferred: in a migration to KRaft, only their responses prove ZooKeeper's quorum.
+ */
 export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
   const addresses = new Set(isAnyServing(view) ? [] : inZookeeperMode(view))
   const proving = brokers.filter(({ text }) => addresses.has(text))

@@ -4,7 +4,7 @@ import { parsePlacement } from '../../../model/facts/observers.ts'
 
 type Values = ReadonlyMap<string, string>
 
-/** An ordinary topic gets none of these fields. */
+/** The topic's compaction, diskless, tiering and placement settings. An ordinary topic gets none of these fields. */
 export function storageOf(
   values: Values,
 ): Pick<TopicConfig, 'isCompacted' | 'isCompactOnly' | 'isDiskless' | 'tiering' | 'placement'> {
@@ -33,7 +33,10 @@ function tieringOf(values: Values): Tiering | undefined {
   }
 }
 
-/** Apache Kafka returns no value for a key that it does not know, even if its server.properties has the key. */
+/**
+ * Recognizes a product by configs that only this product has. Apache Kafka cannot be mistaken for one: it returns no
+ * value for a key that it does not know, even if its server.properties has the key.
+ */
 export function productOf(values: Values): { readonly product?: Product } {
   if (values.get('elasticstream.enable') === 'true') return { product: 'automq' }
   if (values.has('warpstream.default.topic.type') || values.has('warpstream.compression.type'))

@@ -97,17 +97,26 @@ export function commitCount({ response, index }: Pick<GroupCommits, 'response' |
 }
 
 const unknownTopicId = 100
-/** With any other error, a partition's offset may exist, as while its share coordinator is down. */
+/**
+ * The error codes with which a missing offset really is missing. With any other error the offset may exist, for example
+ * while the partition's share coordinator is down.
+ */
 const answeredCodes: ReadonlySet<number> = new Set([
   0,
   errorCodes.unknownTopicOrPartition,
   errorCodes.topicAuthorizationFailed,
   unknownTopicId,
 ])
-/** The default of group.share.partition.max.record.locks. The stored start offset trails by up to this many records. */
+/**
+ * A share group's stored start offset lags behind its processed records by up to this many. It is the default of
+ * group.share.partition.max.record.locks.
+ */
 const maxShareUncommitted = 2_000
 
-/** The group, with what its offsets do not show. */
+/**
+ * Returns the group with its caveats: `areOffsetsUnknown` if any offset could not be read, or `maxTrail` for a share
+ * group whose lag the broker does not report.
+ */
 export function withCaveats({ group, response, index }: GroupCommits, isShareStateServed: boolean): Group {
   if (response === undefined) return { ...group, areOffsetsUnknown: true }
   const firstRow = response.topics[response.groups[index]?.first ?? 0]?.first ?? 0
@@ -130,7 +139,10 @@ export function withCaveats({ group, response, index }: GroupCommits, isShareSta
 export interface CommittedColumns {
   readonly layout: GroupLayout
   readonly committed: Float64Array
-  /** The lag that the broker reports for share groups. NaN for other groups, and if the broker reports none. Empty without any. */
+  /**
+   * The lag that the broker reports for share groups. NaN for other groups, and if the broker reports none. The array
+   * is empty if there is no share group.
+   */
   readonly reportedLag: Float64Array
 }
 

@@ -51,7 +51,7 @@ interface CoordinatorLoadsSetup extends TimedBrokerSetup {
 export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> implements Source<CoordinatorLoads> {
   readonly apis = ['ApiVersions', 'ListGroups', 'ListTransactions', 'DescribeShareGroupOffsets']
   #last: CoordinatorLoads | undefined
-  /** The moment by whose system clock `#last` is dated. */
+  /** The clock reading to which the wall times in `#last` refer. They are shifted when the system clock steps. */
   #clockReference: Instant | undefined
 
   async observe({ view, refreshAt }: Poll): Promise<CoordinatorLoads | undefined> {

@@ -11,12 +11,18 @@ import { shareStateTopic, type CoordinatorLoad } from '../../../model/facts/coor
 import { offsetsPartitionOf } from '../../../model/facts/groups.ts'
 import type { Topic } from '../../../model/facts/topology.ts'
 
-/** Longer than the broker's first backoff of 1 s, so that one retry after a leader change is not taken for a load. */
+/**
+ * How long the probe waits for a response before it assumes a load. This is longer than the broker's first backoff of 1
+ * s, so that one retry after a leader change is not taken for a load.
+ */
 export const shareResponseMs = 1_500
 
 const maxTriesPerPartition = 100
 const [coordinatorNotAvailable, notCoordinator] = [15, 16]
-/** Any other error, such as a denial, would last, and keep may-stop waiting for ever. */
+/**
+ * The errors after which the state is unknown, and the probe is repeated. Any other error, such as a denial, counts as
+ * `unsupported`, because it would persist and keep may-stop waiting for ever.
+ */
 const retriable: readonly number[] = [errorCodes.requestTimedOut, coordinatorNotAvailable, notCoordinator]
 
 /**
@@ -53,7 +59,7 @@ export async function probeShareCoordinator(
       deadlineMs,
       'optional',
     )
-  // Without groups, the broker answers by itself.
+  // First check that the broker itself responds. It does not forward a request without groups to the coordinator.
   const control = await ask([], remainingMs())
   if (!control.ok) return control === notOffered ? 'unsupported' : undefined
   const waitMs = Math.min(shareResponseMs, remainingMs())

@@ -26,11 +26,17 @@ import { timed } from '../source.ts'
 const groupsPerRequest = 500
 /** The limit for concurrent requests. Before Kafka 3.0, each group needs an OffsetFetch request of its own. */
 const maxConcurrentRequests = 16
-/** A slow broker answers one request at a time, so further requests would only use up their deadline in the queue. */
+/**
+ * The limit for concurrent requests to a slow broker. A broker answers one request at a time, so further requests would
+ * only use up their deadline in the queue.
+ */
 const maxConcurrentSlowRequests = 2
 /** The coordinators' share of a poll's time. The rest is for the high watermarks and the times of records. */
 const pollShare = 1 / 2
-/** Describing a group is expensive, because the response includes the full metadata of every member. */
+/**
+ * The size of a batch of groups to describe. Describing a group is expensive, because the response includes the full
+ * metadata of every member.
+ */
 const maxDescribedPerPoll = 200
 
 /** A denied group is retried only after this delay, because each denial adds a line to the broker's authorizer log. */
@@ -39,7 +45,7 @@ const deniedRetryMs = 300_000
 const minRequestMs = 500
 const notCoordinator = 16
 const groupIdNotFound = 69
-/** With these errors a broker says that it has no commits of the group to show. */
+/** The errors which mean that this broker has no committed offsets of the group to return. */
 const notHere = [notCoordinator, groupIdNotFound, errorCodes.groupAuthorizationFailed]
 
 export interface GroupsSetup extends TimedBrokerSetup {
@@ -89,7 +95,10 @@ export class Coordinator {
   loading: ReadonlyMap<string, number> = new Map()
   /** False while the broker is loading a partition of `__consumer_offsets`, because its list may then be incomplete. */
   hasListedAll = false
-  /** The moment by whose system clock `notCoordinated` and `loading` are dated. */
+  /**
+   * The clock reading to which the wall times in `notCoordinated` and `loading` refer. They are shifted when the system
+   * clock steps.
+   */
   #clockReference: Instant | undefined
   readonly #pool: Pool
   readonly #setup: GroupsSetup
@@ -269,8 +278,8 @@ export class Coordinator {
   }
 
   /**
-   * A new coordinator may have loaded these groups between its list and its response for them. Only a list from after
-   * that response shows that they were deleted.
+   * Lists the groups again, and returns those of `ids` that are still missing. A new coordinator may have loaded a
+   * group between its ListGroups and OffsetFetch responses, so only a later list shows that the group was deleted.
    */
   async #stillUnlisted(ids: readonly string[]): Promise<readonly string[]> {
     const response = ids.length === 0 ? undefined : await this.#request(listGroupsCall)
@@ -368,12 +377,15 @@ function descriptionsCall(
   }
 }
 
-/** Before v6, DescribeGroups reports a group that it does not find as Dead, also one that has just changed its type. */
+/**
+ * Whether the description is usable. A Dead one is not: before v6, DescribeGroups reports any group that it does not
+ * find as Dead, including one that has just changed its type.
+ */
 function isDescribed({ errorCode, state }: DescribedGroup): boolean {
   return errorCode === 0 && state !== 'Dead'
 }
 
-/** False if the broker has not answered for the group. */
+/** Whether the broker has responded that the group has no committed offsets. False without a response for the group. */
 function hasNoCommits(answer: Pick<GroupCommits, 'response' | 'index'> | undefined): boolean {
   return answer !== undefined && commitCount(answer) === 0
 }

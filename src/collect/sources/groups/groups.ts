@@ -82,7 +82,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const expected = groupBy([...this.#knownGroups, ...sought], leaderOf)
     const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
     const askedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
-    // With several brokers, a group that is no longer listed may have moved.
+    // Keep unlisted groups only on a service with a single broker. With several brokers, a group that is no longer
+    // listed may have moved.
     const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
     const responded = await Promise.all(
       coordinators.map((coordinator) => coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted)),
@@ -124,7 +125,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       ...coordinators.flatMap(({ notCoordinated }) => [...notCoordinated]).filter(([id]) => !listed.has(id)),
       ...coordinators.flatMap(({ loading }) => [...loading]),
     ])
-    // A group that may not exist is not stalled.
+    // An expected group that no broker has ever listed may not exist, so do not report it as unloaded.
     for (const id of sought) if (!listed.has(id)) unloaded.delete(id)
     // Only this source shows when a coordinator serves its groups again. Stay at alert pace while one is loading, so that
     // the end of a long load is seen as promptly as its start.
@@ -151,7 +152,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     super.close()
   }
 
-  /** After a reload, only the earlier source can name the groups whose coordinator is down. */
+  /**
+   * Takes over the groups that the source knew before a reload. No broker lists a group whose coordinator is down, so
+   * it would otherwise be forgotten.
+   */
   #inheritGroups(earlier: Groups | undefined): void {
     for (const id of earlier?.knownIds ?? []) if (this.setup.wantsGroup(id)) this.#knownGroups.add(id)
   }
@@ -161,8 +165,9 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   }
 
   /**
-   * A broker that has not begun to load its partition of `__consumer_offsets`, or has failed to, lists its other groups
-   * without an error. Only OffsetFetch then says NOT_COORDINATOR. A confirmation holds while that coordinator is read.
+   * Records which expected groups do not exist. ListGroups alone does not prove that: a broker that has not begun to
+   * load a partition of `__consumer_offsets`, or has failed to, lists its other groups without an error, and only
+   * OffsetFetch returns NOT_COORDINATOR. A confirmation holds as long as the same coordinator lists all its groups.
    */
   #confirmAbsent(
     ids: readonly string[],
@@ -178,7 +183,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     this.#absent = absent
   }
 
-  /** For groups whose coordinator is not known. While such a group moves, one poll can find it on no broker. */
+  /**
+   * Forgets the groups whose coordinator is not known and that no broker lists. With several brokers a group must be
+   * missing in two polls in a row, because one poll can find it on no broker while it moves.
+   */
   #forgetUnlisted(ids: readonly string[]): void {
     for (const id of ids) if (this.#coordinators.size === 1 || this.#lastUnlisted.has(id)) this.#knownGroups.delete(id)
     this.#lastUnlisted = new Set(ids)
@@ -199,7 +207,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     return coordinator
   }
 
-  /** `complete` have listed their groups in this poll. An earlier list may predate the broker's leadership. */
+  /**
+   * The partitions of `__consumer_offsets` whose groups have never been listed. Only the coordinators that have listed
+   * all their groups in this poll (`complete`) count, because an earlier list may predate the broker's leadership.
+   */
   #unlisted({ layout, leader }: Partitions, complete: readonly Coordinator[]): readonly number[] {
     const { first = 0, count = 0 } = topicsByName(layout).get(offsetsTopic) ?? {}
     const unlisted: number[] = []

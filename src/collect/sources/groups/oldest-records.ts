@@ -3,9 +3,9 @@
  *
  * Usually the history of high watermarks (record-times.ts) gives that time without a request. If the history is too
  * short, or the group's committed offset has stopped advancing, the header of the record's batch is fetched once. The
- * header also shows whether any consumable record is left. Reads from remote storage are rationed (remote-reads.ts).
- * Without the ACL Read, or if a Fetch could harm the leader, a record that predates the history is dated by its
- * partition's time index (time-index.ts).
+ * header also shows whether any consumable record is left. Reads from remote storage are limited (remote-reads.ts).
+ * Without the Read ACL, or if a Fetch could harm the leader, the time of a record that predates the history is looked
+ * up in its partition's time index (time-index.ts).
  */
 import { errorCodes } from '../../kafka/api.ts'
 import {
@@ -34,7 +34,10 @@ import { forEachRowInSlices } from '../source.ts'
 import { withoutStuckWrites } from './stuck-writes.ts'
 
 const offsetOutOfRange = 1
-/** The leader has moved or its disk has failed. The next poll retries with the new leader. */
+/**
+ * The Fetch errors which mean that the leader has moved or its disk has failed. The next poll retries with the new
+ * leader.
+ */
 const transientErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
 /** If a batch has not arrived after this many polls, the estimate from high watermarks is used. */
 const maxAttempts = 3
@@ -56,7 +59,10 @@ const maxPartitionsPerRequest = 100
 const bytesPerPartition = 32 * 1024
 /** The maximum number of offsets that one poll can look up on one leader. */
 const maxPositionsPerLeader = (maxBytesPerLeader / maxBytesPerRequest) * maxPartitionsPerRequest
-/** A group that keeps up passes the records from before the first poll within this time, and needs no lookup. */
+/**
+ * No lookup by time is made until the exporter has known a record for this long. A group that keeps up passes the
+ * records from before the first poll within this time, and needs no lookup.
+ */
 const minUnknownAgeMs = 10_000
 
 /** What is cached about a position. A position is the offset from which a group will consume next. */
@@ -95,7 +101,7 @@ interface PartitionInfo {
   readonly times: RecordTimes
   /** Offset -> what is known about it. Absent in most partitions, because their groups keep up. */
   positions: Map<number, PositionInfo> | undefined
-  /** Only where a Fetch could not date a record. */
+  /** Set only if a Fetch could not give the write time of one of the partition's records. */
   index?: TimeIndex | undefined
 }
 
@@ -178,7 +184,8 @@ export class OldestRecords {
     /** Leader -> its queries, deduplicated because many groups may be at the same position. */
     const queriesByLeader = new Map<number, Map<string, HeaderQuery>>()
     const pendingRows: number[] = []
-    // After a start, every committed offset may want a header, so only their rows are listed.
+    // The committed offsets that need a header. Only their rows are listed, because after the exporter's start this may
+    // be all of them.
     const wanted: number[] = []
     await forEachRowInSlices(counters, rows, (n) => {
       const i = (first + n) % rows
@@ -239,7 +246,9 @@ export class OldestRecords {
     }
   }
 
-  /** Call after `find`. Fills in `writtenAt` for the records that neither the history nor a Fetch can date. */
+  /**
+   * Fills in `writtenAt` for the records whose time neither the history nor a Fetch can give. Call this after `find`.
+   */
   async dateByTime(
     commits: Commits,
     partitions: Partitions,
@@ -255,7 +264,8 @@ export class OldestRecords {
       const { index, offset, maxLagMs } = position
       const estimate = index.date(offset, maxLagMs, now)
       if (estimate.askFor !== undefined) open.set(i, position)
-      // The engine believes no age that grows faster than time passes, so a rough one is the last resort.
+      // Report a rough age only if no better one can be expected. The engine rejects an age that grows faster than time
+      // passes, as a rough age would when it is refined.
       writtenAt[i] =
         estimate.askFor === undefined || this.#lookups.hasFailed(position, now) ? estimate.writtenAt : Number.NaN
     }
@@ -280,7 +290,10 @@ export class OldestRecords {
     await forEachRowInSlices(counters, asked.length, (n) => asked[n] && date(...asked[n]))
   }
 
-  /** Undefined while a Fetch or the group's next commit may still make a lookup unnecessary. */
+  /**
+   * The partition's time index, which is created on first use. Undefined while a Fetch or the group's next commit may
+   * still make a lookup unnecessary.
+   */
   #indexFor(
     row: number,
     offset: number,
@@ -508,7 +521,10 @@ export class OldestRecords {
   }
 }
 
-/** A share group's start offset trails the records that it has acknowledged. Only its lag accounts for them. */
+/**
+ * The offset from which the group will consume next. A share group's start offset is behind the records that it has
+ * acknowledged, and only its lag accounts for them. So the position is at least the high watermark minus the lag.
+ */
 function positionAt({ committed, end, lag }: CommittedOffsets, i: number): number {
   return Math.max(committed[i] ?? Number.NaN, (end[i] ?? Number.NaN) - (lag[i] ?? Number.NaN))
 }

@@ -59,7 +59,7 @@ export class RecordTimes {
     return isIntact
   }
 
-  /** For how long the high watermark has stood still. Undefined if it has just risen, or was never seen to rise. */
+  /** For how long the high watermark has not moved. Undefined if it has just risen, or was never seen to rise. */
   get stoppedForMs(): number | undefined {
     if (this.#count < 2) return undefined
     const last = this.#base + (this.#count - 1) * markSize

@@ -1,6 +1,7 @@
 /**
- * Rations the Fetch requests that make a broker read remote storage. A group that replays a tiered topic is at a new
- * position in every poll, and each header there would cost a download. So the group's last header stands in for a while.
+ * Limits the Fetch requests that make a broker read remote storage. A group that replays a tiered topic is at a new
+ * position in every poll, and the batch header at each position would cost a download. So the group's last header is
+ * reused for a while.
  */
 import { earliestLocal } from '../../kafka/list-offsets.ts'
 import type { Pool } from '../../kafka/pool.ts'
@@ -9,9 +10,12 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import { tierOffsets } from '../tier-offsets.ts'
 
 const reuseMs = 300_000
-/** After a read that returned no header, as when remote storage is slow. */
+/** The pause after a read that returned no header, for example because remote storage is slow. */
 const retryMs = 60_000
-/** A header is too imprecise once the group has consumed this share of its lag since. */
+/**
+ * A header is no longer reused once the group has consumed this share of its lag since the header's offset, because it
+ * is then too imprecise.
+ */
 const maxProgress = 0.1
 
 interface GroupPosition {

@@ -13,13 +13,18 @@ export interface Candidate extends PartitionName {
   readonly stoppedForMs: number | undefined
 }
 
-/** By then, a broker with a hung disk has left the ISRs that it follows, and its gate lets no Fetch pass. */
+/**
+ * Without DescribeProducers, how long a partition is not fetched after it has stopped growing. Within this time a
+ * broker with a hung disk leaves the ISRs in which it is a follower, and its gate then allows no Fetch.
+ */
 const isrShrinkMs = 60_000
 
 /**
- * DescribeProducers waits for the lock that an append holds, but blocks only a request handler. It needs the same ACL as a
- * Fetch. Before Kafka 2.8 there is no such request, so a partition that has just stopped growing is left out.
- * Resolves with undefined if the broker may get no Fetch at all.
+ * Returns the candidates from which a Fetch is safe, or undefined if the broker must get no Fetch at all.
+ *
+ * The test is a DescribeProducers request. It waits for the lock that an append holds, but blocks only a request
+ * handler, and it needs the same ACL as a Fetch. Before Kafka 2.8 there is no such request, so a partition that has
+ * just stopped growing is left out instead.
  */
 export async function withoutStuckWrites<T extends Candidate>(
   pool: Pool,

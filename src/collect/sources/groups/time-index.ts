@@ -1,9 +1,10 @@
 /**
- * Dates the records of one partition that predate the exporter's first poll, by bisecting with ListOffsets. That needs
- * only the ACL Describe. All groups share the answers, so their number does not grow with the groups or with time.
+ * Estimates the write times of one partition's records that predate the exporter's first poll, by bisecting with
+ * ListOffsets. That needs only the Describe ACL. All groups share the responses, so the number of requests does not
+ * grow with the groups or with time.
  *
- * Example: a group is at offset 500. The first record of the last 2 hours is 900, so record 500 is older. That of the
- * last 8 hours is 100, so record 500 is younger. The next question is about 4 hours.
+ * Example: a group is at offset 500. The first record of the last 2 hours is 900, so record 500 is older than 2 hours.
+ * The first record of the last 8 hours is 100, so record 500 is younger than 8 hours. The next search is for 4 hours.
  *
  * Two replies prove less than they seem to:
  * - Kafka searches only the first segment that is new enough, and replies -1 if that has no readable record, as after
@@ -31,17 +32,23 @@ interface WriteTimeBounds {
 export interface WriteTimeEstimate {
   /** The latest time at which the record can have been written. NaN if that would mislead. */
   readonly writtenAt: number
-  /** The time to ask the leader for. While it is set, `writtenAt` can be far too late. */
+  /** The time to search for next with ListOffsets. While this is set, `writtenAt` can be far too late. */
   readonly askFor?: number | undefined
 }
 
 const maxAgeMs = 366 * 86_400_000
-/** An age is exact enough if it is known within one poll, or within this share of it. */
+/**
+ * An age is exact enough if it is known within one poll interval (`toleranceMs`), or within a share of the age
+ * (`tolerance`).
+ */
 const toleranceMs = 15_000
 const tolerance = 0.1
 /** A producer's clock may be ahead by this much. */
 const maxSkewMs = 60_000
-/** Every age up to `maxAgeMs` at that tolerance takes under 300 answers. */
+/**
+ * The most responses that are kept for a partition. Covering every age up to `maxAgeMs` within the tolerance takes
+ * under 300.
+ */
 const maxAnswers = 1_000
 
 export class TimeIndex {
@@ -75,13 +82,16 @@ export class TimeIndex {
     this.#answers.sort((a, b) => b.at - a.at)
   }
 
-  /** Dates the record at `offset` exactly enough to decide whether it is older than `maxLagMs`. */
+  /**
+   * Estimates when the record at `offset` was written, exactly enough to decide whether it is older than `maxLagMs`.
+   */
   date(offset: number, maxLagMs: number, now: number): WriteTimeEstimate {
     const own = this.#bisect(offset, offset + 1, maxLagMs, now)
     const { isOpen } = this.#boundsOf(offset, now)
     if (!isOpen && !this.#mayBeCompacted) return own
 
-    // The group is at least as far behind as an unread record that is known to exist.
+    // The record at `offset` may be gone. So use the first unread record that a search has found: the group's lag is at
+    // least that record's age.
     const found = this.#firstFoundFrom(offset) ?? offset
     const { writtenAt, askFor } = this.#bisect(found, Math.max(found, offset + 1), maxLagMs, now)
     const ageMs = now - writtenAt
@@ -93,7 +103,10 @@ export class TimeIndex {
     return this.#answers.findLast((answer) => answer.offset >= offset && answer.offset !== Infinity)?.offset
   }
 
-  /** `later` is an unread offset after the group's own. */
+  /**
+   * Returns the write time of the record at `offset` as far as it is known, and the next time to search for. `later` is
+   * an unread offset after the group's own.
+   */
   #bisect(offset: number, later: number, maxLagMs: number, now: number): WriteTimeEstimate {
     const limitAt = now - maxLagMs
     const isUndecided = ({ after, before }: WriteTimeBounds): boolean =>
@@ -113,8 +126,9 @@ export class TimeIndex {
   }
 
   /**
-   * Every search finds an earlier record with a future timestamp, so all records after it seem to be new. If no answer
-   * has shown any age, one more question is about a time that no record of the first poll can rightly have.
+   * Returns `before` as the write time, unless a record with a future timestamp may be hiding the real age. Every
+   * search finds that record, so all records after it seem to be new. If no response has shown any age, one more search
+   * tests for this, with a time too late for any record that the first poll saw.
    */
   #unlessMasked(offset: number, { after, before }: WriteTimeBounds): WriteTimeEstimate {
     if (after > before) return { writtenAt: Number.NaN }
@@ -139,15 +153,15 @@ export class TimeIndex {
       }
       before = Math.min(before, answer.at)
     }
-    // The search goes on among the later times, which lead to later segments.
+    // After an unconfirmed -1, search only among later times, which lead to later segments.
     const end = Math.max(after ?? span.before - maxAgeMs, ...this.#deadEnds.filter((at) => at < before))
     return { after: end, before, isOpen: end !== after }
   }
 }
 
 /**
- * The geometric mean of the two ages. It goes back by a factor of 8 at most, because records far beyond the group's are
- * the likeliest to be in remote storage.
+ * The next time to search for: the geometric mean of the two ages. The age grows by a factor of 8 at most in one step,
+ * because records far older than the group's position are the likeliest to be in remote storage.
  */
 function middleOf({ after, before }: WriteTimeBounds, now: number): number {
   const minAgeMs = Math.max(1_000, now - before)

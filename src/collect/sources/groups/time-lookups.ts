@@ -1,4 +1,4 @@
-/** Batches and rations the ListOffsets requests by time (time-index.ts), because each makes a broker read its disk. */
+/** Batches and limits the ListOffsets requests by time (time-index.ts), because each makes a broker read its disk. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Layout, Partitions } from '../../../model/facts/topology.ts'
 import { wallOf, type Clock } from '../../../model/time/instant.ts'
@@ -11,7 +11,7 @@ import { SearchBudgets, storageOf, type Search } from '../search-budgets.ts'
 import { offsetsByRow } from '../tier-offsets.ts'
 import type { TimeIndex } from './time-index.ts'
 
-/** A group's position in a partition. */
+/** A group's position in a partition, whose age is not known yet. */
 export interface PositionWithoutAge extends Search {
   readonly row: number
   readonly leader: number
@@ -27,18 +27,33 @@ interface TimeQuery extends PositionWithoutAge {
 interface Failures {
   readonly inRow: number
   readonly retryAt: number
-  /** Half the size of the request that failed, because one slow partition fails all others in it. */
+  /**
+   * The most partitions in the retry. It is half the size of the request that failed, because one slow partition fails
+   * all others in its request.
+   */
   readonly maxPartitions: number
 }
 
-/** For each leader. That many requests date one position in each of their partitions. */
+/**
+ * The most searches on one leader in `windowMs`. That is enough to find the age of one position in each of their
+ * partitions.
+ */
 const maxRequests = 8
 const windowMs = 15_000
-/** A single failure may be a leader change, or the end of the poll's time. */
+/**
+ * After this many failures in a row, a partition's lookup counts as failed. A single failure may be only a leader
+ * change, or the end of the poll's time.
+ */
 const maxFailures = 3
-/** After that many. Remote storage that is too slow now will not be faster at the next poll. */
+/**
+ * The pause after `maxFailures` failures in a row. Remote storage that is too slow now will not be faster at the next
+ * poll.
+ */
 const retryMs = 60_000
-/** With less time left in the poll, a timeout would not show that remote storage is slow. */
+/**
+ * A search that may read remote storage is sent only if the poll has this much time left. With less, a timeout would
+ * not show that remote storage is slow.
+ */
 const minRemoteMs = 1_000
 
 export class TimeLookups {
@@ -62,7 +77,10 @@ export class TimeLookups {
     return index.isFull || (this.#failures.get(index)?.inRow ?? 0) >= maxFailures
   }
 
-  /** Adds answers to the indexes until the positions are dated as of `now`, or a limit is reached. Times are `mono` ms. */
+  /**
+   * Adds responses to the indexes until the positions' ages at `now` are known, or a limit is reached. Times are `mono`
+   * ms.
+   */
   async search(
     positions: readonly PositionWithoutAge[],
     { layout }: Partitions,
@@ -73,7 +91,8 @@ export class TimeLookups {
       this.#windowFrom = now
       this.#sent.clear()
     }
-    // The partitions take turns, because a failure ends a leader's requests for this poll.
+    // Put the partitions that failed last at the end. A failure ends a leader's requests for this poll, so they would
+    // otherwise keep the others from being searched.
     const retryAt = ({ index }: PositionWithoutAge): number => this.#failures.get(index)?.retryAt ?? 0
     const byLeader = groupBy(
       positions.toSorted((a, b) => retryAt(a) - retryAt(b)),
@@ -99,7 +118,10 @@ export class TimeLookups {
     )
   }
 
-  /** Once for each partition, because the index dates only records that exist already. It reads no remote storage. */
+  /**
+   * Reads each partition's newest timestamp. Once is enough, because the index covers only records that exist already.
+   * The request reads no remote storage.
+   */
   async #readNewest(
     broker: AnsweringBroker,
     layout: Layout,
@@ -112,7 +134,7 @@ export class TimeLookups {
     for (const { row, index } of due) {
       const time = times.get(row)
       if (time !== undefined) index.newestAt = time < 0 ? Number.NaN : mono - (wall - time)
-      // A server that never answers this may still answer the searches.
+      // Go on without the newest timestamp, because a server that never returns it may still answer the searches.
       else if ((this.#failures.get(index)?.inRow ?? 0) >= maxFailures - 1) index.newestAt = Number.NaN
     }
   }
@@ -140,7 +162,10 @@ export class TimeLookups {
     return replies
   }
 
-  /** One for each partition, in ascending order, because a request can list a partition only once. */
+  /**
+   * The next searches to send to a leader, in ascending order of rows. There is at most one for each partition, because
+   * a request can list a partition only once.
+   */
   #questionsFor(leader: number, positions: readonly PositionWithoutAge[], now: number): readonly TimeQuery[] {
     const byRow = new Map<number, TimeQuery>()
     const places = this.#budgets.placesAt(leader, now)

@@ -1,4 +1,7 @@
-/** Reads, on the connection of a broker's probe, whether it is in migration mode and which kind of controller it obeys. */
+/**
+ * Finds out whether a broker is in migration mode, and whether its controller is a KRaft controller. It uses the
+ * connection of the broker's probe.
+ */
 import { featuresCall } from '../../kafka/api-versions.ts'
 import type { ApiVersions } from '../../kafka/api.ts'
 import type { Connection } from '../../kafka/connection.ts'
@@ -8,7 +11,10 @@ import { success, type Result } from '../../../model/helpers/result.ts'
 
 /** Brokers in ZooKeeper mode offer the Envelope API from Kafka 3.4 on, which introduced the migration. */
 const envelopeKey = 58
-/** An API key and the version of it that each release has added: Fetch, Produce twice, and AddPartitionsToTxn. */
+/**
+ * Recognizes a broker's release: each entry has a release, an API key, and the version of that API which the release
+ * added. The APIs are Fetch, Produce twice, and AddPartitionsToTxn.
+ */
 const releases = [
   ['3.9', 1, 17],
   ['3.8', 0, 11],
@@ -19,9 +25,12 @@ const releases = [
 const releaseOf = (versions: ApiVersions): string | undefined =>
   releases.find(([, key, version]) => (versions.get(key)?.max ?? -1) >= version)?.[0]
 
-/** With two brokers, a random choice repeats this often once in a billion times. */
+/**
+ * If the controller id stays the same in this many Metadata responses, it is not random. With two brokers, a random
+ * choice does so once in a billion times.
+ */
 const maxSamples = 30
-/** More than an election causes. */
+/** After this many changes within the samples, the controller id counts as random. An election causes fewer. */
 const randomChanges = 3
 
 interface BrokerReading extends BrokerMigration {
@@ -31,7 +40,10 @@ interface BrokerReading extends BrokerMigration {
 type ReadView = (connection: Connection, deadlineMs: number) => Promise<Result<BrokerView>>
 
 export class MigratingBrokers {
-  /** A broker reads the flag only at its start, so one request for each connection is enough. */
+  /**
+   * What is known about the broker on each connection. A broker reads its migration flag only at its start, so one
+   * request for each connection is enough.
+   */
   readonly #known = new WeakMap<Connection, BrokerReading>()
   readonly #readView: ReadView
 
@@ -56,7 +68,10 @@ export class MigratingBrokers {
     return success({ ...view, controllerId, migration: { isReady, release, hasKraftController } })
   }
 
-  /** Clients must not connect to a KRaft controller, so its brokers name a random broker in each Metadata response. */
+  /**
+   * Whether the broker names a random controller in each Metadata response, which shows that it has a KRaft controller.
+   * Brokers do that because clients must not connect to a KRaft controller. Undefined if the test is inconclusive.
+   */
   async #namesRandomController(
     known: BrokerReading,
     { controllerId, brokerIds }: BrokerView,

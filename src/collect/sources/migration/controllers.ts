@@ -15,16 +15,26 @@ export type ListedControllers = ReadonlyMap<string, number | undefined>
 
 const none: ListedControllers = new Map()
 const maxControllers = 15
-/** Long enough to see the last restart of a migration end. */
+/**
+ * How long the controllers are still probed after the last server was seen in migration mode. That is long enough to
+ * see the last restart of a migration end.
+ */
 const lingerMs = 60_000
-/** A listener that the exporter cannot use logs each attempt. */
+/**
+ * The pause between two attempts of `look`. It is long, because a listener that the exporter cannot use logs each
+ * attempt.
+ */
 const lookIntervalMs = 600_000
 
-/** The longest usable list. Combined nodes cannot migrate. */
+/**
+ * The longest usable list of controllers in any broker's configs. A list that has a broker's id is not usable, because
+ * combined nodes cannot migrate.
+ */
 export function listedControllers({ configs, knownBrokers }: View): ListedControllers {
   const lists = [...(configs?.value.brokers ?? [])].map(([broker, { values }]) => {
     const settings = [values.get('controller.quorum.voters'), values.get('controller.quorum.bootstrap.servers')]
-    // A remote broker's "localhost" is not this host, and the exporter sends its credentials to these addresses.
+    // Accept a loopback address only from a local broker. A remote broker's "localhost" is not this host, and the
+    // exporter sends its credentials to these addresses.
     const isLocal = isLoopback(knownBrokers.get(broker)?.address?.host ?? '')
     const listed = new Map<string, number | undefined>()
     for (const entry of settings.find(Boolean)?.split(',', maxControllers) ?? []) {
@@ -66,7 +76,8 @@ export class MigrationControllers {
       else if (isReady === false) this.#ready.delete(address)
     }
     const brokers = [...probeResponsesOf(view.liveness?.value).values()]
-    // After a rollback, the controllers never respond again.
+    // In ZooKeeper mode, use only the last poll's responses. After a rollback the controllers never respond again, so
+    // they would stay in `#ready` for ever.
     const isAnyReady =
       modeOf(view.liveness?.value) === 'zookeeper' ? probed.some(({ isReady }) => isReady) : this.#ready.size > 0
     if (isAnyReady || brokers.some(({ migration }) => migration?.isReady)) this.#until = now + lingerMs
@@ -78,8 +89,9 @@ export class MigrationControllers {
   }
 
   /**
-   * Once all brokers are in KRaft mode, only the controllers show a migration. A KRaft cluster never begins one, so a
-   * single response of each settles the question. Resolves with whether it has found a migration.
+   * Asks the controllers whether a migration is under way, and resolves with true if so. Once all brokers are in KRaft
+   * mode, only the controllers show a migration. A KRaft cluster never begins one, so a single response from each
+   * controller is enough.
    */
   async look(view: View): Promise<boolean> {
     const { clock, pace } = this.#setup
@@ -91,13 +103,13 @@ export class MigrationControllers {
     )
     if (!mayMigrate || view.service.isManaged) return false
     this.#nextLookAt = now + lookIntervalMs
-    // Nothing has measured these controllers, so they get the time of the slowest server that a client would wait for.
+    // The response times of these controllers are unknown, so allow the longest time that a client would wait.
     const deadlineMs = stretchedDeadlineMs(pace.deadlineMs, maxResponseMs)
     const answered = await Promise.all(
       [...listedControllers(view).keys()].map(async (address) => {
         const features = await this.#pool.request(parseAddressText(address), featuresCall, deadlineMs)
         if (features.ok && features.value.zkMigrationReady) this.#ready.add(address)
-        // Repeated logins that fail can lock the account.
+        // Do not retry after an authentication failure, because repeated failures can lock the account.
         return features.ok || features.failure.reason === 'auth'
       }),
     )

@@ -20,7 +20,10 @@ const secrets: readonly SettingKey[] = [
   'delegation.token.master.key',
   'password.encoder.secret',
 ]
-/** Numbers, booleans, class names and ciphers. Users paste these values into a config file. */
+/**
+ * The values that may be shown: numbers, booleans, class names and ciphers. Any other value is hidden, because users
+ * paste these values into a config file.
+ */
 const plainValue = /^[\w.$/-]{0,200}$/
 const maxVoters = 15
 
@@ -46,13 +49,19 @@ interface Reading {
   readonly at: number
 }
 
-/** Asks on the connection of a controller's probe, so that no value outlives a restart. */
+/**
+ * Reads each controller's settings on the connection of its probe. They are cached for that connection, so no value
+ * outlives a restart of the controller.
+ */
 export class SettingsOfControllers {
   readonly #clock: Clock
   readonly #readings = new WeakMap<Connection, Reading>()
-  /** By address. Each such request may hold a request handler, so they follow the schedule of a broker's gate. */
+  /**
+   * Address -> the number of unanswered DescribeConfigs requests, and when to send the next. Each of them may hold a
+   * request handler, so repeats follow the same schedule as in a broker's gate.
+   */
   readonly #unanswered = new Map<string, { readonly count: number; readonly nextAt: number }>()
-  /** The controllers of a cluster that is not migrating get no request. */
+  /** Whether any controller has been seen in migration mode. Until then, no controller is asked for its settings. */
   #hasSeenFlag = false
   #listed: ListedControllers = new Map()
   #voters: readonly number[] = []
@@ -67,7 +76,10 @@ export class SettingsOfControllers {
     if (described !== undefined) this.#voters = described.quorum.voters.slice(0, maxVoters).map(({ id }) => id)
   }
 
-  /** A controller describes only its own node id, and rejects the others in the same request. */
+  /**
+   * The node ids to request from a controller: its own id if that is known, else those of all voters. A controller
+   * describes only its own id, and rejects the others in the same request.
+   */
   idsToAsk(address: string, { answer, features }: ControllerView): readonly number[] {
     if (!this.#hasSeenFlag || features === undefined) return []
     const id = answer.kind === 'described' ? answer.quorum.leaderId : this.#listed.get(address)
@@ -84,7 +96,8 @@ export class SettingsOfControllers {
     this.#hasSeenFlag ||= hasFlag
     const at = this.#clock().mono
     const last = this.#readings.get(connection)
-    // Some values are dynamic, and the exporter's ACLs reach a controller only with the copy of the metadata.
+    // In migration mode, read the settings again after `currentConfigsMs`. Some values are dynamic, and the exporter's
+    // ACLs reach a controller only when the metadata is copied to it.
     if (last !== undefined && (!hasFlag || at - last.at < currentConfigsMs)) return { ...view, settings: last.settings }
     const ids = this.idsToAsk(address, view)
     if (ids.length === 0) return view

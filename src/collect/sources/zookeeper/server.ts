@@ -187,7 +187,8 @@ export class ServerWatch {
       this.#polling = undefined
     }
     this.#reportLateChange()
-    // The next poll reports a slow server's response. After an overload, these polls bring its response time down at once.
+    // Trigger a poll to report a slow server's response. After an overload, these extra polls also bring its measured
+    // response time down at once.
     if (this.slowMs !== undefined) this.#setup.trigger()
   }
 

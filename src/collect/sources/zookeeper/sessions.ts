@@ -76,7 +76,10 @@ export class SessionsSource implements Source<Sessions> {
   readonly #closed = new AbortController()
   /** `host:port` -> what earlier dumps from its AdminServer have revealed about the server's clock. */
   readonly #clocks = new Map<string, ElapsedClock>()
-  /** The commands that are under way, as `word host:port`. A server gets no second one of a kind. */
+  /**
+   * The commands that are under way, as `word host:port`. A command is not sent to a server again while it is under way
+   * there.
+   */
   readonly #underWay = new Set<string>()
   #timer: NodeJS.Timeout | undefined
 
@@ -225,7 +228,7 @@ export class SessionsSource implements Source<Sessions> {
     }
     const { sessions, errorMs } = read.value
     const dump: SessionDump = { at, server, epoch, sessions, errorMs, ...this.#slownessOf(server) }
-    // A former leader may respond after its successor.
+    // Keep the dump that was requested last, because a former leader may respond after its successor.
     if (at.mono >= (this.#known.dump?.at.mono ?? -Infinity)) this.#known = { ...this.#known, dump }
     return true
   }

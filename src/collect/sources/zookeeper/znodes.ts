@@ -117,7 +117,8 @@ export class ZnodesSource implements Source<Znodes> {
     const hasTime = (): boolean =>
       budget.leftMs > this.pace.deadlineMs / 2 + responseDeadlineMs(0, connection.responseMs)
     await this.#readIsrs(view.liveness?.value, ask, hasTime)
-    // After an overload, the extra polls bring the response time down at once.
+    // Poll again at once while the server is slow. After an overload, these extra polls quickly bring its measured
+    // response time down.
     if (connection.responseMs > slowResponseMs) this.#options.trigger()
     return this.#session.connected === connected ? this.#fact(connected) : undefined
   }
