@@ -39,7 +39,7 @@ const drainMs = 3_000
 export interface App {
   /** Resolves with the port once the exporter listens. Rejects with an error that is fit to show to the user. */
   start(): Promise<{ readonly port: number }>
-  /** Call before `stop`. After the exporter's own eviction, waits up to a minute for its successor. */
+  /** If the exporter's own pod was evicted, waits up to a minute for its successor. Call this before `stop`. */
   handOver(): Promise<void>
   stop(): Promise<void>
   /** Undefined if the app has no `ConfigSource`. */

@@ -109,7 +109,7 @@ export interface WatchedCluster {
   restore(knownClusterId?: string): Promise<void>
   /** Starts the sources, and a timer that calls `tick` and keeps the state file current. */
   start(): void
-  /** The work of one second. Resolves when its direct alerts have been sent, and never rejects. */
+  /** Does the work that is due once a second. Resolves when the direct alerts have been sent, and never rejects. */
   tick(): Promise<unknown>
   /** Writes what has changed to the state file, if there is one. */
   saveState(deadlineMs: number): Promise<void>
@@ -386,7 +386,10 @@ const noEffects: Effects = {
   shortenCanaryInterval: () => undefined,
 }
 
-/** Not keyed by the configuration: the first one outlives a removed cluster, and would keep it in memory. */
+/**
+ * The metric families of one cluster. The memo is keyed by `exporterState` and not by the configuration, because the
+ * first configuration outlives a removed cluster, and would keep that cluster in memory.
+ */
 const familiesFor = memoize((exporterState: () => ExporterState, config: Config, build: BuildInfo, logger: Logger) => {
   const families = familiesOf(config, build, exporterState)
   for (const { label, renamedTo, families: names, todo } of collisionsOf(families, config.labels)) {
@@ -424,7 +427,7 @@ export function viewOf(
   // Warn about collisions at the start, and not at the first scrape.
   currentFamilies()
   let isInstantHeld = false
-  // A failure in the first seconds must not withdraw the readiness, or delay a scrape.
+  // Stays true once set, so that a failure in the first seconds neither withdraws the readiness nor delays a scrape.
   let hasStarted = false
   // Check for stale facts before each read, and not only on the timer. After a process pause, an HTTP request may be
   // handled before the timer fires.

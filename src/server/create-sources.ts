@@ -88,7 +88,8 @@ const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown
   configs: ({ exportedTopicKeys }) => exportedTopicKeys,
   znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
   canary: ({ canary }) => canary,
-  // `ClusterAccess` passes on any other change of the remote logs, so that a reload forgets nothing that was read.
+  // Only enabling or disabling remote logs restarts the source. `ClusterAccess` passes on their other changes, so that
+  // a reload forgets nothing that was read.
   logs: ({ logs, remoteLogs }) => [logs, remoteLogs !== undefined],
 }
 
@@ -240,7 +241,10 @@ export function createGates(
   })
 }
 
-/** A bootstrap server that no broker advertises may lead to any of them. */
+/**
+ * Creates the cluster's `Logins`. The callback identifies the bootstrap servers that no broker advertises, because such
+ * an address may lead to any broker.
+ */
 export function createLogins(config: () => Config, view: () => View): Logins {
   return new Logins((address) => {
     const advertised = advertisersOf(view().knownBrokers)

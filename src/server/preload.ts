@@ -14,7 +14,10 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import('./cluster.ts'),
 ]
 
-/** Accepting a connection, each step of a TLS handshake and the request each take an iteration of the event loop. */
+/**
+ * The iterations of the event loop that one liveness probe needs. Accepting the connection, each step of a TLS
+ * handshake, and the request take one each.
+ */
 const iterationsOfProbe = 5
 
 export async function preload(): Promise<void> {

@@ -112,7 +112,10 @@ export class RunningSources {
     this.#runners.get(name)?.trigger()
   }
 
-  /** Notes a scrape. It causes no poll, but a regular scraper's later visits are preceded by one. */
+  /**
+   * Records a scrape. This causes no poll now, but if the client scrapes regularly, a poll precedes each of its later
+   * scrapes.
+   */
   noteScrape(scraper: Scraper): void {
     this.#schedules.visit(scraper, performance.now())
   }

@@ -4,7 +4,10 @@ import type { Config } from '../config/config.ts'
 import { LeasedTurns, type LeasedTurnsDeps } from '../answers/turns/leased-turns.ts'
 import type { Store } from '../engine/store.ts'
 
-/** A cluster's name need not be valid in Kubernetes, so a fleet uses its hash. The Helm chart computes the same name. */
+/**
+ * The name of a cluster's Lease. A fleet appends a hash of the cluster's name, because that name may be invalid in
+ * Kubernetes. The Helm chart computes the same name.
+ */
 export function leaseName(base: string, cluster: string | undefined): string {
   return cluster === undefined ? base : `${base}-${createHash('sha256').update(cluster).digest('hex').slice(0, 10)}`
 }

@@ -18,7 +18,10 @@ const healthyHeaders = {
   'Content-Length': healthyText.length,
 }
 
-/** The limit on connections does not bound these, because a client can pipeline requests, or disconnect and return. */
+/**
+ * The maximum number of requests that wait for the routes. The limit on connections is not enough, because a client can
+ * pipeline requests, or disconnect and reconnect.
+ */
 export const maxHeldRequests = 1_024
 
 type OnError = (what: string, error: unknown) => void
@@ -53,13 +56,15 @@ export function createWebPort({ listen, tls, telemetryPath }: Config['web'], isF
       handle = routes
       report = onError
       for (const [what, error] of errors.splice(0)) onError(what, error)
-      // A client that has disconnected must not take a turn, or a place among the scrapes.
+      // Drop the requests of clients that have disconnected. They must not take a turn, or a slot for a scrape.
       for (const [request, response] of held.splice(0)) if (request.socket.writable) routes(request, response)
     },
   }
 }
 
-/** The metrics may be served at /health. */
+/**
+ * Whether the request is a liveness probe. The telemetry path never is, because the metrics may be served at /health.
+ */
 function isLivenessProbe({ method, url = '' }: IncomingMessage, telemetryPath: string): boolean {
   const [path = ''] = url.split('?')
   return (method === 'GET' || method === 'HEAD') && livenessPaths.includes(path) && path !== telemetryPath

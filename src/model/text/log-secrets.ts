@@ -4,13 +4,22 @@ const secretName =
   '(?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|jaas|authorization|signature|hmac|superDigest|authBytes|user\\.info|(?:(?<!RequestHeader\\(|request for )api|access|account|private|keystore)[._-]?key|\\buser_)'
 const mentionsSecret = new RegExp(secretName, 'i')
 
-/** A class, a topic, a partition or a path may contain such a name. What follows them is a message or another path. */
+/**
+ * Rejects a match of `secretName` inside the name of a class, a topic, a partition or a path. Such a name is not a
+ * setting: it is followed by a message or another path, not by a secret.
+ */
 const noSetting = String.raw`(?<!Exception|Error)(?!(?=: | -> )(?<=\s/[\w./-]{1,300}|(?:partitions?|log)[ =][\w.:-]{1,280}-\d{1,10}|topic [\w-]{1,249}\.[\w.-]{1,249}))`
-/** The names in the JAAS errors that quote no part of the configuration, and the paths of files. */
+/**
+ * Quoted text that is safe to show: file paths, and the fixed names in JAAS errors, which are no part of the user's
+ * configuration.
+ */
 const knownName =
   /^(?:(?:\w+\.)?Kafka(?:Server|Client)|Client|Server|java\.security\.auth\.login\.config|\/\w+\/[\w./-]+\.\w+)$/
 
-/** A value may contain spaces and quotes, so its end is unknown. Everything after the match is removed. */
+/**
+ * Matches the text just before a secret. Everything after the match is removed, because a value may contain spaces and
+ * quotes, so its end is unknown.
+ */
 const beforeSecret = new RegExp(
   [
     `${secretName}[\\w.-]{0,40}${noSetting}[\\\\"']{0,3}(?: ?(?:[=:]|->)|, value=)`,
@@ -32,25 +41,33 @@ const beforeSecret = new RegExp(
 
 const hidden = '[hidden]'
 
-/** The first words of Kafka's own settings. A plugin may give a secret any name. */
+/**
+ * Matches the prefixes of Kafka's own settings. The value of any other setting is hidden, because a plugin may give a
+ * secret any name.
+ */
 const kafkaSetting =
   /^(?:advertised|alter|authorizer|auto|background|broker|cleanup|compression|connections?|controlled|controller|create|default|delete|fetch|group|inter|leader|listeners?|log|max|message|metadata|metrics?|min|node|num|offsets?|principal|process|producer|queued|quota|remote|replica|replication|request|reserved|retention|sasl|security|segment|share|socket|ssl|transaction|transactional|unclean|zookeeper)(?:\.|$)/
 const namedSetting = / for configuration ['`]?([\w.-]*)/g
 const isSecretSetting = (name: string): boolean =>
   mentionsSecret.test(name) || /[._-](?:key|pass|pin|auth)\b/.test(name)
-/** Kafka reports a failed test of its TLS settings with an exception as the value, and a sentence as the setting. */
+/**
+ * Matches an invalid "value" that is really an exception. Kafka reports a failed test of its TLS settings with an
+ * exception as the value, and a sentence as the setting.
+ */
 const exceptionAsValue = /^(?:[a-z]\w{0,40}\.){2,12}[A-Z][\w$]{0,80}Exception: /
 
 /**
- * `Invalid value abc for configuration log.retention.hours: Not a number`. The setting is missing if the line was cut,
- * or if the value has several lines. `raw` is the text before any redaction.
+ * Hides the value in `Invalid value abc for configuration log.retention.hours: Not a number`, unless it is known to be
+ * harmless. The setting's name is missing if the line was cut, or if the value has several lines. `raw` is the text
+ * before any redaction.
  */
 function withoutInvalidValue(text: string, raw: string): string {
   return text.replace(/(?<=Invalid value )(?!size:? -?\d).*/s, (rest) => {
     const named = [...rest.matchAll(namedSetting)]
     const settings = [...raw.matchAll(namedSetting)].map(([, name = '']) => name)
     const isKnown = named.length > 0 && settings.every((name) => kafkaSetting.test(name))
-    // A plugin may share Kafka's prefixes, and a stray backslash joins the next setting to the value.
+    // A known prefix is not enough, so the rest of the line must not mention a secret. A plugin may share Kafka's
+    // prefixes, and a stray backslash joins the next setting to the value.
     const isHarmless = isKnown && !mentionsSecret.test(raw.replace(/Invalid value \S+ for configuration /, ''))
     if ((isHarmless || exceptionAsValue.test(rest)) && !settings.some(isSecretSetting)) return rest
     const valueEnd = named.at(-1)?.index ?? rest.length
@@ -59,7 +76,9 @@ function withoutInvalidValue(text: string, raw: string): string {
   })
 }
 
-/** A parser quotes the token that it did not expect. */
+/**
+ * Hides quoted text, because a parser quotes the token that it did not expect, and that token may be part of a secret.
+ */
 function withoutQuotedValues(text: string): string {
   const safe = (quoted: string): string => (knownName.test(quoted) ? quoted : hidden)
   return text.replace(/(?<= ')[^']{1,500}(?=')/g, safe).replace(/(?<= ")(?<!in thread ")[^"]{1,500}(?=")/g, safe)
@@ -74,7 +93,10 @@ export function withoutSecrets(text: string): string {
   return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
 }
 
-/** A topic or a group may be named like a setting: `topic auth.tokens`, or `auth.tokens-1` for its partition. */
+/**
+ * Matches the name of a setting in free text. It skips topics and groups that are named like a setting: `topic
+ * auth.tokens`, or `auth.tokens-1` for a partition.
+ */
 const settingInText =
   /(?<=[ '"`])(?<!(?:[Tt]opic|[Gg]roup)s?:? ['"`]?)(?![\w.-]{1,249}-\d{1,10}(?![\w-]|\.\w))[a-z]{1,40}(?:\.[a-z\d_-]{1,40}){1,12}(?!\.?\w)/g
 const namesSecretSetting = (text: string): boolean =>
@@ -91,7 +113,8 @@ export const concernsSecret = (text: string): boolean => mentionsSecret.test(tex
 export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
   const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))
   const redacted = chain.map(withoutSecrets)
-  // A request's body is hidden only as a precaution, and the exception says why the request failed.
+  // A hidden request body alone does not hide the exceptions after it. The body is hidden only as a precaution, and the
+  // exceptions say why the request failed.
   const line = isAboutSecret ? message : message.replace(/(?:RequestData\(|\bbody=).*/s, '')
   const firstWithSecret = [line, ...chain].findIndex(
     (text) => withoutSecrets(text) !== text || namesSecretSetting(text),

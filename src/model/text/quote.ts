@@ -1,11 +1,15 @@
 /**
- * Shortens text that quotes a log. A quote is cut only at its end, and a cut quote has no order, because the order's
- * condition may be in the part that is lost: "Remove all data. Do that only for a new broker."
+ * Shortens text that quotes a log. A quote is cut only at its end. A cut quote never includes an instruction (`order`),
+ * because the instruction's condition may be in the part that was cut off: "Remove all data. Do that only for a new
+ * broker."
  */
 
 const drasticVerb = '(?:delete|remove|erase|wipe|purge|clear|clean|(?:re-?)?format|reset|truncate|kill|drop|rm)'
 
-/** Words that address the reader, or recommend a drastic step. "Failed to delete" and "Delete failed" are no orders. */
+/**
+ * Matches an instruction: words that address the reader, or recommend a drastic step. "Failed to delete" and "Delete
+ * failed" are not instructions.
+ */
 const order = new RegExp(
   [
     String.raw`(?<=^|[\s("])(?:you|please|consider)(?=[ ,])`,
@@ -16,10 +20,16 @@ const order = new RegExp(
   'i',
 )
 
-/** Lets `order` see the whole of an order that begins just before the cut. */
+/**
+ * How many characters beyond the cut are searched, so that an instruction that begins just before the cut is still
+ * recognized.
+ */
 const lookAhead = 60
 
-/** At most `length` characters of a longer text. They end before the sentence with its first order. */
+/**
+ * The first `length` characters of a longer text. If they include an instruction, the result ends before the sentence
+ * with the first instruction.
+ */
 function startOf(text: string, length: number): string {
   const orderAt = text.slice(0, length + lookAhead).search(order)
   if (orderAt < 0 || orderAt >= length) return text.slice(0, length)
@@ -37,7 +47,10 @@ export function truncateQuoting(text: string, maxLength: number): string {
   return text.length > maxLength ? `${startOf(text, maxLength)}...` : text
 }
 
-/** Sidecars up to 1.7.0 cut a quote in its middle. If such a quote has an order, only its start and its exit cause stay. */
+/**
+ * Removes an instruction from a quote that was cut in its middle, as sidecars up to 1.7.0 do. Only the start of such a
+ * quote and its exit cause are kept.
+ */
 export function withoutSeveredOrder(text: string): string {
   const [quote = '', ...causes] = text.split(' … ')
   const cutAt = quote.indexOf('…')

@@ -65,7 +65,10 @@ export function truncate(text: string, maxLength = 200): string {
   return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text
 }
 
-/** Any client can choose a group's name. One that could be mistaken for part of the sentence is quoted. */
+/**
+ * Formats a name for use in a sentence. Any client can choose a group's name, so a name that could be mistaken for part
+ * of the sentence is quoted.
+ */
 export function nameText(name: string, maxLength = 60): string {
   const shown = truncate(name, maxLength)
   return /[\s"]/u.test(shown) ? JSON.stringify(shown) : shown

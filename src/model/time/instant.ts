@@ -13,7 +13,10 @@ export interface Instant {
 
 export type Clock = () => Instant
 
-/** Smaller differences between the two clocks come from reading them one after the other. */
+/**
+ * The smallest difference between the two clocks that counts as a step of the system clock. Smaller differences come
+ * from reading the clocks one after the other.
+ */
 const minClockStepMs = 1_000
 
 /** How far the system clock was set between two moments: negative if back, and 0 if it was not set. */
@@ -23,8 +26,9 @@ export function clockStepMs(before: Instant, now: Instant): number {
 }
 
 /**
- * The monotonic clock stands still while the machine is suspended, which looks like a step of the system clock. The
- * uptime goes on, so it shows how much of a step has really passed. That time is added to `mono`.
+ * Wraps a clock so that `mono` includes the time in which the machine was suspended. The monotonic clock stops during a
+ * suspension, which therefore looks like a step of the system clock. The machine's uptime keeps counting, so it shows
+ * how much of a step has really passed.
  */
 export function countingSuspension(clock: Clock, uptimeMs: () => number): Clock {
   let last = clock()
@@ -43,7 +47,7 @@ export function countingSuspension(clock: Clock, uptimeMs: () => number): Clock 
   }
 }
 
-/** NaN in a sandbox that hides the uptime. */
+/** The machine's uptime, or NaN in a sandbox that hides it. */
 function machineUptimeMs(): number {
   try {
     return uptime() * 1_000

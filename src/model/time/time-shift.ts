@@ -1,7 +1,8 @@
 /**
- * The rule for a system clock that is set: everything that still lasts moves with the clock, and finished records keep
- * their dates. The difference of two Unix times is then always what the monotonic clock has measured. The store notices
- * the step and moves its own state. Whoever else holds such a time uses a `ClockFollower`.
+ * Shifts stored Unix times after a step of the system clock. The times of everything that is still ongoing move with
+ * the clock, and finished records keep their dates. The difference of two Unix times is then always what the monotonic
+ * clock has measured. The store notices the step and shifts its own state. Any other component that holds such a time
+ * uses a `ClockFollower`.
  */
 
 export interface ClockStep {
@@ -56,12 +57,17 @@ export type FieldShifts<T> = {
   readonly [Key in keyof T as NonNullable<T[Key]> extends string | boolean ? never : Key]-?: Shift<NonNullable<T[Key]>>
 }
 
-/** Each field that is or contains a number must be named, so the compiler rejects a new field until that is decided. */
+/**
+ * Shifts an object field by field. Each field that is or contains a number must be listed, so a new field does not
+ * compile until its shift has been chosen.
+ */
 export function fieldsOf<T extends object>(shifts: FieldShifts<T>): Shift<T> {
   return byField(shifts)
 }
 
-/** For an object that has few Unix times among its fields. */
+/**
+ * Like `fieldsOf`, but unlisted fields stay unchanged. Use it for an object that has few Unix times among its fields.
+ */
 export function someFieldsOf<T extends object>(
   shifts: NoInfer<{ readonly [Key in keyof T]?: Shift<NonNullable<T[Key]>> }>,
 ): Shift<T> {

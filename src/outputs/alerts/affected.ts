@@ -13,12 +13,13 @@ const maxNamed = 3
 const notKnown = 'not known whether all clients are served'
 const withoutReads: readonly FaultKind[] = ['leaderless', 'unreachable_leader']
 const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr', 'writes_stalled']
-/** Warnings beside which some writes may fail. */
+/** The warnings that mean that some writes may fail. */
 const writeWarnings: readonly TypedFinding['kind'][] = ['min_isr_unread', 'internal_topic_unusable']
 
 /**
- * What follows "Affected:". Empty if no client is, or if only a finding's own text can say who is. It is never good
- * news: Alertmanager prints it beside the texts of other alerts, which can be minutes younger or older.
+ * The text after "Affected:". Empty if no client is affected, or if only a finding's own text can say which are. It
+ * never says that clients are fine, because Alertmanager prints it beside the texts of other alerts, which can be
+ * minutes newer or older.
  */
 export function affectedText(state: State, findings: readonly TypedFinding[]): string {
   const impact = [...lostText(state), unavailableText(state, findings) ?? ''].filter((text) => text !== '')
@@ -27,14 +28,17 @@ export function affectedText(state: State, findings: readonly TypedFinding[]): s
   return hasNoMargin && isUnaffected(state, findings) ? `redundancy.${marginSuffix(state)}` : ''
 }
 
-/** The good news, for a message that is of one moment. Empty unless all clients are known to be served. */
+/**
+ * Says that no partition is unavailable, for a message whose parts all describe the same moment. Empty unless all
+ * clients are known to be served.
+ */
 export function unaffectedText(state: State, findings: readonly TypedFinding[]): string {
   return isUnaffected(state, findings) ? `no partition is unavailable.${marginSuffix(state)}` : ''
 }
 
 function isUnaffected(state: State, findings: readonly TypedFinding[]): boolean {
   const isUncertain = findings.some(({ kind, severity }) => severity === 'critical' || writeWarnings.includes(kind))
-  // A group's diagnosis rests on these counts, whether or not the status has a finding for them.
+  // Check these counts even if the status has no finding for them, because a group's diagnosis is based on them.
   const { waiting = 0, leaderless = 0, unreachableLeader = 0 } = state.judgement.health ?? {}
   if (waiting + leaderless + unreachableLeader > 0) return false
   return !isUncertain && lostText(state).length === 0 && unavailableText(state, findings) === undefined
@@ -45,7 +49,7 @@ function lostText(state: State): readonly string[] {
   return named('consumers of', [...truncated]).map((consumers) => `${consumers} (lost records)`)
 }
 
-/** undefined if no client is seen to be affected. */
+/** Names the clients that are not served. Undefined if no client is seen to be affected. */
 function unavailableText(state: State, findings: readonly TypedFinding[]): string | undefined {
   const { reachable, health, stalledGroups = [], minIsrRaised, unreadable = 0 } = state.judgement
   const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
@@ -62,7 +66,8 @@ function unavailableText(state: State, findings: readonly TypedFinding[]): strin
     ([topic]) => (offline.has(topic) || unwritable.has(topic)) && (topic !== offsetsTopic || groups.length === 0),
   )
   const closed = shownFaults(state, ['no_new_connections']).flatMap((fault) => fault.brokers)
-  // Such a broker still serves its last metadata, in which it leads partitions.
+  // An unregistered broker affects the clients that get their metadata from it: it still serves its last metadata, in
+  // which it leads partitions.
   const dropped = shownFaults(state, ['broker_unregistered']).flatMap((fault) => fault.brokers)
   const isTotal = offline.size + unwritable.size > 0 && isNoTopicWritable(state) && hasSeveralTopics(state)
   const clients = [

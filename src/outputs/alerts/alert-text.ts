@@ -28,7 +28,7 @@ export interface AlertText {
 }
 
 interface Row {
-  /** The problem as a noun phrase. It gets the words for the alert's labels. */
+  /** Returns the problem as a noun phrase. The arguments are the alert's label values, as words. */
   readonly title: (...subject: string[]) => string
   /** The cluster's next steps do not fix this problem. */
   readonly standsAlone?: true
@@ -137,7 +137,10 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   return { ...words, advice: textOf([words.advice, ...ownCautionsOf(alert, state)]).trim() }
 }
 
-/** If the cluster has advice, that has the cautions of all alerts whose faults are known to hold. */
+/**
+ * The cautions to append to the alert's own advice. If the cluster has advice, it already includes the cautions of all
+ * alerts whose faults are known to hold, so those are not repeated.
+ */
 function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[] {
   if (holds === false) return []
   const own = cautionsOfAlert(state, name)
@@ -150,10 +153,12 @@ function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[]
 function wordsOf(alert: Alert, state: State): AlertText {
   const { name, labels, holds } = alert
   if (holds === false) {
-    // This alert fires on between the losses of an unstable quorum, and its only notification may be sent then.
+    // KafkaQuorumLost keeps firing while an unstable quorum is briefly back, and its only notification may be sent at
+    // such a time. So describe the instability.
     const [unstable] = name === 'KafkaQuorumLost' ? findingsOfAlert(state, 'KafkaControllerUnstable', {}) : []
     if (unstable !== undefined) return { text: unstable.text, advice: unstable.advice }
-    // No all-clear: if the fault returns while its alert still fires, Alertmanager sends nothing.
+    // Do not word this as an all-clear: if the fault returns while its alert still fires, Alertmanager sends no new
+    // notification.
     const resolutionNote = alert.endsAt === undefined ? ' The alert resolves soon, unless the fault returns.' : ''
     return { text: `No longer seen: ${titleOf(alert)}.${resolutionNote}`, advice: '' }
   }
@@ -176,7 +181,10 @@ function wordsOf(alert: Alert, state: State): AlertText {
   }
 }
 
-/** A broker leaves the ISRs before its port closes, and only then is its stop known to be maintenance. */
+/**
+ * Adds a note that the broker has a turn and may be shutting down. A broker leaves the ISRs before its port closes, and
+ * its stop is known to be maintenance only once the port has closed.
+ */
 function turnTextOf({ name, labels: { broker } }: Alert, { turns }: State): readonly string[] {
   if (name !== 'KafkaPartitionsUnderReplicated') return []
   return turns
@@ -211,7 +219,7 @@ function withoutFinding(alert: Alert, state: State): Wording {
 /** The findings about the subject of one alert, without statements on the whole cluster such as "Serving". */
 export function findingsOfAlert(state: State, name: string, labels: Labels): readonly TypedFinding[] {
   if (name === 'KafkaBrokerDown') {
-    // In an outage, the status has no finding for a single broker.
+    // Build the finding here, because during an outage the status has no finding for a single broker.
     const id = Number(labels['broker'])
     const isDown = state.judgement.brokers.get(id)?.state === 'down'
     return isDown ? [findingOf(state, { kind: 'broker_down', brokers: [id], steps: [] }, false)] : []
@@ -229,7 +237,10 @@ export function findingsOfAlert(state: State, name: string, labels: Labels): rea
   )
 }
 
-/** undefined if the problem is about another quorum, log directory or broker. */
+/**
+ * Narrows a problem to the subject in an alert's labels. Undefined if the problem is about another quorum, log
+ * directory or broker.
+ */
 function narrowed(problem: Problem, { kind, log_dir: path, broker, problem: name }: Labels): Problem | undefined {
   if (problem.migration !== undefined && problem.migration !== name) return undefined
   if (kind !== undefined && problem.quorum !== kind) return undefined

@@ -19,29 +19,37 @@ import { chatSafe } from './chat-safe.ts'
 import { withExtent } from './extent-text.ts'
 import { stepQuotesOf, withoutRepeatedQuotes } from './repeated-quotes.ts'
 
-/** By annotation. An empty one is absent. */
+/** The short texts of an alert, by the name of their annotation. An empty text gives no annotation. */
 export interface AlertBrief {
   /** The whole text, without the cluster's name and the time. The others are its parts, for users' own templates. */
   readonly description: string
   /** The alert's own sentences, with the advice that applies only to it. */
   readonly problem: string
-  /** The same for all alerts of a severity that the cluster's steps fix. */
+  /** The cluster's first steps. They are the same for all alerts of one severity that these steps fix. */
   readonly first_steps: string
   /** Set if the fault is over. The alert fires a little longer so that it does not flap. */
   readonly ended: 'true' | ''
 }
 
-/** About 35 words. The first step and the cautions are given even if they are longer. */
+/**
+ * The maximum length of the steps: about 35 words. The first step and the cautions are given even if they are longer.
+ */
 const maxStepsLength = 220
 
-/** PagerDuty shows 1,024 characters, and must not cut the cautions that follow the problem. */
+/**
+ * The maximum length of the problem. PagerDuty shows 1,024 characters, and the cautions that follow the problem must
+ * still fit.
+ */
 const maxProblemLength = 300
 /** Beyond this, the description leaves out the affected clients. The rest of the room is for summaries and the time. */
 const maxDescriptionLength = 700
 
 export const affectedOf = memoize((state: State): string => chatSafe(affectedText(state, findingsOf(state))))
 
-/** Such a caution does not guard a step on a server, so it stays with the alert about the consumers. */
+/**
+ * Whether a caution is about consumers. Such a caution guards no step on a server, so it appears only in the alert
+ * about the consumers.
+ */
 const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
 
 const firstStepsOf = memoize((state: State): string => {
@@ -50,7 +58,10 @@ const firstStepsOf = memoize((state: State): string => {
   return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer }).trim()
 })
 
-/** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
+/**
+ * Says which hosts are unreachable and how many brokers are down. An alert that pages needs this, because it is about
+ * partitions or the quorum, and the alerts about the brokers go only to the chat.
+ */
 function whatIsDown(state: State): string {
   if (isOwnHostAlone(state)) return ownHostAloneText
   const { reachable, brokers } = state.judgement
@@ -66,7 +77,10 @@ const joined = (...texts: readonly string[]): string => texts.filter((text) => t
 
 const toDo = (steps: string): string => steps && `To do: ${steps}`
 
-/** Receivers print the description after the summary, so it must not repeat that. */
+/**
+ * Rewords the problem so that it does not repeat the alert's summary, because receivers print the description right
+ * after the summary.
+ */
 function afterSummary(alert: Alert, text: string, state: State): string {
   const { name, holds } = alert
   const summary = alertRules[name].summary.replace(/\..*/, '')
@@ -77,7 +91,10 @@ function afterSummary(alert: Alert, text: string, state: State): string {
   return repeatsSummary ? `${capitalize(titleOf(alert))}${text.slice(summary.length)}` : text
 }
 
-/** A stall's own text names its groups. A lost quorum pages first, with the clients of the pages that follow from it. */
+/**
+ * Whether the affected clients are already named, so that the alert omits them. The text of a stall names its groups.
+ * The alert for a lost quorum pages first, and names the clients of the alerts that follow from it.
+ */
 function areClientsNamed({ name }: Alert, { judgement }: State): boolean {
   const mayFollowQuorum = name === 'KafkaControllerUnableToAct' || name === 'KafkaPartitionLeadersUnreachable'
   return name === 'KafkaConsumerGroupsStalled' || (mayFollowQuorum && judgement.lostQuorums.size > 0)

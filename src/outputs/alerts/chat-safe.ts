@@ -12,8 +12,9 @@ export function chatSafe(text: string): string {
 }
 
 /**
- * Alertmanager 0.30 to 0.33 expands an alert's text as a template in PagerDuty's details, and drops the page if that
- * fails. A broker whose configuration was not rendered logs such a text: `Invalid value {{ hours }}`.
+ * Breaks up `{{`, so that a text cannot be read as a template. Alertmanager 0.30 to 0.33 expands an alert's text as a
+ * template in PagerDuty's details, and drops the page if that fails. A broker whose configuration was not rendered logs
+ * such a text: `Invalid value {{ hours }}`.
  */
 export function templateSafe(text: string): string {
   return text.replaceAll(/\{(?=\{)/g, '{ ')

@@ -54,7 +54,10 @@ export class Endpoint {
     this.access = access
   }
 
-  /** Identifies the URL in the state file. Its path may be a secret, and a password is too weak even for a hash. */
+  /**
+   * Identifies the URL in the state file. It is a hash, because the path may be a secret. The password is left out,
+   * because it could be guessed from a hash.
+   */
   get id(): string {
     const { origin, pathname, search } = new URL(this.#url.reveal())
     return createHash('sha256').update(`${origin}${pathname}${search}`).digest('hex').slice(0, 16)

@@ -15,7 +15,7 @@ import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { failureCause, failureClause } from '../../answers/advice/lifecycle-text.ts'
 
-/** undefined if it is not known. */
+/** Describes the extent of an alert's fault. Returns undefined if the extent is not known. */
 type Extent = (situation: Situation, labels: Labels) => string | undefined
 
 const symptoms: Readonly<Record<FailureReason, string>> = {
@@ -29,7 +29,9 @@ const symptoms: Readonly<Record<FailureReason, string>> = {
   protocol: 'protocol error',
 }
 
-/** With `isStateSaid`, the sentence already says that the broker cannot start. */
+/**
+ * Why a broker is down, in a few words. Set `isStateSaid` if the sentence already says that the broker cannot start.
+ */
 function whyDown(situation: Situation, id: number, isStateSaid = false): string | undefined {
   const { judgement } = situation
   if (isStarting(situation, id)) return 'starting'
@@ -81,7 +83,10 @@ const ofPartitions =
     return partitions.count === 0 ? undefined : partitions.text
   }
 
-/** A finding has these figures itself, but the status has no finding for a fault that another one explains. */
+/**
+ * The extents for an alert without a finding, which would otherwise give these figures. The status has no finding for a
+ * fault that another fault explains.
+ */
 const extentsWithoutFinding: typeof extents = {
   ...extents,
   KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
@@ -92,7 +97,7 @@ const extentsWithoutFinding: typeof extents = {
   KafkaPartitionLeadersUnreachable: ofPartitions(health.unreachableLeader),
   KafkaPartitionsUnderMinIsr: ofPartitions(health.underMinIsr),
   KafkaAcksAllWritesStalled: ({ judgement }) => {
-    // The two sets can overlap.
+    // Take the larger count and not the sum, because the two sets of partitions can overlap.
     const stalled = Math.max(judgement.health?.unreachableIsr ?? 0, judgement.stalls?.rows.length ?? 0)
     return stalled === 0 ? undefined : `at least ${count(stalled, 'partition')}`
   },

@@ -24,8 +24,8 @@ import type { Parts } from './outgoing-alerts.ts'
 
 export interface RuleText extends AlertSubject, Parts {
   /**
-   * Changes with the content: a series that ends while Prometheus restarts stays visible for 5 minutes, and its piece
-   * must not become part of the next text.
+   * Identifies this version of the text, and changes with the content. A series that ends while Prometheus restarts
+   * stays visible for 5 minutes, and its piece of the old text must not become part of the next one.
    */
   readonly id: number
   readonly brief: AlertBrief
@@ -34,11 +34,11 @@ export interface RuleText extends AlertSubject, Parts {
   readonly pageUrl: string
   /** The alert's section of the runbook. */
   readonly runbookUrl: string
-  /** When the text was last true in every figure (Unix ms). */
+  /** When all figures in the text were last accurate (Unix ms). */
   readonly trueAt: number
 }
 
-/** Steps other than those with which the alerts began. `id` is the same on every exporter. */
+/** The current next steps, if they have changed since the alerts began. `id` is the same on every exporter. */
 export interface NewSteps {
   readonly id: number
   readonly text: RuleText
@@ -59,18 +59,27 @@ interface Retired {
   readonly at: number
 }
 
-/** As for direct alerts. A scrape decides too, so this only times the waits between scrapes. */
+/**
+ * How often the alerts are decided, as for direct alerts. Each scrape decides them too, so this interval matters only
+ * between scrapes.
+ */
 const intervalMs = 5_000
-/** A rule may look up an id that another group of rules recorded an evaluation ago, so a text outlasts its use by this long. */
+/**
+ * How long a replaced text is still exported. A rule may look up an id that another rule group recorded one evaluation
+ * earlier.
+ */
 const keepReplacedMs = 60_000
 const maxReplaced = 3
 
 /**
- * Each new text starts new series, so a text is kept for a while if only its figures have changed: for a minute, which is
- * how often Prometheus resends an alert, and for up to 10 minutes if many alerts fire.
+ * How long a text is kept if only its figures have changed, because each new text starts new series. It is a minute,
+ * which is how often Prometheus resends an alert, and up to 10 minutes if many alerts fire.
  */
 const keepFiguresMs = (alerts: number): number => Math.min(Math.max(60_000, 3_000 * alerts), 600_000)
-/** The worst partition of a slow group changes with every poll, so any change but of the advice counts as a figure for this long. */
+/**
+ * How long the text of a group's alert may be kept despite any change other than in its advice. The worst partition of
+ * a slow group changes with every poll.
+ */
 const maxKeepGroupTextMs = 120_000
 
 const stepsOf = memoize((state: State) => chatSafe(steadyAdviceOf(state)))
@@ -85,8 +94,9 @@ export function withoutFigures(text: string): string {
 
 export class AlertsForRules {
   /**
-   * Prometheus holds an alert until its subject is reported as inactive. Healthy groups have no such series, so a new
-   * process must know which groups were alerting.
+   * The state file's section with the firing alerts of consumer groups. Prometheus keeps an alert firing until its
+   * subject is reported as inactive. Healthy groups have no such series, so a new process must know which groups were
+   * alerting.
    */
   readonly section = alertSection(
     'ruleAlerts',
@@ -106,12 +116,15 @@ export class AlertsForRules {
   #texts: ReadonlyMap<string, Worded> = new Map()
   /** The texts of the alerts on which the decision is `firing`. The plain rules also hold others. */
   #firingTexts: readonly RuleText[] = []
-  /** Those of the last scrape. Without a scrape, no text is needed. */
+  /** The links that the last scrape used. Undefined before the first scrape, when no text is needed. */
   #links: RuleLinks | undefined
   #ofResolved: readonly Retired[] = []
   #firstSteps: number | 'changed' | undefined
   #newSteps: NewSteps | undefined
-  /** Weak, because an old state holds the offsets of all groups. */
+  /**
+   * The state for which the texts were last built. The reference is weak, because an old state holds the offsets of all
+   * groups.
+   */
   #worded: WeakRef<State> | undefined
 
   /** `salt` must differ between exporters and between clusters. */
@@ -120,7 +133,10 @@ export class AlertsForRules {
     this.#waits = waits
   }
 
-  /** For the status, which must not decide anew at each refresh of a page. */
+  /**
+   * The latest decisions, without making new ones. The status uses this, because refreshing a page must not cause a
+   * decision.
+   */
   get latest(): Decisions {
     return this.#decisions
   }
@@ -129,12 +145,16 @@ export class AlertsForRules {
   tick(state: State): void {
     if (state.at.mono - (this.#decided?.at.mono ?? -Infinity) < intervalMs) return
     this.decisions(state)
-    // A new alert's fault may be unknown again by the next scrape, as in a coordinator's failover. Its page needs a text.
+    // Build the text of a new alert now, because its notification needs one. By the next scrape its fault may be
+    // unknown again, as in a coordinator's failover.
     const isNew = (alert: ReportedAlert): boolean => alert.isFiring && !this.#texts.has(alertKeyOf(alert))
     if (this.#links !== undefined && this.held.reported.some(isNew)) this.#update(state, this.#links)
   }
 
-  /** A slow scrape may still render an older state. It gets the newer decisions, because time must not run backwards. */
+  /**
+   * Decides the alerts for `state`, if it is newer than the last one. A slow scrape may still render an older state. It
+   * gets the newer decisions, because time must not run backwards.
+   */
   decisions(state: State): Decisions {
     const isNewer = state !== this.#decided && state.at.mono >= (this.#decided?.at.mono ?? -Infinity)
     if (!isNewer) return this.#decisions
@@ -198,10 +218,14 @@ export class AlertsForRules {
     this.#worded = new WeakRef(decided)
   }
 
-  /** Alertmanager's "resolved" has the annotations of the last evaluation, and needs its links. */
+  /**
+   * Keeps the texts of resolved alerts for a while. Alertmanager's "resolved" notification has the annotations of the
+   * last evaluation, and needs the links of these texts.
+   */
   #retire(before: ReadonlyMap<string, Worded>, now: number): void {
     const resolved = [...before].filter(([key]) => !this.#texts.has(key)).map(([, { text }]) => ({ text, at: now }))
-    // An alert that fires again may get the same id, which must not have its series twice.
+    // Drop the old text of an alert that fires again. The new text may get the same id, which would duplicate its
+    // series.
     const isKept = ({ text, at }: Retired): boolean => now - at < keepReplacedMs && !this.#texts.has(alertKeyOf(text))
     this.#ofResolved = [...this.#ofResolved, ...resolved].filter(isKept)
   }
@@ -229,7 +253,10 @@ export class AlertsForRules {
     return { text, gist, at, lastSeen, replaced }
   }
 
-  /** Only actions count. A wait or a caution that changes is not worth a notification. */
+  /**
+   * Returns the next steps if they have changed since the alerts began. Only actions are compared, because a changed
+   * wait or caution is not worth a notification.
+   */
   #compareSteps(state: State): NewSteps | undefined {
     const withSteps = this.#firingTexts.filter(({ todo }) => todo !== '')
     const text = withSteps.find(({ name }) => alertRules[name].isUrgent) ?? withSteps[0]
@@ -246,7 +273,10 @@ export class AlertsForRules {
 
 type Content = Omit<RuleText, keyof AlertSubject | 'id' | 'trueAt'>
 
-/** `lastSeen` is the problem as it was, if it cannot be checked now. Its steps are not kept, because they may do harm by now. */
+/**
+ * Builds the content of an alert's text. `lastSeen` is the earlier description of a problem that cannot be checked now.
+ * The earlier steps are not kept, because they may do harm by now.
+ */
 function contentOf(alert: Alert, state: State, links: RuleLinks, lastSeen?: string): Content {
   const { clusterUrl, incidentUrl = '', runbookUrl } = links
   const { name, labels, holds } = alert
@@ -266,12 +296,12 @@ function contentOf(alert: Alert, state: State, links: RuleLinks, lastSeen?: stri
   }
 }
 
-/** What must be equal for one text to stand for another. */
+/** The content without the figures of the problem. One text can stand for another if their gists are equal. */
 function gistOf({ problem, brief, ...rest }: Content): string {
   return JSON.stringify([withoutFigures(problem), brief.first_steps, rest])
 }
 
-/** If two faults fire one alert, a fault that still holds has the better text, so it comes last. */
+/** Sorts the alerts whose fault still holds last, so that their text wins if two faults fire one alert. */
 function holdingLast(alerts: readonly Alert[]): readonly Alert[] {
   return alerts.toSorted((a, b) => Number(a.holds === true) - Number(b.holds === true))
 }
@@ -282,7 +312,10 @@ function firingAlerts({ known, alerts }: Decisions): readonly Alert[] {
   return holdingLast(firing.flatMap((decision) => byKey[decision.agreement].get(alertKeyOf(decision)) ?? []))
 }
 
-/** The held alerts as they are known without a decision: a new process may see the fault, and still be in its wait. */
+/**
+ * Builds an `Alert` for each held alert that fires, without needing a `firing` decision. A new process may already see
+ * the fault while its own wait is still running.
+ */
 function undecidedAlerts(held: HeldAlerts, { known, alerts }: Decisions, { at }: State): readonly Alert[] {
   const pending = new Set(known.filter(({ state }) => state === 'pending').map(alertKeyOf))
   const seen = keyed([...alerts.any, ...alerts.all].filter((alert) => alert.holds === true))
@@ -295,7 +328,7 @@ function undecidedAlerts(held: HeldAlerts, { known, alerts }: Decisions, { at }:
     })
 }
 
-/** 12 digits, which every time series database keeps exactly. */
+/** Hashes content to a number of 12 digits, which every time series database stores exactly. */
 function idOf(content: unknown): number {
   return 1e11 + (createHash('sha256').update(JSON.stringify(content)).digest().readUIntBE(0, 6) % 9e11)
 }

@@ -21,7 +21,10 @@ export const hazardAdvice: Readonly<Record<HazardKind, string>> = {
   never_committed: "Check the consumer's log for a failing record.",
 }
 
-/** undefined for other alerts, and if the fault is no longer seen. */
+/**
+ * The text and advice of an alert about a consumer group. Undefined for other alerts, and if the fault is no longer
+ * seen.
+ */
 export function groupTextOf(
   { name, labels }: AlertSubject,
   situation: Situation,

@@ -32,7 +32,10 @@ export interface RuleLinks {
   readonly runbookUrl?: string | undefined
 }
 
-/** For Prometheus' rules. They need an external URL, because a container's host name would give dead links. */
+/**
+ * The links for Prometheus' rules. There are none without an external URL, because a container's host name would give
+ * dead links.
+ */
 export function ruleLinksOf(site: Site, incidents: IncidentLog): RuleLinks {
   if (site.web.externalUrl === undefined) return {}
   const [clusterUrl, id] = [clusterUrlOf(site), openIncidentId(incidents)]
@@ -44,8 +47,9 @@ function openIncidentId({ recorder }: IncidentLog): string | undefined {
 }
 
 /**
- * A problem that holds links to the open incident, even if its alert has kept firing since an earlier one. Once it is
- * over, it links to the last incident in which it held. A data loss belongs to the incident that caused it.
+ * The id of the incident to which an alert links. While the problem holds, that is the open incident, even if the alert
+ * has kept firing since an earlier one. Afterwards it is the last incident in which the problem held. A data loss
+ * belongs to the incident that caused it.
  */
 export function incidentOfAlert(
   incidents: IncidentLog,
@@ -53,7 +57,8 @@ export function incidentOfAlert(
   lastLinked: string | undefined,
 ): string | undefined {
   if (alertRules[alert.name].isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
-  // A crash loop has advice of its own, but its failures form an incident, which is closed between them.
+  // A crash loop links to an incident although it has advice of its own. Its failures form an incident, which is closed
+  // between them, so the open incident cannot be used.
   if (alert.name === 'KafkaBrokerCrashLooping') return lastLinked ?? incidents.idOf(alert)
   if (!isFixedByNextSteps(alert.name)) return undefined
   const id = lastLinked ?? incidents.idOf(alert)

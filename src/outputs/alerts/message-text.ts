@@ -1,6 +1,7 @@
 /**
- * The text of a webhook message. Its first line says what has changed since the last message. What the receiver already
- * has is only named. To fit, it names more alerts instead of describing them, and never cuts a step or a link.
+ * The text of a webhook message. Its first line says what has changed since the last message. Alerts that the receiver
+ * already knows are only named. If the message is too long, more alerts are named instead of described. A step or a
+ * link is never cut.
  */
 import { truncateQuoting } from '../../model/text/quote.ts'
 import { brokers, capitalize, durationText, fullList, timeOfDay, truncate } from '../../model/text/text.ts'
@@ -28,7 +29,7 @@ export interface News {
 /** What earlier messages have said, and is still the receiver's latest information. */
 export interface Announced {
   readonly affected: string
-  /** What was wrong without an alert that said so. */
+  /** The problems that were reported although no alert covered them. */
   readonly unalerted: string
   readonly steps: string
   /** The time of the message that had the steps (Unix ms). */
@@ -47,13 +48,17 @@ const maxLength = 2_000
 const maxPart = 600
 const ample: Room = { alerts: 3, titles: 250 }
 const tight: Room = { alerts: 1, titles: 0 }
-/** A message waits up to 80 s for the one before it. An older alert must not read as if it had just begun. */
+/**
+ * An alert older than this is shown with its age, so that it does not read as if it had just begun. The limit allows
+ * for the 80 s that a message may wait after the previous one.
+ */
 const maxFreshMs = 90_000
 
 /** `encode` escapes the text for the service, which counts the escaped length. */
 export function messageText(content: Content, encode = (text: string): string => text): string {
   const textOf = (room: Room, todo: string): string => encode(linesOf(content, room, todo).join('\n'))
-  // A rejected message would tell the operator nothing, and some of the steps without the rest may do harm.
+  // Use the longest version that fits, because the service rejects a message that is too long. Drop the steps as a
+  // whole, because some steps without the rest may do harm.
   const texts = [
     textOf(ample, todoOf(content, ample)),
     textOf(tight, todoOf(content, tight)),
@@ -82,7 +87,10 @@ export function isCritical({ labels }: OutgoingAlert): boolean {
   return labels['severity'] === 'critical'
 }
 
-/** `group.limits` can make a consumer group's alert critical too, but that must not hide an outage. */
+/**
+ * Whether the alert is critical and not about a consumer group. `group.limits` can make a group's alert critical too,
+ * but such an alert must not hide an outage.
+ */
 export function isCriticalForCluster(alert: OutgoingAlert): boolean {
   return isCritical(alert) && !isOfGroup(alert)
 }
@@ -99,13 +107,16 @@ function linesOf(content: Content, room: Room, todo: string): readonly string[] 
   return [`${where}: ${levelOf(content)}: ${reminder}${first}`, ...rest, ...linksOf(content, room, todo)]
 }
 
-/** The level is that of the whole cluster, so lesser news during an outage does not read as an improvement. */
+/**
+ * The level at the start of the message. It is the level of the whole cluster, so that minor news during an outage does
+ * not read as an improvement.
+ */
 function levelOf({ open, page }: Content): string {
   if (open.length === 0 || page.level === 'critical') return page.level.toUpperCase()
   return unplanned(open).some(isCritical) ? 'CRITICAL' : 'WARNING'
 }
 
-/** The news, and then the rest. */
+/** The lines of the message without its links: first what has changed, then the rest. */
 function storyOf(content: Content, room: Room, todo: string): readonly string[] {
   const { open, resolved, page, known } = content
   const { kind, alerts } = newsOf(content)
@@ -149,11 +160,12 @@ function storyOf(content: Content, room: Room, todo: string): readonly string[] 
 
   if (described.length > 0) return [problem, ...wrong, ...over, ...impact, ...steps]
   if (kind === 'step') {
-    // A new fault can change the steps before its alert fires. The fault is then the news.
+    // A new fault can change the steps before its alert fires. Put such a fault first, because it is the real news.
     const cause = unalerted === known?.unalerted || page.level === 'unknown' ? [] : now
     return [...cause, ...steps, ...wrong.filter((each) => !cause.includes(each)), ...over, ...impact]
   }
-  // A locked phone shows only the first line, which must not pass for an all-clear.
+  // Put what has resolved and what is still wrong on one line. A locked phone shows only the first line, which must not
+  // read as an all-clear.
   return [[...over, ...wrong].join(' '), ...impact, ...steps]
 }
 
@@ -171,13 +183,16 @@ function problemText(content: Content, described: readonly OutgoingAlert[]): str
   const { kind } = newsOf(content)
   const text = distinct(described.map(({ words }) => truncateQuoting(words().problem, maxPart)))
   if (kind === 'relapse') return `The problem has returned. ${text}`
-  // An alert outlasts a short recovery, so its age is not the duration of the problem.
+  // Give the age of the alert, not a duration of the problem, because an alert keeps firing through a short recovery.
   const ageMs = (content.page.at ?? 0) - Math.min(...described.map(({ startsAt }) => startsAt))
   const age = ageMs > maxFreshMs ? ` The first alert fired ${durationText(Math.round(ageMs / 1_000))} ago.` : ''
   return `${text}${age}`
 }
 
-/** What is wrong, and has no alert that says so. An outage whose alert is still waiting must not hide behind a warning. */
+/**
+ * Describes the problems that no alert covers. An outage whose alert is still pending must not be hidden behind a
+ * warning.
+ */
 function unalertedText({ open, page }: Content): string {
   const holding = unplanned(open).filter(({ holds }) => holds === true)
   const isAlerted = page.isUnreachable
@@ -193,18 +208,19 @@ function unalertedText({ open, page }: Content): string {
   return `${summary} ${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`.trim()
 }
 
-/** Empty beside alerts that say themselves who is affected, such as a group's. */
+/** The affected clients. Empty if the open alerts already say who is affected, as a group's alert does. */
 function affectedOf({ open, page }: Content): string {
   const isAboutServers = open.some(({ words, rule }) => words().isFixedByNextSteps || rule.isAboutDataLoss === true)
   if (page.level !== 'critical' && !isAboutServers) return ''
-  // A critical alert can hold for longer than the status shows its fault, as between two stalls.
+  // Do not say that no client is affected while a critical alert of the cluster is open. Such an alert can hold for
+  // longer than the status shows its fault, as between two stalls.
   const isHarmless = page.unaffected !== '' && !unplanned(open).some(isCriticalForCluster)
   return isHarmless ? page.unaffected : page.affected
 }
 
 /**
- * The cluster's next steps come first, because their order protects records. The advice of older alerts stays with
- * them, because it may be a caution against a step.
+ * The cluster's next steps, followed by the advice of the open alerts about servers. The steps come first, because
+ * their order protects records. The advice of older alerts is included, because it may be a caution against a step.
  */
 function stepsOf({ open, page }: Content): string {
   const ofServers = worstFirst(open).filter((alert) => !isOfGroup(alert))
@@ -248,14 +264,20 @@ function groupLinks(alerts: readonly OutgoingAlert[], statusUrl: string | undefi
   ]
 }
 
-/** An alert about lost records outlasts its incident, so a fault that holds now comes first. */
+/**
+ * The incident to which the message links. The incident of a fault that holds now is preferred, because an alert about
+ * lost records outlasts its incident.
+ */
 function linkedIncident({ open, resolved }: Content): string | undefined {
   if (open.length === 0) return newestIncident(resolved)
   const current = open.filter(({ holds, rule }) => holds === true && rule.isAboutDataLoss !== true)
   return newestIncident(current) ?? newestIncident(open)
 }
 
-/** An incident's id is its start, so the URLs sort by time. An older alert can be part of a newer incident. */
+/**
+ * The URL of the newest incident of these alerts. An incident's id is its start time, so the URLs sort by time. The
+ * alerts' own age would mislead, because an older alert can be part of a newer incident.
+ */
 function newestIncident(alerts: readonly OutgoingAlert[]): string | undefined {
   return alerts
     .flatMap((alert) => incidentOf(alert) ?? [])
@@ -280,7 +302,10 @@ function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] 
   return alerts.toSorted((a, b) => rank(b) - rank(a))
 }
 
-/** An alert can outlast its fault and hold again during maintenance. The status then says what is wrong. */
+/**
+ * Leaves out the alerts that maintenance causes. An alert can outlast its fault and hold again during maintenance, and
+ * the status then says what is wrong.
+ */
 function unplanned(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
   return alerts.filter(({ isPlanned }) => !isPlanned)
 }
@@ -289,7 +314,7 @@ function line(label: string, text = ''): readonly string[] {
   return text === '' ? [] : [`${label}: ${text}`]
 }
 
-/** Several alerts can have the same advice. */
+/** Joins the texts without duplicates, because several alerts can have the same advice. */
 function distinct(texts: readonly string[]): string {
   return [...new Set(texts.filter((text) => text !== ''))].join(' ')
 }

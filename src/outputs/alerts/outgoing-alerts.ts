@@ -31,7 +31,7 @@ export interface AlertTexts {
     readonly steps?: string
     readonly steps_at?: string
     readonly status_url?: string
-    /** For templates that show no steps, which already cover it. */
+    /** The alert's cautions, for templates that show no steps. The steps already include them. */
     readonly caution?: string
     readonly runbook_url: string
     readonly cluster_id?: string
@@ -81,7 +81,7 @@ export interface StatusSummary {
   readonly advice: string
   /** The runbook's section for the headline. */
   readonly runbook?: string | undefined
-  /** When all this was true (Unix ms). */
+  /** When this summary was accurate (Unix ms). */
   readonly at?: number
   readonly affected: string
   /** Says that no client is affected. Empty unless that is known. */
@@ -147,7 +147,7 @@ export function descriptionParts({
   ]
 }
 
-/** A hundred alerts may ask for it at once. */
+/** The texts about the whole cluster. They are memoized, because a hundred alerts may need them at once. */
 const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'> => {
   const findings = findingsOf(state)
   const { level, summary, advice } = headlineOf(state, findings)
@@ -207,7 +207,7 @@ export function outgoingAlerts(
   })
 }
 
-/** "Resolved" alone would suggest that lost records came back. */
+/** The remark on a resolved alert about lost records. "Resolved" alone would suggest that the records came back. */
 function remarkOnResolved({ name }: Alert): string {
   if (name === 'KafkaRecordsLost') return ' (deleted records stay lost)'
   return alertRules[name].isAboutDataLoss === true ? ' (none for an hour; lost records stay lost)' : ''

@@ -49,7 +49,7 @@ export interface Notifier {
   whyHeldBack?(alert: OutgoingAlert): UndeliveredReason
   /** Reads from the receiver whatever `next` needs. Called before each delivery, and never rejects. */
   prepare?(now: Instant): Promise<void>
-  /** For the state file. Undefined if the receiver knows of no alert. */
+  /** What the receiver has been sent, for the state file. Undefined if the receiver knows of no alert. */
   snapshot?(): Received | undefined
   restore?(received: Received | undefined): void
 }
@@ -91,7 +91,7 @@ export class Receiver {
     return this.#accepted.has(statusKey(alert)) || this.notifier.covers?.(alert) === true
   }
 
-  /** For an alert that `notify` has seen and the receiver has not accepted. Undefined while a request is under way. */
+  /** Why the receiver has not accepted an alert that was passed to `notify`. Undefined while a request is under way. */
   whyUndelivered(alert: OutgoingAlert): UndeliveredReason | undefined {
     if (this.isUp === false) return 'not_accepted'
     return this.#isBusy ? undefined : this.notifier.whyHeldBack?.(alert)

@@ -1,6 +1,7 @@
 /**
- * An incident ends before its alerts resolve. If the problem returns in between, no alert changes, and the webhook's
- * last link leads to a report of a recovery. This decides when the new incident gets a message.
+ * Decides when a webhook gets a message about a relapse. An incident ends before its alerts resolve. If the problem
+ * returns in between, a new incident opens but no alert changes, so the webhook's last link would still lead to a
+ * report of a recovery.
  */
 import type { Instant } from '../../model/time/instant.ts'
 import type { OutgoingAlert } from './outgoing-alerts.ts'
@@ -13,7 +14,10 @@ export class Relapses {
   /** The time of the last message (monotonic ms). */
   #sentAt = -Infinity
   #relapseAt = -Infinity
-  /** Doubles with each message about a relapse, so that a crash loop does not flood the channel. */
+  /**
+   * The minimum time between two messages about relapses. It doubles with each one, so that a crash loop does not flood
+   * the channel.
+   */
   #gapMs = 0
 
   constructor(minGapMs: number, maxGapMs: number) {

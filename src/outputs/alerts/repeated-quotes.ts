@@ -1,4 +1,7 @@
-/** An alert's problem and the cluster's steps are each complete on their own, so both may quote the same logged error. */
+/**
+ * Keeps a message from quoting a logged error twice. An alert's problem and the cluster's steps are each complete on
+ * their own, so both may quote the same error.
+ */
 import { loggedErrorText } from '../../answers/advice/exit-text.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import type { StepReason } from '../../answers/advice/recovery.ts'
@@ -14,7 +17,7 @@ export interface StepQuote {
   readonly words: string
 }
 
-/** The `detail` of these is the short form of the error. That of the others is a path or a port. */
+/** The reasons for which a step's `detail` is the short form of the error. For other reasons it is a path or a port. */
 const quotedInDetail: readonly StepReason[] = ['start_failed', 'fatal_error', 'wrong_setting', 'quorum_timeout']
 
 export const stepQuotesOf = memoize((state: State): readonly StepQuote[] =>
@@ -27,7 +30,10 @@ export const stepQuotesOf = memoize((state: State): readonly StepQuote[] =>
   }),
 )
 
-/** For steps that follow `problem` in one text. The problem keeps the quote, because a pager may show no more. */
+/**
+ * Removes from `steps` the quotes that `problem` already has, for a text that shows both. The problem keeps the quote,
+ * because a pager may show nothing else.
+ */
 export function withoutRepeatedQuotes(steps: string, problem: string, quotes: readonly StepQuote[] = []): string {
   return quotes
     .filter(({ words }) => problem.includes(words))

@@ -77,7 +77,7 @@ export class AlertSender {
    * a new alert to every receiver, and the old one would never resolve.
    */
   #earlierLabels: ReadonlyMap<string, Labels> = new Map()
-  /** By firing of an alert, the last incident to which it linked. */
+  /** The incident to which each fired alert last linked, by `firingKeyOf`. */
   #lastLinked: ReadonlyMap<string, string | undefined> = new Map()
   readonly #log: Log
   readonly #version: string
@@ -202,7 +202,10 @@ export class AlertSender {
     this.#record(alerts, outgoing, this.receivers)
   }
 
-  /** An incident recognizes its alerts by their start, so both move when the system clock is set. */
+  /**
+   * Shifts the alerts' times after a step of the system clock. An incident recognizes its alerts by their start time,
+   * so both must move together.
+   */
   #followClock(state: State): void {
     for (const step of this.#clock.newSteps(state)) {
       this.#alerts = shiftAlerts(this.#alerts, step)
@@ -220,7 +223,10 @@ export class AlertSender {
     )
   }
 
-  /** `outgoing` is parallel to `alerts`. Only the receivers that were `notified` of them can say why one was not sent. */
+  /**
+   * Records in the incidents whether each alert was delivered. `outgoing` is parallel to `alerts`. Only the receivers
+   * in `notified` have seen these alerts, so only they can say why one was not sent.
+   */
   #record(alerts: readonly Alert[], outgoing: readonly OutgoingAlert[], notified: readonly Receiver[]): void {
     alerts.forEach((alert, i) => {
       const sent = outgoing[i]
@@ -252,7 +258,10 @@ export class AlertSender {
     return inherited.filter((alert) => this.#waits.get(alert.name) !== Infinity && !isBelow(alert, this.#minSeverity))
   }
 
-  /** Labels that no entry has are those of an earlier configuration, unless another exporter still sends the alert. */
+  /**
+   * Whether an orphan may be this exporter's own alert. Routing labels that no entry of `group.limits` has are assumed
+   * to come from an earlier configuration, unless another exporter still sends the alert.
+   */
   #mayBeOwn({ labels, isAbandoned, clusterId }: Orphan): boolean {
     const routing = routingIn(labels)
     return (isAbandoned && clusterId !== undefined) || this.#routings.some((own) => isSameRouting(own, routing))

@@ -4,9 +4,15 @@ import type { Instant } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { State } from '../../engine/store.ts'
 
-/** A starting server passes through states whose steps would be outdated on arrival. */
+/**
+ * How long a new step must stay the same before it is sent. A starting server passes through states whose steps would
+ * be outdated on arrival.
+ */
 const settleMs = 10_000
-/** A step that was sent before must last this many times longer, so that a flapping server does not flood the channel. */
+/**
+ * Each time a step is sent, its `settleMs` is multiplied by this factor, so that a flapping server does not flood the
+ * channel.
+ */
 const repeatFactor = 4
 const maxRemembered = 100
 
@@ -42,7 +48,9 @@ export class StepChanges {
     return mono - since >= settleMs * repeatFactor ** (this.#timesSent.get(action) ?? 0)
   }
 
-  /** `isOver`: the message has no open alert that the steps are for. */
+  /**
+   * Records that the current step was sent. `isOver` means that the message has no open alert that the steps are for.
+   */
   recordMessage(isOver: boolean): void {
     const { action } = this.#current
     if (isOver || this.#timesSent.size >= maxRemembered) this.#timesSent.clear()

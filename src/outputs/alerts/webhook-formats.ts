@@ -41,8 +41,8 @@ const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', 
 export function slackText(text: string, url: string): string {
   const escaped = text.replace(/[&<>]/g, (character) => entities[character] ?? '')
   if (!/(^|\.)discord(app)?\.com$/.test(new URL(url).hostname)) return escaped
-  // Discord always renders Markdown, which would swallow the underscores of two internal topics' names. It leaves
-  // commands and links as they are.
+  // Escape Markdown for Discord, which always renders it and would swallow the underscores in the names of two internal
+  // topics. Commands and links need no escaping, because Discord leaves them as they are.
   return escaped.replace(/`[^`\n]*`|https?:\/\/\S+|[\\_*~|]/g, (found) => (found.length === 1 ? `\\${found}` : found))
 }
 

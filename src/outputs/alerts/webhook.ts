@@ -26,9 +26,12 @@ const criticalRepeatMs = 4 * 3_600_000
  * fires, because a new alert will then fire within 2 minutes.
  */
 const maxHoldBackMs = 180_000
-/** An urgent alert that has been pending for longer is inhibited, or has a wait that the user has set. */
+/**
+ * How long a pending urgent alert counts as about to fire. An alert that is pending for longer is inhibited, or has a
+ * wait that the user has set.
+ */
 const maxUrgentWaitMs = 45_000
-/** A restarted exporter has polled every source by then. */
+/** The time within which a restarted exporter has polled every source. */
 const firstPollsMs = 15_000
 
 /**
@@ -72,7 +75,7 @@ class WebhookNotifier implements Notifier {
   readonly #relapses = new Relapses(minGapMs, criticalRepeatMs)
   readonly #steps = new StepChanges()
   #known: Announced | undefined
-  /** From the state file, until the next evaluation takes it over. */
+  /** What the webhook had received according to the state file. It is kept until the next evaluation takes it over. */
   #restored: Received | undefined
 
   constructor(url: string, context: Pick<AlertContext, 'labels' | 'externalUrl'>) {
@@ -125,7 +128,7 @@ class WebhookNotifier implements Notifier {
       known: due.isReminder || due.isRelapse ? undefined : this.#known,
     }
     const after = knownAfter(present)
-    // Two steps can have the same words.
+    // A new step needs a message only if its text differs, because two different steps can have the same words.
     const reasons = { ...due, isNewStep: due.isNewStep && after?.steps !== '' && after?.steps !== this.#known?.steps }
     if (!hasAny(reasons)) return undefined
 
@@ -147,7 +150,7 @@ class WebhookNotifier implements Notifier {
   }
 
   #takeOverRestored(alerts: readonly OutgoingAlert[], now: Instant): void {
-    // After a message of this process, the file is out of date.
+    // Use the saved state only if this process has sent no message yet. Otherwise the saved state is out of date.
     if (this.#restored !== undefined && this.#sent.lastAt === -Infinity) {
       this.#sent.restore(this.#restored, alerts, now)
       this.#steps.restore(this.#restored.action)
@@ -171,7 +174,10 @@ class WebhookNotifier implements Notifier {
     }
   }
 
-  /** Steps that did not fit into the text cannot be referred to by their time. */
+  /**
+   * What the receiver knows after `text`. If the steps did not fit into the text, `stepsAt` is cleared, so that no
+   * later message refers to them by their time.
+   */
   #knownFrom(text: string, present: Content, after: Announced | undefined): Announced | undefined {
     if (after === undefined) return undefined
     const hasSteps = after.steps === present.known?.steps || text.includes(this.#encode(after.steps))
@@ -184,7 +190,7 @@ class WebhookNotifier implements Notifier {
 
   #bodyOf(text: string, { firing, resolved }: AlertsByState): Message['body'] {
     if (isSlack(this.#url)) return slackMessage(text)
-    // An alert that ended before it was announced would arrive as new, and would never be resolved.
+    // Leave out an alert that ended before it was announced. It would arrive as new, and would never be resolved.
     const listed = firing.filter(
       (alert) => alert.holds !== false || alert.isInherited || this.#sent.hasAnnounced(alert),
     )
@@ -202,7 +208,7 @@ function isResolutionDue(
   return resolved.length > 0 && isSettled && !isAllClearPremature(open, resolved, now, page)
 }
 
-/** Of several changes, the one that gets the first line. */
+/** Chooses the change that gets the first line of the message. */
 function newsOf(
   { unannounced, ongoing }: AlertsByState,
   relapsed: readonly OutgoingAlert[],
@@ -310,8 +316,9 @@ function worsensIncident(alert: OutgoingAlert, ongoing: readonly OutgoingAlert[]
 }
 
 /**
- * After a restart, the earlier alerts are confirmed one by one. Each would get a message, with steps that rest on a part
- * of the facts. An alert that has fired since does not wait.
+ * Whether a message should wait for the first polls after a restart. The inherited alerts are confirmed one by one, and
+ * each would otherwise get a message with steps based on incomplete facts. An alert that has fired since the restart
+ * does not wait.
  */
 function awaitsFirstPolls(
   firing: readonly OutgoingAlert[],
@@ -325,7 +332,10 @@ function awaitsFirstPolls(
   })
 }
 
-/** Such an alert gets a message at once, which has the new step too. */
+/**
+ * Whether an urgent alert is about to fire. It will get a message at once, which includes the new step, so the step
+ * needs no message of its own.
+ */
 function isAboutToFire({ status, holds, rule, since }: OutgoingAlert, { mono }: Instant): boolean {
   return status === 'pending' && holds === true && rule.isUrgent === true && mono - since < maxUrgentWaitMs
 }
@@ -340,7 +350,10 @@ function isAllClearPremature(
   return open.length === 0 && page().level === 'critical' && resolved.some(isRecent)
 }
 
-/** A group can have several alerts of one name, for example after a reload. Its problem is over when all of them are. */
+/**
+ * The key of the problem that an alert is about. A group can have several alerts of one name, for example after a
+ * reload, and its problem is over only when all of them are.
+ */
 function problemOf(alert: OutgoingAlert): string {
   const { alertname = '', consumergroup } = alert.labels
   return consumergroup === undefined ? keyOf(alert) : labelsKey({ alertname, consumergroup })

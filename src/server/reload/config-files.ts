@@ -114,7 +114,10 @@ export class ConfigFiles {
   }
 }
 
-/** The YAML file and each client.properties. They can name other servers, which only a reload puts to use. */
+/**
+ * The paths of the YAML file and of each client.properties. These files can name other servers, and such a change takes
+ * effect only with a reload.
+ */
 export function settingsPaths({ config, clusters }: Valid): readonly string[] {
   const properties = [...(clusters?.values() ?? [config])].flatMap(({ kafka }) =>
     listenersOf(kafka).map(({ commandConfig }) => commandConfig),

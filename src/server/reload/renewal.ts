@@ -80,7 +80,10 @@ function renewablePaths({ config, clusters }: Valid, contents: Contents): readon
 
 const needsReload = 'more than the credentials has changed: reload the configuration to use the file'
 
-/** A half-written or replaced client.properties must not send the credentials elsewhere, or with less security. */
+/**
+ * Whether the Kafka settings differ only in the exporter's identity. A half-written or replaced client.properties must
+ * not send the credentials elsewhere, or with less security.
+ */
 function hasSameSettings(before: Valid, after: Valid): boolean {
   const settingsOf = ({ config, clusters }: Valid) => [...(clusters?.values() ?? [config])].map(({ kafka }) => kafka)
   return isSameExceptIdentity(settingsOf(before), settingsOf(after))

@@ -31,7 +31,7 @@ export async function serveReloads(path: string, reload: Reload): Promise<() => 
   return () => void server.close()
 }
 
-/** A killed exporter leaves its socket behind. */
+/** Whether the path is a socket on which nothing listens, as a killed exporter leaves behind. */
 async function isLeftOver(path: string): Promise<boolean> {
   const file = await lstat(path).catch(() => undefined)
   if (file?.isSocket() !== true) return false
