@@ -178,6 +178,8 @@ interface CommitProgress {
   readonly offsets: Offsets
   /** Leader's broker id -> one of its high watermarks has advanced after this time, in `mono` ms. */
   readonly after: ReadonlyMap<number, number>
+  /** The leaders that committed between the last two polls. That proof holds however far apart the polls are. */
+  readonly inLastPoll: ReadonlySet<number>
 }
 
 export const noDegradationHistory: DegradationHistory = {
@@ -291,15 +293,18 @@ function membersOf(listed: readonly { readonly id: number }[], brokers: BrokerVe
 function nextCommits(before: CommitProgress | undefined, offsets: Offsets | undefined): CommitProgress | undefined {
   if (offsets === undefined || offsets === before?.offsets) return before
   const after = new Map(before?.after)
-  if (before === undefined) return { offsets, after }
+  const inLastPoll = new Set<number>()
+  if (before === undefined) return { offsets, after, inLastPoll }
   const { layout, latest, answeredBy, observedAt } = before.offsets
   const rowsBefore = layout === offsets.layout ? undefined : mapRows(layout, offsets.layout)
   offsets.answeredBy.forEach((leader, row) => {
     const earlier = rowsBefore?.[row] ?? row
     const hasAdvanced = leader === answeredBy[earlier] && (offsets.latest[row] ?? 0) > (latest[earlier] ?? 0)
-    if (hasAdvanced) after.set(leader, observedAt[earlier] ?? -Infinity)
+    if (!hasAdvanced) return
+    after.set(leader, observedAt[earlier] ?? -Infinity)
+    inLastPoll.add(leader)
   })
-  return { offsets, after }
+  return { offsets, after, inLastPoll }
 }
 
 function withReplicaEnds(
@@ -531,7 +536,8 @@ function degradedBrokers(
   }
   for (const [id, { side, since, partitions }] of causes) {
     const committedAfter = history.commits?.after.get(id) ?? -Infinity
-    const isCommitting = now.mono - committedAfter <= recentCommitMs
+    const isInLastPoll = view.offsets !== undefined && history.commits?.inLastPoll.has(id) === true
+    const isCommitting = isInLastPoll || now.mono - committedAfter <= recentCommitMs
     brokers.set(id, {
       reason: reasonOfSide[side],
       since: toWall(since),

@@ -259,7 +259,11 @@ function isReplicating({ before }: Facts, id: number): boolean {
   const earlier = lastPartitionsOf(before, id)
   const wasAlone = (row: number): boolean =>
     earlier?.layout === known.partitions.layout && listLength(earlier.isr, row) === 1
-  return (rowsWithoutFollowers(known.partitions, brokerStates).get(id) ?? []).every(wasAlone)
+  const rows = rowsWithoutFollowers(known.partitions, brokerStates).get(id) ?? []
+  if (lastResponseAt(before.sessions.responseTimes, id) !== undefined) return rows.every(wasAlone)
+  // The exporter has never reached this broker, so it cannot know when the followers left. A single one may have left
+  // earlier through its own fault, and is no evidence against the leader.
+  return new Set(rows.flatMap((row) => listOf(known.partitions.replicas, row).filter((other) => other !== id))).size <= 1
 }
 
 /**
