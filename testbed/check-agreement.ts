@@ -24,7 +24,13 @@ export function agreementOf(status: Verdict, check: Verdict): Agreement {
 function isLevelCovered(status: Verdict, check: Verdict): boolean {
   // A check warns of a high risk, which the status names beside its OK.
   if (status.level === 'ok') return check.level === 'ok' || (check.level === 'warning' && check.nextSteps.length === 0)
+  if (check.level === 'ok' && isAboutPastFailures(status)) return true
   return check.level === status.level || check.level === 'unknown'
+}
+
+/** A broker that works again after repeated failures has no fault that a check could see. */
+function isAboutPastFailures({ summary, nextSteps }: Verdict): boolean {
+  return nextSteps.length === 0 && /^Serving, but broker \d+ has failed \d+ times in [^,]+$/.test(summary)
 }
 
 const recovers = ({ action }: Step): boolean => ['start', 'resume', 'bring_back'].includes(action)

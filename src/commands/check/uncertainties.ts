@@ -9,7 +9,12 @@ import {
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'
-import { areAllTopicsHidden, mayTurnOutAlive, watchReplicasMs } from '../../engine/questions/readiness.ts'
+import {
+  areAllTopicsHidden,
+  mayTurnOutAlive,
+  possiblyIsolatedLeaders,
+  watchReplicasMs,
+} from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import type { CheckObservation } from './observe.ts'
@@ -115,6 +120,7 @@ export function finalFindings(
       .filter((finding) => !isStarting(finding))
       .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
     ...(observation.isCutShort ? [] : missing),
+    ...unprovenLeaders(observation),
     ...unresponsiveServers(observation),
     ...unwatchedReplicas(observation, findings),
   ]
@@ -185,6 +191,19 @@ function unprovenQuorums(observation: CheckObservation): readonly TypedFinding[]
       ),
     )
   })
+}
+
+/** Only an exporter that has seen the followers fall behind knows whether the leader or they are at fault. */
+function unprovenLeaders({ state }: CheckObservation): readonly TypedFinding[] {
+  return possiblyIsolatedLeaders(state).map((id) =>
+    unknown(
+      `Not known whether writes succeed where broker ${id} leads: it has a stuck replica, and a follower is out of sync with it.`,
+      'KafkaBrokerDegraded',
+      state.judgement.service.isManaged
+        ? providerAdvice
+        : `Check the disk of broker ${id} and its connections to the other brokers.`,
+    ),
+  )
 }
 
 function unresponsiveServers({ state }: CheckObservation): readonly TypedFinding[] {

@@ -6,6 +6,8 @@ import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { downReasonOf, probeFailureIfRunning } from '../subjects/brokers/brokers.ts'
+import { listHas } from '../../model/helpers/int-lists.ts'
+import { rowsLedBy } from '../subjects/partitions/leader-rows.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
@@ -323,4 +325,18 @@ function areOnlyUnreachableUnread({ history: { stalls }, judgement }: Watched): 
     stalls.unread.length > 0 &&
     stalls.unread.every(({ leader }) => probeFailureIfRunning(judgement.brokers.get(leader)))
   )
+}
+
+/**
+ * The brokers that have a stuck replica, and also lead a partition with an unexplained follower. Replication may then be
+ * broken in both directions, as by a hung disk, on which the broker's partitions look idle while every write fails.
+ */
+export function possiblyIsolatedLeaders(state: Watched): readonly number[] {
+  const { partitions, degradation } = state.judgement
+  if (partitions === undefined || degradation === undefined) return []
+  const stuck = new Set([...degradation.links, ...degradation.replicas].map(({ follower }) => follower))
+  const followers = unexplainedFollowers(state)
+  const lacksFollower = (row: number): boolean =>
+    followers.some((id) => listHas(partitions.replicas, row, id) && !listHas(partitions.isr, row, id))
+  return [...stuck].filter((id) => rowsLedBy(partitions, id).some(lacksFollower))
 }

@@ -43,7 +43,7 @@ describe('the exporter on a simulated cluster', () => {
 })
 
 describe('check beside a running exporter, while a fault lasts', () => {
-  const faults = ['stop', 'kill', 'fail-disk', 'isolate', 'hang-disk', 'refuse-login'] as const
+  const faults = ['stop', 'kill', 'fail-disk', 'isolate', 'block-fetches', 'hang-disk', 'refuse-login'] as const
   const modes = ['zookeeper', 'kraft'] as const
 
   it.each(modes.flatMap((mode) => faults.map((fault) => [fault, mode] as const)))(
@@ -62,21 +62,10 @@ describe('check beside a running exporter, while a fault lasts', () => {
     expect(check.nextSteps[0]?.text).toBe(status.nextSteps[0]?.text)
   })
 
-  /** In these stories the levels differ, because the exporter has seen the fault begin. docs/topics/check.md says so. */
-  const needHistory = [
-    'failed-starts-of-a-combined-node',
-    'link-fails-after-a-follower-was-lost',
-    'recovery-while-the-exporter-restarts',
-    'replica-catches-up-beside-a-stuck-one',
-  ]
-
-  it.each(Object.entries(fixedStories).filter(([name]) => !needHistory.includes(name)))(
-    'says the same or less in the story %s',
-    async (_, story) => {
-      const { status, check } = await checkBeside(story)
-      expect(agreementOf(status, check), `${firstWordsOf(status)}\n${firstWordsOf(check)}`).not.toBe('different')
-    },
-  )
+  it.each(Object.entries(fixedStories))('says the same or less in the story %s', async (_, story) => {
+    const { status, check } = await checkBeside(story)
+    expect(agreementOf(status, check), `${firstWordsOf(status)}\n${firstWordsOf(check)}`).not.toBe('different')
+  })
 })
 
 describe('the simulator', () => {
