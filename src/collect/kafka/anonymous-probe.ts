@@ -1,14 +1,23 @@
-/** Tests a broker while its logins are withheld. A broker responds to ApiVersions before the authentication. */
+/**
+ * Probes a broker without logging in, for the time in which its logins are withheld (logins.ts). This works because a
+ * broker responds to ApiVersions before the authentication.
+ */
 import { loginWithheld } from '../../model/facts/throttling.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import type { Failure, Result } from '../../model/helpers/result.ts'
 import { firstAnswer } from '../net/first-answer.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 
-/** A broker assigns new connections to its network threads in turn, and our logins may block two of them. */
+/**
+ * How many connections a probe tries. A broker assigns new connections to its network threads in turn, and the
+ * exporter's logins may block two of those threads.
+ */
 const maxAttempts = 3
 const nextAttemptMs = 50
-/** Enough to meet each of the default three network threads, even if clients connect in between. */
+/**
+ * How many connections `doAllThreadsRespond` opens. That is enough to reach each of the default three network threads,
+ * even if clients connect in between.
+ */
 const connectionsForAllThreads = 8
 
 interface Setup {

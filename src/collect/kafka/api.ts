@@ -114,7 +114,10 @@ export interface Call<T> {
    * negotiation.
    */
   readonly hasPlainResponseHeader?: boolean
-  /** For an API whose requests differ in what they can wait for: see gate/requests.ts. */
+  /**
+   * Distinguishes the requests of one API that differ in what the broker may wait for while it handles them: see
+   * gate/requests.ts.
+   */
   readonly variant?: 'search' | 'topics' | 'no_sizes' | 'probe'
   readonly body: Buffer
   decode(response: Buffer): Result<T>
@@ -139,7 +142,10 @@ export function isOlderThan37(versions: ApiVersions): boolean {
 /** The key of DescribeUserScramCredentials, which every broker offers from Kafka 2.7 on. */
 const firstApiOf27 = 50
 
-/** Such a leader writes its ISRs to ZooKeeper itself (KIP-497). */
+/**
+ * Whether a broker's software is older than Kafka 2.7. As a leader, such a broker writes its ISRs to ZooKeeper itself.
+ * KIP-497 changed that.
+ */
 export function isOlderThan27(versions: ApiVersions): boolean {
   return isOlderThan37(versions) && !versions.has(firstApiOf27)
 }

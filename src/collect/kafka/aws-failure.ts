@@ -10,7 +10,8 @@ const variable = (name: string): string => process.env[name] ?? ''
 export async function explainingFailure<T>(lookup: () => Promise<T>): Promise<T> {
   const endpoint = containerEndpoint()
   let status: number | undefined
-  // The SDK discards the endpoint's response. The first one counts, because its fallback asks without the token file.
+  // Record the endpoint's HTTP status, because the SDK discards the response. Only the first response counts, because
+  // the SDK's fallback asks again without the token file.
   const onResponse = (message: unknown): void => {
     const { request, response } = message as { request: ClientRequest; response: IncomingMessage }
     if (request.getHeader('host') === endpoint?.host) status ??= response.statusCode
@@ -23,7 +24,7 @@ export async function explainingFailure<T>(lookup: () => Promise<T>): Promise<T>
     .finally(() => unsubscribe(responses, onResponse))
 }
 
-/** Of ECS or EKS Pod Identity. */
+/** The container credentials endpoint of ECS or EKS Pod Identity, if the environment names one. */
 function containerEndpoint(): URL | undefined {
   const relative = variable('AWS_CONTAINER_CREDENTIALS_RELATIVE_URI')
   const url = relative === '' ? variable('AWS_CONTAINER_CREDENTIALS_FULL_URI') : `http://169.254.170.2${relative}`

@@ -78,7 +78,7 @@ export class BrokerIdentity {
     const request = { sender: this.#sender, api: call.api, call: () => call, deadlineMs, connection }
     const gate = this.#gates.of(parseAddressText(address))
     const response = await gate.request({ lane: 'identity', subject: 'configs' }, request)
-    // The next probe would wait behind the request.
+    // Close the connection after a failure, because the next probe would wait behind the unanswered request.
     if (!response.ok && response.failure.isUnsent !== true) connection.destroy()
     return response
   }

@@ -20,12 +20,21 @@ export interface TrialSetup {
 }
 
 const intervalMs = 45_000
-/** One failure proves nothing: a packet may be lost, or the broker may be shutting down. */
+/**
+ * New connections are reported as failing after this many failures in a row. One failure proves nothing: a packet may
+ * be lost, or the broker may be shutting down.
+ */
 const failuresToReport = 3
 const confirmAfterMs = 5_000
-/** Each attempt stays in the accept backlog of a broker that takes no connections. */
+/**
+ * The interval while new connections are reported as failing. It is not shorter, because each attempt stays in the
+ * accept backlog of a broker that takes no connections.
+ */
 const whileFailingMs = 20_000
-/** Clients wait longer for a new connection than the probe waits for a response. */
+/**
+ * A trial gets this many times the probe's deadline, because clients wait longer for a new connection than the probe
+ * waits for a response.
+ */
 const deadlineFactor = 3
 
 const loginsHang: Failure = { reason: 'hung', detail: 'no answer to SaslAuthenticate', sign: 'login_unanswered' }
@@ -40,7 +49,9 @@ export class ConnectionTrial {
   #unansweredSince: number | undefined
   #dueAt: number
 
-  /** Create it when a new connection has just worked. */
+  /**
+   * Create the trial when a new connection has just worked, because the first attempt is due only after `intervalMs`.
+   */
   constructor(address: Address, setup: TrialSetup) {
     this.#address = address
     this.#setup = setup
@@ -65,7 +76,7 @@ export class ConnectionTrial {
     const deadlineMs = this.#setup.deadlineMs() * deadlineFactor
     const { logins } = connection
     await logins?.checkIfLost(this.#address, () => doAllThreadsRespond(this.#address, { connection, deadlineMs, sent }))
-    // A late TLS handshake shows a slow listener that works, so the count begins again.
+    // A late TLS handshake shows that the listener is slow but works, so it resets the count of failures.
     const opened = await Connection.open(
       this.#address,
       connection,
@@ -78,7 +89,7 @@ export class ConnectionTrial {
     } else {
       this.#noteFailure(opened.failure, startedAt)
     }
-    // A withheld login has cost the broker nothing, and has tested nothing.
+    // Retry soon after a withheld login, because it has cost the broker nothing, and has tested nothing.
     const isUntested = !opened.ok && isLoginWithheld(opened.failure)
     this.#dueAt = startedAt + (isUntested ? confirmAfterMs : this.#pauseMs)
   }
@@ -96,13 +107,14 @@ export class ConnectionTrial {
     }
     const isUnanswered = failure.reason === 'hung' || isLoginWithheld(failure)
     this.#unansweredSince = isUnanswered ? (this.#unansweredSince ?? startedAt) : undefined
-    // While a login hangs, further ones are withheld, so three failures may never come. The hanging login is enough.
+    // Report a hanging login without waiting for three failures. They may never come, because further logins are
+    // withheld while one hangs.
     if (isUnanswered && this.#setup.connection.logins?.areHanging(this.#address) === true) this.failure = loginsHang
   }
 
   get #pauseMs(): number {
     if (this.failure === undefined) return this.#failures === 0 ? intervalMs : confirmAfterMs
-    // The broker logs each rejection.
+    // Keep the long interval after a rejection, because the broker logs each one.
     return isRejection(this.failure) ? intervalMs : whileFailingMs
   }
 }

@@ -27,13 +27,16 @@ import type { RequestCounters } from '../net/network-failure.ts'
 
 /** A SaslAuthenticate request. */
 export interface LoginCall<T> extends Call<T> {
-  /** Whether it is the mechanism's only message. Otherwise a ping behind it would break the exchange. */
+  /**
+   * Whether this is the mechanism's only message. If it is not, no ping may be sent behind it, because that would break
+   * the SASL exchange.
+   */
   readonly isOnlyMessage: boolean
 }
 
 /** A new connection, as a SASL mechanism sees it. */
 export interface LoginChannel extends Pick<Connection, 'request' | 'versions'> {
-  /** Waits for the response for as long as a client would. */
+  /** Sends a SaslAuthenticate request (a "login"), and waits for the response for as long as a client would. */
   readonly login: <T>(call: LoginCall<T>) => Promise<Result<T>>
 }
 
@@ -65,7 +68,7 @@ export interface ConnectionOptions {
 }
 
 export interface ConnectionEvents {
-  /** Whose time the decoding of large responses takes: see `nextSlice`. */
+  /** The owner whose slices of the event loop are used to decode large responses: see `nextSlice`. */
   readonly owner?: object
   /** Called for each request that is sent. */
   readonly sent?: (api: ApiName) => void
@@ -85,13 +88,19 @@ export interface Waiter {
 
 /** Some firewalls and load balancers silently drop connections that are idle for 30 s. */
 const maxIdleMs = 25_000
-/** Replacing an authenticated connection costs a login, so it gets a ping after this idle time. */
+/**
+ * An authenticated connection gets a ping after this idle time, so that it stays usable. Replacing it would cost a
+ * login.
+ */
 const keepAliveMs = 20_000
 const keepAlive = 'keep-alive'
 
 /** A connection is replaced after this fraction of its SASL session lifetime. */
 const renewalFraction = 0.85
-/** After a slow login it is replaced sooner, so that the next login has time, but not before this fraction. */
+/**
+ * After a slow login, a connection is replaced sooner, so that the next login has enough time. It is never replaced
+ * before this fraction of its session lifetime.
+ */
 const minRenewalFraction = 0.5
 /**
  * A connection is used for at most this fraction of its SASL session lifetime, even if its replacement is still
@@ -200,7 +209,8 @@ export class Connection extends RequestConnection {
     this.versions = versions.value
     this.#negotiationResponseCount = this.#responseCount
     const deadlineMs = responseDeadlineMs(usualMs, unblockedNow() - startedAt)
-    // The broker's session begins no earlier than this.
+    // When the last login was sent. The SASL session's lifetime is counted from here, because the broker's session
+    // begins no earlier.
     let lastSentAt = performance.now()
     const login = async <T>(call: LoginCall<T>): Promise<Result<T>> => {
       const admitted = await this.#queueForLogin(startedAt + usualMs, deadlineMs)
@@ -255,8 +265,9 @@ export class Connection extends RequestConnection {
   }
 
   /**
-   * Pings an idle connection, and one whose login is overdue. A thread that the login blocks cannot react to the ping,
-   * so a reaction shows that the login was lost. The pings also keep a proxy from closing the connection.
+   * Pings the connection if it is idle, or if its login is overdue. A network thread that the login blocks cannot react
+   * to the ping, so any reaction shows that the login was lost. The pings also keep a proxy from closing the
+   * connection.
    */
   #keepAlive(): void {
     clearTimeout(this.#keepAliveTimer)
@@ -271,7 +282,10 @@ export class Connection extends RequestConnection {
     this.#keepAliveTimer = setTimeout(() => this.#keepAlive(), leftMs > 0 ? leftMs : keepAliveMs).unref()
   }
 
-  /** With an unanswered login, the connection closes later: only its response shows that the broker's thread is free. */
+  /**
+   * Closes the connection. While its login is unanswered, the close is put off, because only the response shows that
+   * the broker's network thread is free again.
+   */
   override destroy(): void {
     this.#isAbandoned = true
     if (this.#login === undefined) super.destroy()

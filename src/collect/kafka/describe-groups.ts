@@ -209,7 +209,10 @@ const topicSettings: SkippedFields = [6, keyValuePairs]
 /** The fields of a task offset: subtopology_id, then partition and offset (12 bytes together). */
 const taskOffsets: SkippedFields = ['string', 12]
 const tasks: SkippedFields = ['string', 'ints']
-/** Tasks times topics, in one group. A small response can describe a very large product. */
+/**
+ * The most partitions (tasks times input topics) that are assigned for one streams group. The limit is needed because a
+ * small response can describe a very large number.
+ */
 const maxStreamsPartitions = 100_000
 
 interface StreamsTopology {
@@ -242,7 +245,10 @@ function readStreamsMembers(reader: Reader): readonly Member[] {
   }))
 }
 
-/** Whether the tasks show all that the group reads. A topic that is left out would look abandoned, and not alert. */
+/**
+ * Whether the active tasks show everything that the group reads. If not, the assignment must stay unknown, because a
+ * topic that is left out would look abandoned, and raise no alert.
+ */
 function explainsTasks({ epoch, inputs }: StreamsTopology, members: readonly StreamsMember[]): boolean {
   const active = members.flatMap(({ activeTasks }) => activeTasks)
   // The response omits a source that is a regex, which leaves its subtopology without inputs.

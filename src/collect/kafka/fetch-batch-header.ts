@@ -74,7 +74,10 @@ export interface FetchedBatch {
   readonly isIntact?: () => boolean
 }
 
-/** `checksum` keeps the response in memory for as long as the result, for `FetchedBatch.isIntact`. */
+/**
+ * How much of a batch is examined. `checksum` adds `FetchedBatch.isIntact`, and keeps the response in memory for as
+ * long as the result.
+ */
 export type Depth = 'header' | 'checksum'
 
 /** Timestamps are in Unix ms. A field is undefined if the batch does not provide it. */
@@ -261,7 +264,7 @@ function readLegacyMessage(reader: Reader, magic: 0 | 1, offset: number, bytes: 
   }
 }
 
-/** throttle_time_ms follows the correlation id. */
+/** Whether a Fetch response is throttled. Its throttle_time_ms follows the correlation id. */
 export function isThrottledFetch(frame: Buffer): boolean {
   return frame.length >= 8 && frame.readInt32BE(4) > 0
 }

@@ -19,7 +19,7 @@ export function issueJwt(
   return `${content}.${signature?.toString('base64url') ?? ''}`
 }
 
-/** In seconds since the epoch; undefined if the token is no JWT, or has no `exp`. */
+/** The token's expiry time, in seconds since the epoch. Undefined if the token is no JWT, or has no `exp`. */
 export function expiryOf(token: string): number | undefined {
   try {
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { exp?: unknown }

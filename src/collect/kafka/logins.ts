@@ -1,7 +1,7 @@
 /**
  * Limits the unanswered SaslAuthenticate requests ("logins") of all connections to one cluster. A broker checks a login
- * on one of its three network threads, which serves no client while it waits for an identity provider. A timeout ends
- * our waiting, and not the login.
+ * on one of its three network threads, which serves no client while it waits for an identity provider. A timeout in the
+ * exporter does not free that thread.
  *
  *     unanswered logins   the next one is sent
  *     none                at once
@@ -9,8 +9,9 @@
  *                         after `maxResponseMs`, if no network thread is blocked: see `checkIfLost`
  *     two                 when one of them no longer counts
  *
- * A login counts until its connection has a response, another authentication succeeds, or the broker's port closes.
- * Without such evidence, it counts for `providerTimeoutMs` after its connection has closed, or else for `maxCountedMs`.
+ * A login counts as unanswered until its connection has a response, another authentication succeeds, or the broker's
+ * port closes. Without such evidence, it counts for `providerTimeoutMs` after its connection has closed, or else for
+ * `maxCountedMs`.
  */
 import { loginWithheld } from '../../model/facts/throttling.ts'
 import { maxResponseDeadlineMs, maxResponseMs } from '../../model/facts/response-times.ts'
@@ -19,17 +20,26 @@ import { success, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import { SlowSteps } from './slow-steps.ts'
 
-/** Longer than a broker usually waits for its identity provider. Strimzi's default is 60 s. */
+/**
+ * How long a login is assumed to block a network thread. This is longer than a broker usually waits for its identity
+ * provider: Strimzi's default is 60 s.
+ */
 const providerTimeoutMs = 90_000
 const maxCountedMs = 3_600_000
 
 /** A connection that wants to send a login. */
 export interface Applicant {
-  /** The queue's order, so that a probe does not wait behind sources that have more time. */
+  /**
+   * The connection's deadline. The queue is sorted by it, so that a probe does not wait behind sources that have more
+   * time.
+   */
   readonly dueAt: number
-  /** The usual deadline for its own login, and for each one ahead of it. It stretches where logins are slow. */
+  /**
+   * The usual deadline for the connection's own login, and for each login ahead of it in the queue. It stretches at
+   * addresses where logins are slow.
+   */
   readonly deadlineMs: number
-  /** Called when its login no longer counts. The connection must stay open until then. */
+  /** Called when the connection's login no longer counts as unanswered. The connection must stay open until then. */
   readonly released: () => void
 }
 
@@ -61,7 +71,10 @@ interface Waiter extends Applicant {
 export class Logins {
   readonly #unanswered = new Set<Login>()
   readonly #waiters = new Set<Waiter>()
-  /** Address -> the timeouts since it last answered a login within the time that a client waits. */
+  /**
+   * Address -> the number of logins that have timed out since the broker last answered one within the time that a
+   * client waits.
+   */
   readonly #timeouts = new Map<string, number>()
   readonly #slow = new SlowSteps()
   readonly #isAlias: (address: string) => boolean
@@ -72,7 +85,7 @@ export class Logins {
     this.#isAlias = isAlias
   }
 
-  /** Whether overdue logins rule out another one. */
+  /** Whether no further login may be sent to this address, because earlier ones are overdue. */
   isWithholding(target: Address): boolean {
     return this.#isWithholding(addressText(target))
   }
@@ -95,8 +108,9 @@ export class Logins {
   }
 
   /**
-   * A login that the network has lost looks like one that hangs, and must not raise an alert. If all network threads
-   * respond, the login blocks none of them, so a second one may find out at once. Each login is checked only once.
+   * Tests whether a hanging login blocks a network thread. A login that the network has lost looks like one that hangs,
+   * and must not raise an alert. If all network threads respond, the login blocks none of them, so a second login may
+   * be sent at once to find out. Each login is checked only once.
    */
   async checkIfLost(target: Address, doAllThreadsRespond: () => Promise<boolean>): Promise<void> {
     const login = this.#hangingAt(addressText(target))
@@ -121,7 +135,10 @@ export class Logins {
     return settled
   }
 
-  /** Call this when no earlier login can be blocked: an authentication has succeeded, or the broker has exited. */
+  /**
+   * Stops counting the overdue logins of an address. Call this when none of them can still be blocked: an
+   * authentication has succeeded, or the broker has exited.
+   */
   forgetOverdue(target: Address): void {
     const address = addressText(target)
     this.#timeouts.delete(address)
@@ -140,7 +157,8 @@ export class Logins {
     for (const login of this.#unanswered) if (now >= login.countsUntil) this.#drop(login)
     const overdue = [...this.#unanswered].filter(({ state }) => state !== 'awaited')
     const own = overdue.filter((login) => login.address === address || this.#isAlias(address))
-    // Logins through aliases must not make a healthy broker unreadable, so together they count as one of the two.
+    // All overdue logins through aliases together count as one of the two that are allowed, so that they cannot make a
+    // healthy broker unreadable.
     const isAnyThroughAlias = overdue.some((login) => !own.includes(login) && this.#isAlias(login.address))
     if (own.length + Number(isAnyThroughAlias) >= 2) return true
     return own.some(
@@ -193,7 +211,8 @@ export class Logins {
         this.#advance(address)
       },
       disconnected: () => {
-        // A prompt close is the broker's rejection or exit. A late one may be a proxy's timeout.
+        // A prompt close means that the broker has rejected the login or has exited, so no thread is blocked. A late
+        // close may be a proxy's timeout, so the login keeps counting.
         if (login.state === 'awaited' && unblockedNow() - sentAt <= deadlineMs) {
           end()
           return

@@ -26,13 +26,19 @@ const timeoutMs = 5_000
 const maxResponseBytes = 64 * 1024
 const maxRedirects = 3
 const maxLifetimeSeconds = 86_400
-/** Assumed if neither the response nor the token has a lifetime. */
+/** The lifetime that is assumed if neither the response nor the token states one. */
 const defaultLifetimeSeconds = 60
 /** A new token is fetched when less than this fraction of the cached token's lifetime is left. */
 const renewalFraction = 0.2
-/** After all styles were rejected, only one is tried for this long, so that a wrong secret does not triple the requests. */
+/**
+ * After the endpoint has rejected every `Style`, only one is tried for this long, so that a wrong secret does not
+ * triple the requests.
+ */
 const searchPauseMs = 30_000
-/** A wrong password at every reconnect would soon lock the user's account. */
+/**
+ * After `invalid_grant`, no request is sent for this long. Sending a wrong password at every reconnect would soon lock
+ * the user's account.
+ */
 const grantPauseMs = 60_000
 /** How long a connection waits for a new token while the cached one is valid. */
 const renewalWaitMs = 300
@@ -44,8 +50,8 @@ interface Style {
 }
 
 /**
- * Endpoints differ in what they accept. RFC 6749 wants the credentials URL-encoded in the header, Kafka's clients and
- * librdkafka send them there as they are, and kafka_exporter falls back to the body.
+ * The styles to try, in order, because endpoints differ in what they accept. RFC 6749 wants the credentials URL-encoded
+ * in the header, Kafka's clients and librdkafka send them there as they are, and kafka_exporter falls back to the body.
  */
 function stylesOf({ clientId, clientSecret }: TokenEndpoint): readonly [Style, ...Style[]] {
   if (clientId === '') return [{}]
@@ -89,7 +95,10 @@ export function tokenProvider(endpoint: TokenEndpoint): () => Promise<string> {
 
 type Response = ReturnType<typeof httpText>
 
-/** Each request begins with the style that was accepted last. */
+/**
+ * Returns a function that requests a token. It begins with the style that was accepted last, and tries the others after
+ * a rejection.
+ */
 function requestInAnyStyle(endpoint: TokenEndpoint): () => Response {
   const post = posterTo(endpoint)
   const styles = stylesOf(endpoint)
@@ -127,7 +136,10 @@ function isSuccess(status: number): boolean {
   return status >= 200 && status <= 299
 }
 
-/** Some endpoints fail with 500 if a field is missing. */
+/**
+ * Whether another style might succeed after this status. 500 is included, because some endpoints fail with it if a
+ * field is missing.
+ */
 function mayRejectStyle(status: number): boolean {
   return status >= 400 && status <= 500 && status !== 429
 }
@@ -207,7 +219,8 @@ export function readToken(text: string, nowMs = Date.now()): { readonly token: s
     .map((value) => (typeof value === 'string' ? value.trim() : ''))
     .find((value) => value !== '')
   if (token === undefined) throw new Error('the token endpoint gave no access_token')
-  // Brokers go by the token's own expiry, which is earlier if the endpoint hands out a cached token.
+  // Use the shorter of the two lifetimes. Brokers go by the token's own expiry, which is earlier than `expires_in` if
+  // the endpoint hands out a cached token.
   const known = [
     typeof stated === 'number' || typeof stated === 'string' ? Number(stated) : 0,
     (expiryOf(token) ?? 0) - nowMs / 1_000,

@@ -1,6 +1,7 @@
 /**
- * How one source sends requests to brokers. They go through the broker's gate. Only for ApiVersions, the pool has one
- * connection for each address, opened on demand and replaced when it times out or expires.
+ * Sends one source's requests to brokers. All requests except ApiVersions go through the broker's gate. For
+ * ApiVersions, the pool has one connection of its own for each address, opened on demand and replaced when it times out
+ * or expires.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -102,14 +103,18 @@ export class Pool {
       return gate.request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
     }
     const result = await this.#requestOnce(address, call, leftMs())
-    // Brokers and load balancers close old connections, so such a request is sent once more.
+    // Send the request once more if an existing connection turned out to be closed, because brokers and load balancers
+    // close old connections.
     const isClosed = !result.ok && result.failure.reason === 'closed'
     return isClosed && wasOpen && this.#slots.has(addressText(address))
       ? this.#requestOnce(address, call, leftMs())
       : result
   }
 
-  /** The first topology is read before any probe. Its lane takes the connection that gave the versions, which saves a login. */
+  /**
+   * Gives the metadata lane the connection that the pool opened to learn the API versions, which saves a login. This is
+   * needed for the first topology, which is read before any probe.
+   */
   #handOver(address: Address, lane: Lane): void {
     const key = addressText(address)
     const opened = this.#slots.get(key)?.opened
@@ -176,5 +181,8 @@ export class Pool {
   }
 }
 
-/** They differ only while a broker is upgraded, and a large request is costly to encode again. */
+/**
+ * Whether two connections have the same API versions, so that a request need not be encoded again, which is costly for
+ * a large one. The versions differ only while a broker is upgraded.
+ */
 const areSameVersions = memoize((a: ApiVersions, b: ApiVersions) => isDeepStrictEqual(a, b))

@@ -15,7 +15,7 @@ const probeApis: ReadonlySet<ApiName> = new Set(['Metadata', 'DescribeCluster', 
 /** A network thread may answer these by itself, so a quick response says nothing about the request handlers. */
 const handshakeApis: ReadonlySet<ApiName> = new Set(['ApiVersions', 'SaslHandshake'])
 
-/** What becomes of the requests on one connection. */
+/** Callbacks that report the overdue requests of one connection. */
 interface WaitEvents {
   readonly overdue: (timeout: Result<never>) => void
   /** An overdue request of the handshake has got its response. */
@@ -77,7 +77,10 @@ export class ProbeWaits {
     connection.waiter = { takes: (api) => probeApis.has(api) || handshakeApis.has(api), wait, loginOverdue: overdue }
   }
 
-  /** Undefined if the response is in time. A late response on another connection stretches a running deadline too. */
+  /**
+   * Resolves with the deadline that the response has missed, or with undefined if it is in time. The deadline is read
+   * again when it has passed, because a late response on another connection may have stretched it.
+   */
   async #missedDeadlineMs(response: Promise<unknown>): Promise<number | undefined> {
     let waitedMs = 0
     while (waitedMs < this.deadlineMs) {
@@ -91,7 +94,8 @@ export class ProbeWaits {
   #measure(connection: Connection, call: Call<unknown>, frame: Buffer, sentAt: number): void {
     const now = unblockedNow()
     this.#hasResponded = true
-    // A quota delays the next request, or before Kafka 2.0 the response itself.
+    // Subtract the time that is due to a quota. A quota delays the next request, or before Kafka 2.0 the response
+    // itself.
     const throttleMs = throttleTimeMs(call, frame)
     const mutedMs = (this.#mutedUntil.get(connection) ?? sentAt) - sentAt
     this.#mutedUntil.set(connection, now + throttleMs)

@@ -205,7 +205,10 @@ export class Prober<V> {
     return this.state?.up === false && isRateLimited(this.state.failure)
   }
 
-  /** While a login may block one network thread, a single connection that hangs does not show a hung broker. */
+  /**
+   * Probes over a new connection, or anonymously while logins are withheld. A login may then be blocking one network
+   * thread, so a single connection that hangs does not show a hung broker.
+   */
   async #reconnectUnlessWithheld(): Promise<Result<V>> {
     const isWithheld = (): boolean => this.#setup.connection.logins?.isWithholding(this.#address) === true
     if (!isWithheld()) {
@@ -270,7 +273,8 @@ export class Prober<V> {
   }
 
   #options(): ConnectionOptions {
-    // An earlier slow TLS handshake must not delay the news that a broker has stopped responding.
+    // While confirming a hang, do not stretch the deadline for an earlier slow TLS handshake. That would delay the
+    // report that the broker has stopped responding.
     const isConfirmingHang = this.state?.up === true && this.#hasProbeHung
     return { ...this.#setup.connection, maxFrameBytes, ...(isConfirmingHang && { slowTls: undefined }) }
   }
@@ -309,7 +313,10 @@ export class Prober<V> {
     return result
   }
 
-  /** A late response makes its connection the current one again, and ends any newer attempt. */
+  /**
+   * Handles the result of an overdue probe. A late response makes its connection the current one again, and ends any
+   * newer attempt.
+   */
   #takeLate(connection: Connection, result: Result<V>): void {
     if (!result.ok) {
       this.#takeLateFailure(connection, result.failure)
@@ -325,7 +332,7 @@ export class Prober<V> {
     if (wasDown) this.#setup.alert()
   }
 
-  /** A late rejection, as of a wrong password, is reported like a prompt one. `#closedByPeer` handles a reset. */
+  /** Reports a late rejection, for example of a wrong password, like a prompt one. `#closedByPeer` handles a reset. */
   #takeLateFailure(connection: Connection, failure: Failure): void {
     if (failure.reason === 'hung' || failure.reason === 'closed') return
     this.#overdue.delete(connection)
@@ -335,8 +342,8 @@ export class Prober<V> {
   }
 
   /**
-   * A new connection has had a late response, and its probe is still to come. So the address is unknown, and not hung.
-   * An address that has left a probe unanswered stays hung until it answers one.
+   * Called when the handshake of a new connection has had a late response, and its probe is still to come. The address
+   * then becomes unknown instead of hung. An address that has left a probe unanswered stays hung until it answers one.
    */
   #markGreetingLate(): void {
     if (!this.#isHung || this.#hasProbeHung || this.#closed) return
@@ -405,7 +412,7 @@ export class Prober<V> {
     // hung process has exited.
     if (this.#isHung && failure.reason === 'timeout') return
     this.#wasReset = false
-    // A rate-limit refusal is a response, and a withheld login follows one, so the broker is alive.
+    // The broker is alive: a rate-limit refusal is a response, and a withheld login is reported only after a response.
     if (isThrottled(failure)) this.unansweredSince = undefined
     else this.#wasDown = true
     const previous = this.state

@@ -71,7 +71,7 @@ export function beginsWithIntactBatch(records: Buffer): boolean {
   return format === magic && records.readUInt32BE(positions.crc) === crc32c(records.subarray(positions.checked, end))
 }
 
-/** With their bits reversed. */
+/** The CRC polynomials, with their bits reversed. */
 const polynomials = { ieee: 0xedb88320, castagnoli: 0x82f63b78 }
 
 /** CRC-32C (RFC 3720), which Node's zlib does not have. */
@@ -79,7 +79,7 @@ export function crc32c(bytes: Buffer): number {
   return crcOf(bytes, polynomials.castagnoli)
 }
 
-/** Importing zlib's would keep the program from starting on Node 21 to 22.1. */
+/** CRC-32. Importing zlib's `crc32` instead would keep the program from starting on Node 21 to 22.1. */
 function crc32(bytes: Buffer): number {
   return crcOf(bytes, polynomials.ieee)
 }

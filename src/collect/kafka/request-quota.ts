@@ -1,4 +1,7 @@
-/** Under an exhausted request quota, a broker responds at once, and then ignores the connection for a while (KIP-219). */
+/**
+ * Reads the throttle time from responses. Under an exhausted request quota, a broker responds at once, and then ignores
+ * the connection for that time (KIP-219).
+ */
 import type { ApiName, Call } from './api.ts'
 
 /** How much longer a request, and so its poll, waits for a broker that throttles the exporter. */
@@ -27,7 +30,10 @@ const firstVersions: Partial<Record<ApiName, number>> = {
   ListPartitionReassignments: 0,
 }
 
-/** `frame` begins with the response header. */
+/**
+ * The response's throttle_time_ms, at most `maxQuotaWaitMs`, or 0 if it has none. `frame` begins with the response
+ * header.
+ */
 export function throttleTimeMs({ api, version, flexible }: Call<unknown>, frame: Buffer): number {
   const offset = flexible ? 5 : 4
   if (version < (firstVersions[api] ?? Infinity) || frame.length < offset + 4) return 0

@@ -8,7 +8,10 @@ import { addressText, type Address } from '../../model/helpers/address.ts'
 export class SlowSteps {
   readonly #lastMs = new Map<string, number>()
 
-  /** Only the last time counts, because new connections are rare, and an old delay would hide a hang for minutes. */
+  /**
+   * Records how long the step took. Only the last measurement counts, because new connections are rare, and an old
+   * delay would hide a hang for minutes.
+   */
   note(target: Address, tookMs: number): void {
     if (tookMs > slowResponseMs && tookMs <= maxResponseDeadlineMs) this.#lastMs.set(addressText(target), tookMs)
     else this.#lastMs.delete(addressText(target))
