@@ -23,7 +23,10 @@ import {
   type Trust,
 } from './trust.ts'
 
-/** A certificate may expire between OpenSSL's check, which counts whole seconds, and ours. */
+/**
+ * The tolerance when the exporter compares its own check of a certificate's dates with the result of a handshake. A
+ * certificate may expire between OpenSSL's check, which counts whole seconds, and the exporter's.
+ */
 const verificationSlackMs = 5_000
 
 export type PresentedChain = Pick<ChainReading, 'chain' | 'isRejected'>
@@ -49,8 +52,9 @@ export async function presentedChain(
     const anchor = path.findIndex(({ fingerprint }) =>
       trusted.some((each) => each.fingerprint256 === fingerprint && isValidAt(each, startedAt)),
     )
-    // If OpenSSL accepts the chain, it has found a way around an expired CA, such as through the system's store. But it
-    // stops at the first trusted certificate, and other clients may trust only the root above that.
+    // If OpenSSL accepts the chain, leave out an expired CA, because OpenSSL has found a way around it, such as through
+    // the system's store. But keep the CAs above the first trusted certificate: OpenSSL stops at that certificate, and
+    // other clients may trust only the root above it.
     const isUsed = ({ notAfter }: Certificate, i: number): boolean =>
       !socket.authorized || notAfter > startedAt - verificationSlackMs || (anchor >= 0 && i > anchor)
     const chain = path.filter(isUsed)
@@ -60,19 +64,26 @@ export async function presentedChain(
       dateErrorOf(String(socket.authorizationError), presented, trust) !== undefined
     return success({ chain, isRejected })
   } finally {
-    // A broker logs a failed authentication if the connection is reset before it has read the end of the handshake.
+    // Close gracefully, because a broker logs a failed authentication if the connection is reset before it has read the
+    // end of the handshake.
     const timer = setTimeout(() => socket.destroy(), deadlineMs).unref()
     socket.once('close', () => clearTimeout(timer))
     socket.unref().resume().end()
   }
 }
 
-/** Empty without a client certificate. The same object until the files are renewed. */
+/**
+ * The chain of the exporter's client certificate, or an empty chain without one. It is the same object until the files
+ * are renewed.
+ */
 export function ownChain(options: tls.ConnectionOptions): Chain {
   return options.cert === undefined ? [] : parsed(options).own
 }
 
-/** The exporter's invalid chains with which a server has still answered, as one does that asks for no certificate. */
+/**
+ * The exporter's chains that were invalid when a server still responded, as a server does that asks for no certificate.
+ * A closed connection is not blamed on such a chain.
+ */
 const tolerated = new WeakSet<Chain>()
 
 /**
@@ -95,7 +106,8 @@ export function blameOwnCertificate<T>(result: Result<T>, options: tls.Connectio
 
 function isRejectionByPeer({ reason, detail, sign, hasPeerResponded }: Failure, isTolerated: boolean): boolean {
   if (reason === 'tls') return /\balert\b/i.test(detail)
-  // A proxy in front of a dead server closes connections too.
+  // A close during the handshake counts as a rejection only if the peer has sent something, because a proxy in front of
+  // a dead server closes connections too.
   return reason === 'closed' && !isTolerated && (sign !== 'closed_in_handshake' || hasPeerResponded === true)
 }
 

@@ -5,7 +5,7 @@
 
 /** A wait checks this often whether the process was blocked, so a block of any length costs it at most this time. */
 const stepMs = 250
-/** A timer that is less late than this is no sign of a block. */
+/** A timer that is at most this late does not indicate that the process was blocked. */
 const usualDelayMs = 50
 
 let blockedMs = 0

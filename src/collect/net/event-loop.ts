@@ -21,7 +21,10 @@ const maxSlicesPerIteration = 32
 const anyOwner = {}
 const accounts = new WeakMap<object, TimeAccount>()
 const waitingAccounts = new Set<TimeAccount>()
-/** The `usedMs` of the account that was served last. An idle account cannot save up time beyond it. */
+/**
+ * The `usedMs` of the account that was served last. An account that begins to wait is raised to this value, so that it
+ * cannot save up time while it is idle.
+ */
 let servedAtMs = 0
 let isServing = false
 
@@ -54,9 +57,13 @@ async function serve(): Promise<void> {
   isServing = false
 }
 
-/** Short slices share an iteration. Otherwise they would pile up when many clusters make every iteration long. */
+/**
+ * Runs up to `maxSlices` slices in one iteration of the event loop. With one iteration each, short slices would pile up
+ * when many clusters make every iteration long.
+ */
 async function serveOneIteration(maxSlices: number): Promise<void> {
-  // Node runs these in the same iteration, and between two of them all code that the first one has resumed.
+  // Node runs these immediates in the same iteration. Between two of them it runs all code that the earlier one has
+  // resumed, so each marks the end of one slice.
   const [first, ...sliceEnds] = Array.from({ length: 1 + maxSlices }, () => nextIteration())
   await first
   const until = performance.now() + sharedIterationMs
@@ -67,7 +74,8 @@ async function serveOneIteration(maxSlices: number): Promise<void> {
     account.waiting.shift()?.()
     if (account.waiting.length === 0) waitingAccounts.delete(account)
     await sliceEnd
-    // One long slice, such as a scrape's first in an outage, must not put its owner behind all others for seconds.
+    // Limit the time that is charged, so that one long slice, such as a scrape's first in an outage, does not put its
+    // owner behind all others for seconds.
     account.usedMs += Math.min(performance.now() - startedAt, minLongWorkMs)
     if (waitingAccounts.size === 0 || performance.now() >= until) return
   }
@@ -85,16 +93,24 @@ export async function asScrape(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Even a scrape that is owed more lets the probes run after this long, or after ten chunks that are unusually slow. */
+/**
+ * The longest time for which a scrape runs without a pause, even if it is owed more time (see `scrapeSlices`), so that
+ * the probes can run. One chunk counts for at most `minLongWorkMs`, so if chunks are unusually slow, the pause comes
+ * after ten of them.
+ */
 const maxScrapeSliceMs = 250
 /** How much time a scrape gets for each millisecond of other work. */
 const scrapeWeight = 4
-/** The time that all scrapes have taken. A scrape is owed nothing for the slices of another. */
+/**
+ * The time that all scrapes have taken. It is subtracted from a scrape's wait, because a scrape is owed no time for
+ * waiting behind another scrape.
+ */
 let scrapedMs = 0
 
 /**
- * Returns the function that a large scrape awaits before each chunk. After other work has kept it waiting, the scrape goes on
- * without a pause. So it gets most of the time, also beside work that is not cut into slices, such as a judgement.
+ * Returns the function that a large scrape awaits before each chunk. If other work has kept the scrape waiting, it is
+ * owed `scrapeWeight` times that wait, during which it goes on without a pause. So the scrape gets most of the time,
+ * even beside work that is not cut into slices, such as a judgement.
  */
 export function scrapeSlices(owner: object): () => Promise<void> {
   let owedMs = 0
@@ -103,10 +119,11 @@ export function scrapeSlices(owner: object): () => Promise<void> {
   return async () => {
     const pausedAt = performance.now()
     const tookMs = pausedAt - resumedAt
-    // A longer time was probably spent waiting for a slow client.
+    // Count at most `maxScrapeSliceMs`, because a longer time was probably spent waiting for a slow client.
     scrapedMs += Math.min(tookMs, maxScrapeSliceMs)
     owedMs = Math.max(0, owedMs - tookMs)
-    // The first chunks are slow, because they judge every group. A pause after each would let a long judgement in.
+    // Count at most `minLongWorkMs` for a chunk. The first chunks are slow, because they judge every group, and a pause
+    // after each would let a long judgement in.
     sliceMs += Math.min(tookMs, minLongWorkMs)
     if (owedMs === 0 || sliceMs >= maxScrapeSliceMs) {
       const scrapedBeforeMs = scrapedMs
@@ -123,9 +140,12 @@ export function isScraped(): boolean {
   return scrapes > 0
 }
 
-/** A shorter piece of work needs no rest after it. */
+/** Work that takes at least this long counts as long. Shorter work needs no rest after it: see `nextLongSlice`. */
 const minLongWorkMs = 25
-/** Enough to notice a closed connection, reconnect, judge the result and serve it. */
+/**
+ * The longest rest after a long slice. It is enough for another cluster to notice a closed connection, reconnect, judge
+ * the result and serve it.
+ */
 const maxRestMs = 150
 
 let rested: Promise<void> = Promise.resolve()
@@ -146,13 +166,19 @@ export function nextLongSlice(): Promise<void> {
   return begins
 }
 
-/** Beyond this share of busy time, iterations grow long, because each finds more timers due than the one before. */
+/**
+ * The event loop is overloaded above this share of busy time. Iterations then grow long, because each finds more timers
+ * due than the one before.
+ */
 const maxUtilization = 0.7
 const minSampleMs = 1_000
-/** An overload counts for this long, so that the relief does not end as soon as it works. */
+/**
+ * An overload is assumed to last this long after it was measured. Otherwise the measures against it would end as soon
+ * as they work.
+ */
 const overloadLastsMs = 20_000
 
-/** Tells whether the event loop has lately had more work than time. A lack of CPU counts as work. */
+/** Detects whether the event loop has lately had more work than time. Time spent waiting for a CPU counts as work. */
 export class Overload {
   readonly #read: () => { readonly active: number; readonly idle: number }
   #sample = { active: 0, idle: 0 }

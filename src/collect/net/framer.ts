@@ -12,7 +12,10 @@ export const frameLimit = 256 * 1024 * 1024
 /** Frames up to this size need no budget, so that probes still work while other responses have used it up. */
 const smallFrameBytes = unauthenticatedFrameLimit
 
-/** A socket delivers up to 64 KiB at a time, so a frame of 1 MiB usually needs one buffer, and one of 16 MiB two. */
+/**
+ * An incomplete frame's buffer grows to this many times the bytes received. A socket delivers up to 64 KiB at a time,
+ * so a frame of 1 MiB usually needs one buffer, and a frame of 16 MiB two.
+ */
 const growth = 16
 
 /** Limits the memory that the incomplete frames of many connections take together. */

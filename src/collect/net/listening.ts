@@ -1,9 +1,12 @@
-/** Tests whether a server runs without sending it a byte, so that it has nothing to reject or to log. */
+/** Tests whether a server is running. No byte is sent, so the server has nothing to reject or to log. */
 import type { Address } from '../../model/helpers/address.ts'
 import { deadline } from './deadline.ts'
 import { openSocket } from './socket.ts'
 
-/** How long the connection is held open, unless the server is slow to close. A proxy without servers closes it sooner. */
+/**
+ * How long the connection is held open, unless the server is slow to close. A proxy whose servers are down closes it
+ * within this time.
+ */
 const usualHoldMs = 250
 
 /**

@@ -85,7 +85,10 @@ function withFirst(first: string | undefined, addresses: readonly string[]): rea
   return [first, ...addresses.filter((address) => address !== first)]
 }
 
-/** A name that hangs, such as one of another cluster, must not keep this name from resolving. */
+/**
+ * Resolves a name with the system resolver. If the lookup is queued behind others, the name servers are also asked
+ * directly, so that a name that hangs, such as one of another cluster, cannot keep this name from resolving.
+ */
 async function resolveName(host: string): Promise<Result<readonly string[]>> {
   // Some versions of Node throw for such a name, and others look up only its beginning.
   if (host.includes('\0')) return failedWith('unresolved', 'no_route', 'a name with a null byte is not resolved')

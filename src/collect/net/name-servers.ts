@@ -7,7 +7,7 @@ import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 
 const queryTimeoutMs = 1_000
-/** The name server has responded, and has no such address. */
+/** The error codes which mean that the name server has responded, and has no such address. */
 const negativeAnswers: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
 
 export interface NameServerOptions {
@@ -25,7 +25,8 @@ export async function askNameServers(host: string, options?: NameServerOptions):
   for (const name of namesToTry(host, configuration)) {
     const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)])
     const addresses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
-    // Without a clear "no", a later search domain could lead to another machine than the system resolver would.
+    // Try the next name only after a clear negative answer. Otherwise a later search domain could lead to another
+    // machine than the system resolver would.
     if (addresses.length > 0 || !answers.every(isNegative)) return addresses
   }
   return []

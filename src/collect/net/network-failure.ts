@@ -10,7 +10,10 @@ export interface RequestCounters {
   sent(api: string): void
   /** Called when one target fails. The poll continues with the other targets. */
   failed(target: string, failure: Failure): void
-  /** Records the response time of a server that the poll waits for. The poll's deadline and its fact's age follow it. */
+  /**
+   * Records the response time of a server that the poll waits for. The poll's deadline and the maximum age of its fact
+   * stretch with it.
+   */
   waitsFor?(responseMs: number): void
   /** Records a probed address's response time. Undefined removes the address. */
   probed?(target: string, responseMs: number | undefined): void
@@ -29,7 +32,7 @@ const byCode: Readonly<Record<string, FailureReason>> = {
   EPROTO: 'tls',
 }
 
-/** The exporter has run out of sockets, ports or memory, and has sent nothing. */
+/** The error codes which mean that the exporter has run out of sockets, ports or memory, and has sent nothing. */
 const localLimits = new Set<string | undefined>(['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'])
 
 /** Matches OpenSSL's error codes for certificate and handshake problems. */

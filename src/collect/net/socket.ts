@@ -23,12 +23,15 @@ const keepAliveAfterMs = 15_000
 const closedInHandshake =
   'closed during the TLS handshake: a listener without TLS, one that refuses our certificate, or a proxy without servers'
 
-/** Gets the duration of a successful TLS handshake. A late one is completed only to be timed, and is then closed. */
+/**
+ * Called with the duration of a successful TLS handshake. A handshake that has missed its deadline is completed only to
+ * be timed, and its connection is then closed.
+ */
 type OnSecured = (tookMs: number, isLate: boolean) => void
 
 /**
- * A missed deadline fails with `timeout` before the TCP connection is established, and with `hung` during the TLS
- * handshake.
+ * Opens a TCP connection, with TLS if `secure` is set. A missed deadline fails with `timeout` before the TCP connection
+ * is established, and with `hung` during the TLS handshake.
  */
 export async function openSocket(
   target: Address,
@@ -50,9 +53,15 @@ export async function openSocket(
   return secured ?? timedOut('hung', 'no TLS handshake', handshakeMs)
 }
 
-/** The operating system accepts a connection at once, even if the server is too busy for a prompt TLS handshake. */
+/**
+ * Options for a server whose TLS handshake may be slow. The operating system accepts a connection at once, even if the
+ * server is too busy for a prompt handshake.
+ */
 interface SlowHandshake {
-  /** The deadline for everything including the TLS handshake. `deadlineMs` then applies only until it is accepted. */
+  /**
+   * The deadline for everything including the TLS handshake. `deadlineMs` then applies only until the connection is
+   * accepted.
+   */
   readonly handshakeMs?: number
   readonly accepted?: (() => void) | undefined
   readonly onSecured?: OnSecured | undefined
@@ -108,7 +117,10 @@ interface TlsContext {
 
 const contexts = new WeakMap<tls.ConnectionOptions, tls.ConnectionOptions & TlsContext>()
 
-/** Parsing a bundle of CAs costs far more than a handshake. A renewal changes the options in place. */
+/**
+ * Returns the TLS context for these options. It is cached, because parsing a bundle of CAs costs far more than a
+ * handshake. A renewal of the files changes the options in place, so their contents are compared too.
+ */
 export function tlsContextOf(options: tls.ConnectionOptions, now = Date.now()): TlsContext {
   const { ca, cert, key } = options
   const known = contexts.get(options)

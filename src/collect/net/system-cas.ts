@@ -19,13 +19,13 @@ const systemFiles = [
 ]
 const systemDirectories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
 
-/** A system's store has about 300 files with 700 KiB. */
+/** Limits for what is read. A system's store has about 300 files with 700 KiB. */
 const maxFiles = 2_000
 const maxBytes = 4 * 2 ** 20
 
 /**
- * Node's default CAs together with the system's, as PEM. Undefined if the system's add nothing, or do not apply: they do
- * if one of the two variables is set, and under the name kafka_exporter.
+ * Node's default CAs together with the system's, as PEM. Undefined if the system's CAs add nothing, or do not apply.
+ * They apply if SSL_CERT_FILE or SSL_CERT_DIR is set, or if the program was started under the name kafka_exporter.
  */
 export function withSystemCas(env: NodeJS.ProcessEnv, { isKafkaExporter } = startedAs()): string | undefined {
   const file = env['SSL_CERT_FILE'] ?? ''
@@ -40,7 +40,10 @@ export function withSystemCas(env: NodeJS.ProcessEnv, { isKafkaExporter } = star
   return all.size > ofNode.size ? [...all].join('') : undefined
 }
 
-/** Before Node 22.15, no function lists the CAs of NODE_EXTRA_CA_CERTS. */
+/**
+ * Node's default CAs. The file in NODE_EXTRA_CA_CERTS is read here too, because before Node 22.15 no function lists its
+ * CAs.
+ */
 function nodeCas(env: NodeJS.ProcessEnv): readonly string[] {
   const { getCACertificates } = tls as { readonly getCACertificates?: () => readonly string[] }
   const listed = getCACertificates?.() ?? tls.rootCertificates
@@ -55,7 +58,10 @@ function filesIn(directory: string): readonly string[] {
   }
 }
 
-/** Like Go, this skips what it cannot read. A FIFO or a device would never end. */
+/**
+ * Reads the certificates in these files. Like Go, this skips what it cannot read. Only regular files are read, because
+ * reading a FIFO or a device might never end.
+ */
 function readCertificates(paths: readonly string[]): readonly string[] {
   let bytesLeft = maxBytes
   return paths.slice(0, maxFiles).flatMap((path) => {

@@ -15,7 +15,7 @@ import { withSystemCas } from './system-cas.ts'
 export const maxChainLength = 10
 
 export interface Trust {
-  /** To be spread over the options that have the CA file. */
+  /** The TLS options that override those of the connection, including its `ca`. */
   readonly options: Pick<tls.SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
   /** The certificates that OpenSSL does not get, because they are not valid now. */
   readonly withheld: readonly X509Certificate[]
@@ -53,7 +53,7 @@ function trustIn(text: string, now: number): Trust {
   const all = certificatesIn(text)
   if (all.length === 0) return defaultTrust
   const valid = all.filter(({ certificate }) => isValidAt(certificate, now))
-  // With an empty list, Node would trust the public CAs.
+  // If no certificate is valid, pass all of them, because with an empty list Node would trust the public CAs.
   const used = valid.length > 0 ? valid : all
   const changes = all.flatMap(({ certificate }) => [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)])
   return {
@@ -100,7 +100,10 @@ const unknownIssuer = /^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|SELF_SIGNED/
 const expired = { code: 'CERT_HAS_EXPIRED', message: 'certificate has expired' }
 const notYetValid = { code: 'CERT_NOT_YET_VALID', message: 'certificate is not yet valid' }
 
-/** The error about dates behind OpenSSL's error code, if any. To OpenSSL, a withheld CA is merely unknown. */
+/**
+ * Returns the "expired" or "not yet valid" error that caused OpenSSL's error code, if any. OpenSSL does not get a CA
+ * that is not valid now (`Trust.withheld`), so it reports that CA merely as an unknown issuer.
+ */
 export function dateErrorOf(code: string, presented: readonly X509Certificate[], { withheld }: Trust) {
   if (!unknownIssuer.test(code)) return [expired, notYetValid].find((error) => error.code === code)
   const needed = withheld.find((ca) => presented.some((each) => isIssuedBy(each, ca)))
@@ -110,7 +113,8 @@ export function dateErrorOf(code: string, presented: readonly X509Certificate[],
 /** If the handshake fails for lack of a withheld CA, rewords its error before other listeners get it. */
 export function reportDateErrors(socket: Socket, trust: Trust): void {
   if (trust.withheld.length === 0 || !(socket instanceof tls.TLSSocket)) return
-  // Node's own listener destroys the socket, and with it the certificates.
+  // Read the certificates before Node's own listener runs, because it destroys the socket, and the certificates with
+  // it.
   socket.prependOnceListener('secure', () => {
     const presented = peerCertificates(socket)
     socket.prependOnceListener('error', (error: NodeJS.ErrnoException) =>
@@ -119,7 +123,7 @@ export function reportDateErrors(socket: Socket, trust: Trust): void {
   })
 }
 
-/** `https.request`, with `ca` read in this way. */
+/** Like `https.request`, but `ca` is interpreted as the top of this file describes. */
 export function httpsRequest(options: https.RequestOptions): ClientRequest {
   const trust = trustOf(options, Date.now())
   const request = https.request({ ...options, ...(sharedContext(options, trust) ?? trust.options) })
