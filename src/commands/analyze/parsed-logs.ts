@@ -33,15 +33,15 @@ export function unansweredFetchOf({
 
 /** A period in which nothing was written to a log. */
 export interface LogGap {
-  /** The time, line number and text of the last line before the silence. */
+  /** The time, line number and text of the last line before the gap. */
   readonly from: number
   readonly line: number
   readonly text: string
-  /** The time of the first line after the silence. */
+  /** The time of the first line after the gap. */
   readonly to: number
 }
 
-/** How many of a file's longest silences (periods without a log line) are kept. */
+/** How many of a file's longest log gaps are kept. */
 export const maxLogGaps = 64
 
 /** A summary of one log file. Times are milliseconds since 1970, including `shiftMs`. */

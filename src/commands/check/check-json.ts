@@ -58,7 +58,7 @@ export interface CheckResult extends CheckVerdict {
   readonly late: readonly string[]
   /** The sources whose requests the brokers keep answering with an error, or by closing the connection. */
   readonly refused: readonly FactName[]
-  /** What ACLs hide. More time would not change that. */
+  /** The facts that ACLs hide. A longer --timeout would not make them available. */
   readonly denied: readonly Denied[]
 }
 
@@ -105,15 +105,18 @@ export interface CheckedStep {
 }
 
 export interface PlanOutcome {
-  /** Only with `written` does `file` hold this check's plan. */
+  /** `file` holds this check's plan only if the state is `written`. */
   readonly state: 'written' | 'not_needed' | 'refused' | 'failed'
   readonly file: string
   readonly text: string
   /** The number of partitions that the plan changes. */
   readonly partitions?: number | undefined
-  /** What the new replicas copy. Absent, like `seconds`, if the size of any of the partitions is not known. */
+  /**
+   * The bytes that the new replicas must copy. Absent, like `seconds`, if the size of any of the partitions is not
+   * known.
+   */
   readonly bytes?: number | undefined
-  /** How long that takes at the throttle, without the writes that arrive meanwhile. */
+  /** How long the copying takes at the throttled rate, not counting the writes that arrive meanwhile. */
   readonly seconds?: number | undefined
   /** Where the plan of an earlier check was moved. */
   readonly previousFile?: string | undefined

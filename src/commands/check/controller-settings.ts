@@ -1,4 +1,7 @@
-/** `check --migration`: words the condition that the controllers have the brokers' settings, with the lines to paste. */
+/**
+ * `check --migration`: builds the advice for the condition that the controllers have the brokers' settings, with the
+ * lines to paste.
+ */
 import { propertyLine, whySettingsAreUnread } from '../../answers/advice/controller-settings.ts'
 import { controllersText } from '../../answers/advice/migration-steps.ts'
 import { hiddenValue } from '../../model/facts/controller-settings.ts'

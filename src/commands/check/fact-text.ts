@@ -1,4 +1,4 @@
-/** What each source reads, in the words of the progress and the result of `check`. */
+/** Names what each source reads, for the progress line and the result of `check`. */
 import type { FactName } from '../../model/sources.ts'
 import { fullList } from '../../model/text/text.ts'
 

@@ -16,7 +16,11 @@ export function usesZookeeper({ view: { liveness, service } }: State): boolean {
   return service.hasQuorum && [...probeResponsesOf(liveness?.value).values()].some(({ kraft }) => !kraft)
 }
 
-/** `assumesQuorum`: the user vouches for a ZooKeeper that `check` cannot reach. What ZooKeeper says still counts. */
+/**
+ * Whether a request for topic configs could block a broker's thread. `assumesQuorum` is --assume-quorum, with which the
+ * user vouches for a ZooKeeper that `check` cannot reach. If ZooKeeper itself reports that it has no quorum, that
+ * overrides the flag.
+ */
 export function mayBlockBroker(state: State, assumesQuorum: boolean): boolean {
   const { view, judgement, sources } = state
   if (!usesZookeeper(state)) return view.liveness === undefined
@@ -29,7 +33,10 @@ export function mayBlockBroker(state: State, assumesQuorum: boolean): boolean {
   return !assumesQuorum || view.configs === undefined || servers.some(({ state: is }) => is === 'not_serving')
 }
 
-/** A broker that responds, but is not registered, may be cut off from an ensemble that has its quorum. */
+/**
+ * Whether a broker responds but is not registered in ZooKeeper. Such a broker may be cut off from the ensemble, so a
+ * request could block it even though the ensemble has its quorum.
+ */
 function isBrokerCutOff({ view, judgement }: State): boolean {
   const registered = view.znodes?.value.brokers
   if (registered === undefined || view.hasKraftTakenOver) return false

@@ -1,4 +1,4 @@
-/** `check --migration`: words whether a ZooKeeper cluster is ready to begin its migration to KRaft. */
+/** `check --migration`: reports whether a ZooKeeper cluster is ready to begin its migration to KRaft. */
 import { deleteLeftover } from '../../answers/advice/migration-steps.ts'
 import { brokers, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
@@ -98,7 +98,10 @@ function worded({ name, state: is, brokers: ids }: ReadinessCondition, state: St
   return { name, state: is, text: `${labels[is]} ${condition}.`, advice, ...(properties.length > 0 && { properties }) }
 }
 
-/** What can do harm and could not be checked belongs in the headline. */
+/**
+ * The headline for a cluster that is ready. It names as provisos the conditions that could not be checked and that can
+ * cause damage.
+ */
 function readyText(conditions: readonly CheckedCondition[]): string {
   const provisos = [
     conditions.some(({ name, state }) => name === 'known_bugs' && state !== 'met') &&
@@ -109,7 +112,10 @@ function readyText(conditions: readonly CheckedCondition[]): string {
   return `Ready to begin the migration to KRaft${provisos.length === 0 ? '' : `, provided that ${provisos.join(', and that ')}`}.`
 }
 
-/** A fault of the cluster keeps the headline. --fail-on does not apply, because a script asks this before a step that is hard to undo. */
+/**
+ * Replaces the result's headline with the readiness for the migration, unless the cluster has a fault. --fail-on does
+ * not apply, because a script runs this check before a step that is hard to undo.
+ */
 export function withReadiness(result: CheckResult, state: State): CheckResult {
   const headed = (level: CheckResult['level'], summary: string, advice = ''): CheckResult => ({
     ...result,

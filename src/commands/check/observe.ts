@@ -40,18 +40,33 @@ export const settleMs = 8_000
 const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
 const defaultTimeoutMs = 60_000
-/** The shortest wait for a server's first response. A longer one would delay the news of a hang by as much. */
+/**
+ * The shortest wait for a server's first response. A longer wait would delay the report of a hung server by the same
+ * amount.
+ */
 const minFirstResponseWaitMs = 7_500
-/** One pause makes a broker look slow until its next three probes, so a check watches it for that long. */
+/**
+ * How long a check watches a broker that has just become slow. A single pause makes a broker look slow until its next
+ * three probes, so the check waits for those.
+ */
 const confirmSlowMs = 4_000
-/** A check needs more round trips than this, so a link that takes a larger part of --timeout for one is of no use. */
+/**
+ * With --timeout, the wait for a first response is the timeout divided by this number. A check needs more round trips
+ * than this, so it could not finish over a slower link anyway.
+ */
 const minRoundTrips = 5
-/** What a check needs of its time after it has watched the replicas. */
+/** The time that must be left of --timeout after watching the replicas, to finish the check. */
 const spareMs = 2_000
-/** Closing matters only for the ZooKeeper session, which otherwise expires by itself. */
+/**
+ * How long a check waits for its sources to close. The wait is short, because closing matters only for the ZooKeeper
+ * session, which otherwise expires by itself.
+ */
 const closeMs = 200
 
-/** The canary writes. Logs and leader epochs tell only what happens next. Consumer lag is expensive, and no verdict. */
+/**
+ * The sources that a check switches off. The canary writes to the cluster. Logs and leader epochs show only events
+ * after the check's start. Consumer lag is expensive to read, and does not affect the verdict.
+ */
 const unusedSources = { timestamps: false, canary: false, logs: false, epochs: false, groups: false } as const
 
 export interface ObserveOptions {
@@ -68,17 +83,20 @@ export interface CheckObservation {
   readonly zookeeperServers: readonly string[]
   /** Topic configs were not requested, because that could have blocked a broker. */
   readonly hasSparedBrokers: boolean
-  /** What else some broker was not asked for, for the same reason. */
+  /** The other requests that were withheld from some broker, because they could have blocked it. */
   readonly withheld: ReadonlySet<RequestSubject>
-  /** Such a request may hold a thread. A check can end before the source `configs` reports it. */
+  /**
+   * A request for topic configs is still unanswered, so it may hold a broker's thread. A check can end before the
+   * source `configs` reports this.
+   */
   readonly areTopicConfigsUnanswered?: boolean
-  /** The same for a request that needs a disk, and is still within its deadline. */
+  /** A request that needs a broker's disk is unanswered, but still within its deadline. It may hold a thread too. */
   readonly isAnyWaitingForDisk?: boolean
   /** The addresses in the brokers' zookeeper.connect did not lead to their ensemble. */
   readonly isZookeeperMisleading?: boolean
-  /** See `lateFacts`. */
+  /** The facts that did not arrive in time. See `lateFacts`. */
   readonly late: readonly FactName[]
-  /** See `isRefusing`. */
+  /** The facts whose requests the brokers keep refusing. See `isRefusing`. */
   readonly refused: readonly FactName[]
   /** The time ran out while a verdict was still open. */
   readonly isCutShort: boolean
@@ -125,14 +143,17 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     zookeeperOfBrokers(state) !== undefined
 
   const startedAt = unblockedNow()
-  // Only a user who has allowed that much time waits for the reason why replicas are out of sync.
+  // Watch out-of-sync replicas, to see whether they catch up, only if an explicit --timeout leaves enough time.
   const watchUntil = performance.now() + watchReplicasMs
   const watchesReplicas = options.until !== undefined && watchUntil + spareMs < until
   const stretched = (ms: number): number =>
     Math.max(ms * paces.link.slowness, stretchedDeadlineMs(ms, longestResponseMs(store.state)))
   const hasPassed = (ms: number, since: number): boolean => unblockedNow() - since >= stretched(ms)
   let arrival = { at: startedAt, late: Infinity, unreadTopics: Infinity }
-  /** The news of an outage does not wait for late facts, which the outage itself may hold up. */
+  /**
+   * Whether to stop waiting for late facts. An outage is reported without them, because the outage itself may be
+   * delaying them.
+   */
   const isWaitOver = (state: State, late: readonly FactName[]): boolean => {
     const owed = { late: late.length, unreadTopics: unreadTopics(state) }
     const hasArrived = owed.late < arrival.late || owed.unreadTopics < arrival.unreadTopics
@@ -161,7 +182,8 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       baseline ??= areBrokersProbed(state) ? state : undefined
       const progress = { baseline, mayReadTopicConfigs: !mayBlock(state), level: () => headlineOf(state).level }
       const late = lateFacts(state, progress)
-      // The probes report unanswered requests, so their fact can be older than a late response.
+      // Unanswered requests are reported with the probes' fact, which may be older than a late response. If no request
+      // is unanswered any more, probe again before finishing.
       const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
       if (isOutdated) running.trigger('liveness')
       isDone = !isOutdated && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
@@ -177,13 +199,14 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const { withheldSubjects: withheld, isAnyWaitingForZookeeper: areTopicConfigsUnanswered } = running.gates
     const { isAnyWaitingForDisk } = running.gates
     const isZookeeperMisleading = found !== undefined && isMisleading(store.state)
-    // The user did not name these servers, so no finding may blame the user for them.
+    // Stop using the discovered ZooKeeper addresses. The user did not configure them, so no finding may report them as
+    // the user's mistake.
     if (isZookeeperMisleading) await deadline(running.reconfigure(initial), closeMs)
     const { state } = store
     const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
     const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
     if (given.sources.groups && given.groups.limits.entries.length > 0) {
-      // The groups are read after the verdict, so that they can neither change it nor delay the news of an outage.
+      // The groups are read after the verdict, so that they can neither change it nor delay the report of an outage.
       const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'
       const readUntil = mayRead ? Math.min(until, performance.now() + stretched(maxIdleMs)) : 0
       const withGroups = { ...initial, sources: { ...initial.sources, configs: false, groups: true } }

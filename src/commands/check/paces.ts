@@ -1,7 +1,8 @@
 /**
- * Fits the deadlines of a check to its short life. The exporter learns from a late response that a server is slow, but a
- * check has no time for a failed first attempt. So its probes wait longer from the start, and its polls' deadlines begin
- * with the measured link: a check is often run through a VPN or a tunnel. From there, both stretch as usual.
+ * Adapts the sources' deadlines to a short check. The exporter learns from a late response that a server is slow, but a
+ * check has no time for a failed first attempt. So its probes wait longer from the start, and its poll deadlines are
+ * scaled by the measured latency: a check is often run through a VPN or a tunnel. After that, both kinds of deadline
+ * stretch as usual.
  */
 import type { Config } from '../../config/config.ts'
 import { sources, type FactName, type Pace } from '../../model/sources.ts'
@@ -11,7 +12,10 @@ import { measureLink, type NetworkLink } from '../../collect/sources/link.ts'
 
 /** The paces of one check. A fact stays valid while the check waits for other facts. */
 export class Paces {
-  /** A poll may take half of this, so that a response that was too late for one poll is in time for a later one. */
+  /**
+   * How long the check has been running. A poll may take half of this time, so that a response time that was too long
+   * for one poll is accepted by a later one.
+   */
   elapsedMs = 0
   readonly link: NetworkLink
   readonly #timeoutMs: number
@@ -20,11 +24,11 @@ export class Paces {
 
   /** Waits at most `firstResponseWaitMs` for a first response. `timeoutMs` is the time of the whole check. */
   static async measure(kafka: Config['kafka'], firstResponseWaitMs: number, timeoutMs: number): Promise<Paces> {
-    // Without authentication, so that a wrong password is not tried once more.
+    // Measure without SASL, so that a wrong password does not cause an additional failed authentication.
     const access = kafkaAccess({ ...kafka, sasl: undefined })
     const link = await measureLink(kafka.servers, access, Math.min(firstResponseWaitMs, timeoutMs))
     const quorum = kafka.controllers.length > 0 ? firstResponseWaitMs / waitShare : 0
-    // A silent cluster has already had its time.
+    // If the cluster was unresponsive, the measurement has already waited for it, so the probes get no extra time.
     return new Paces(link, timeoutMs, link.isSilent ? {} : { liveness: firstResponseWaitMs, quorum })
   }
 
@@ -37,7 +41,7 @@ export class Paces {
   of(name: FactName): Pace {
     const { pace } = sources[name]
     const { slowness, isSilent } = this.link
-    // The topology comes from the bootstrap servers. If they are silent, its poll must not outlast their probes.
+    // The topology comes from the bootstrap servers. If they are unresponsive, its poll must not outlast their probes.
     const isLikeProbe = name === 'liveness' || (name === 'topology' && isSilent)
     const usualMs = isLikeProbe ? sources.liveness.pace.deadlineMs : pace.deadlineMs * slowness
     const deadlineMs = (): number => Math.round(Math.max(usualMs, this.#probeMs[name] ?? 0, this.elapsedMs / 2))

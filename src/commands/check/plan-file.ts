@@ -9,10 +9,13 @@ import type { PlanOutcome } from './check-json.ts'
 const startOfPlan = /^\s*\{\s*"(version|partitions)"\s*:\s*(1\s*,\s*"partitions"|\[)/
 const startBytes = 200
 
-/** Rejects if the path holds anything but a plan, which is then probably a typing error. */
+/**
+ * Whether the file holds a reassignment plan. Rejects if the path holds anything else, because the path is then
+ * probably mistyped.
+ */
 export async function holdsPlan(file: string): Promise<boolean> {
   const found = await lstat(file).catch(() => undefined)
-  // An empty file comes from mktemp.
+  // Treat an empty file like a missing one, because mktemp creates such files.
   if (found === undefined || (found.isFile() && found.size === 0)) return false
   if (!found.isFile() || !startOfPlan.test(await startOf(file)))
     throw new Error(`--write-plan: ${file} exists and is not a reassignment plan`)
@@ -46,7 +49,7 @@ export async function writePlan(file: string, reassignment: ReassignmentFix): Pr
     await rename(temporary, file)
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined)
-    // Node's message goes on with the name of the temporary file.
+    // Keep only the start of Node's message, because the rest names the temporary file.
     const [cause] = (error instanceof Error ? error.message : String(error)).split(',', 1)
     return { state: 'failed', file, text: `${file} could not be written (${cause ?? ''}).` }
   }

@@ -33,7 +33,7 @@ function linesOf(result: Printable, layout: TerminalLayout): readonly string[] {
   if ('clusters' in result) {
     const inFull = (each: CheckResult) => ['', `== ${nameOf(each)} ==`, ...linesOf(each, layout)]
     if (isVerbose) return [...verdict, ...result.clusters.flatMap(inFull)]
-    // Another run could hold another thread of a degraded broker.
+    // Do not suggest another run if a broker is degraded, because each run could block another of its threads.
     const mayRepeat = !result.clusters.some(({ findings }) =>
       findings.some(({ runbook }) => runbook === 'KafkaBrokerDegraded'),
     )
@@ -95,7 +95,7 @@ function commandLines(commands: readonly string[], marker: string, columns = Inf
   return commands.flatMap((command) => wrapCommand(withoutControlCharacters(command), columns, indent))
 }
 
-/** A document has no screen to fit, so it is brief only in an outage. */
+/** Renders the result as Markdown. A document need not fit a screen, so it is abridged only in an outage. */
 export function checkMarkdown(result: Printable, { isVerbose = false }: TerminalLayout = {}): string {
   const sectionsOf = (each: CheckResult) =>
     each.level === 'critical' && !isVerbose ? briefSections(each, Infinity) : allSections(each)

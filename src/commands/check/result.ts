@@ -48,7 +48,7 @@ export function resultOf(observation: CheckObservation, review: RiskReport, opti
   const risks = review.risks?.map(({ risk, severity, scope, names, title, effect, fix }): CheckedRisk => {
     return { risk, severity, scope, names, title, effect, fix }
   })
-  // An exporter that does not list ZooKeeper would not use the further words.
+  // Report missing four-letter words only if ZooKeeper is configured. Otherwise the exporter would not use them.
   const gap = config.zookeeper.servers.length > 0 ? whitelistGap(state) : undefined
   const headline =
     uncertainHeadline(observation, findings, failOn) ??
@@ -89,7 +89,10 @@ export function resultOf(observation: CheckObservation, review: RiskReport, opti
   }
 }
 
-/** The status cannot say this, because a check that has found ZooKeeper by itself reads it as if it were listed. */
+/**
+ * The advice to configure ZooKeeper for the exporter, if that is needed. The status cannot give this advice, because a
+ * check that has discovered ZooKeeper reads it as if it were configured.
+ */
 function setupOf(
   { state, isZookeeperMisleading }: CheckObservation,
   { name, zookeeper }: ResultOptions['config'],
@@ -100,8 +103,9 @@ function setupOf(
 }
 
 /**
- * If ACLs hide min ISR, the status only warns that writes may be rejected. A gate that tolerates warnings must not pass
- * on that, or on a warning while facts are late, because it could be an outage.
+ * With --fail-on=critical, turns a warning that could hide an outage into `unknown`, so that the check does not pass.
+ * That applies while facts are late. It also applies if ACLs hide min ISR, because the status then only warns that
+ * writes may be rejected.
  */
 function uncertainHeadline(
   observation: CheckObservation,
@@ -110,7 +114,7 @@ function uncertainHeadline(
 ): CheckHeadline | undefined {
   if (failOn !== 'critical' || findings[0]?.severity !== 'warning') return undefined
   if (isIncomplete(observation)) return findingHeadline([missingFacts(observation)])
-  // The list of findings is limited, so it may have lost this one.
+  // Look in the state and not in `findings`, because that list has a limit and may omit this notice.
   const uncertainty = noticesOf(observation.state, ['min_isr_unread']).find(({ severity }) => severity === 'warning')
   return uncertainty && { level: 'unknown', summary: uncertainty.text, advice: uncertainty.advice }
 }
@@ -132,7 +136,10 @@ function riskHeadline({ risks = [] }: RiskReport, failOn: Threshold = 'high'): C
   return { level: 'warning', summary, advice: '' }
 }
 
-/** A gate on risks must not pass because the configs that would show them could not be read. */
+/**
+ * The headline `unknown` if --fail-on includes risks, but the configs that would show them could not be read. The check
+ * must not pass in that case.
+ */
 function gapHeadline(state: State, failOn: Threshold | undefined): CheckHeadline | undefined {
   if (failOn === undefined || !reaches('high', failOn)) return undefined
   const { topicConfigs, brokerConfigs, hiddenTopics = 0 } = state.judgement.access
@@ -163,7 +170,8 @@ export function fleetResultOf(results: readonly CheckResult[], version: string, 
     level,
     summary,
     advice: level === 'ok' || worst === undefined ? '' : `${worst.cluster.name ?? ''}: ${worst.summary}`,
-    // A tolerated warning must not hide a cluster that is unknown.
+    // Use the first exit code that is not OK, so that a tolerated warning in the worst cluster does not hide a cluster
+    // that is unknown.
     exitCode: clusters.find(({ exitCode }) => exitCode !== exitCodes.ok)?.exitCode ?? exitCodes.ok,
     time,
     version,

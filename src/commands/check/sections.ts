@@ -20,7 +20,7 @@ export interface CheckSection {
   readonly isNumbered?: boolean
 }
 
-/** The length of a list of topics or servers on one screen. */
+/** The most topics or servers that a list has in the brief output. */
 const maxBriefItems = 4
 
 const plain = (text: string): Item => ({ text })
@@ -62,7 +62,10 @@ function migrationSections(result: CheckResult): readonly CheckSection[] {
   ]
 }
 
-/** In an outage, says nothing about risks. `width` is the room for the line of a risk. */
+/**
+ * The sections of the brief output, which leaves out the risks in an outage. `width` is the number of columns for a
+ * risk's line.
+ */
 export function briefSections(result: CheckResult, width: number): readonly CheckSection[] {
   return [
     ...adviceSections(result),
@@ -91,7 +94,7 @@ function briefReview(
   const withheld = fullList(denied.map((name) => name.replaceAll('_', ' ')))
   return [
     { title: 'Risks', items: risks.map((risk) => plain(riskLine(risk, width))) },
-    // A late fact could change the fixes and their order.
+    // Show no fixes while facts are late, because those facts could change the fixes and their order.
     { title: 'Fixes, in this order', items: late.length > 0 ? [] : due, isNumbered: true },
     {
       title: 'Not known',
@@ -144,7 +147,10 @@ function planSection({ plan }: CheckResult): CheckSection {
   return { title: 'Plan', items: plan === undefined ? [] : [plain(joined(plan.text, moved))] }
 }
 
-/** Counts the topics or brokers if their names do not fit. */
+/**
+ * The line for one risk. It names the affected topics or brokers, or gives their number if the names do not fit into
+ * `width`.
+ */
 function riskLine({ severity, title, scope, names }: CheckedRisk, width = Infinity): string {
   const start = `${capitalize(severity)}: ${title}`
   if (names.length === 0) return `${start}.`

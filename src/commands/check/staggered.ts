@@ -1,13 +1,25 @@
-/** Starts the checks of a fleet a few at a time. All at once, they would use up each other's time. */
+/**
+ * Starts the checks of a fleet a few at a time. If all started at once, they would slow each other down and run out of
+ * time.
+ */
 
 const concurrency = 10
-/** A check that takes longer while the process has time to spare is only waiting, and must not hold up the others. */
+/**
+ * How long a running check may delay the start of the next one. If it takes longer while the event loop is idle, it is
+ * only waiting, and must not hold up the others.
+ */
 const maxHoldMs = 2_000
 const stepMs = 40
-/** If timers take this much longer than they should, another check would slow down the running ones. */
+/**
+ * The event loop counts as busy if timers take this many times as long as they should. Another check would then slow
+ * down the running ones.
+ */
 const busyFactor = 1.2
 
-/** Ends with the check at the latest, which has a deadline of its own. */
+/**
+ * Resolves when the check has ended, or has run for `maxHoldMs` with an idle event loop. This wait needs no deadline,
+ * because the check has its own.
+ */
 async function untilDoneOrIdle(check: Promise<unknown>): Promise<void> {
   const done = Promise.allSettled([check])
   for (;;) {

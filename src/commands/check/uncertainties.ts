@@ -27,7 +27,10 @@ export function isIncomplete({ late, isCutShort }: CheckObservation): boolean {
   return late.length > 0 || isCutShort
 }
 
-/** A new process does not know of this run's unanswered requests, and would send them again. */
+/**
+ * A warning not to repeat the check, if requests are unanswered. A new process would not know of them, and would send
+ * them again.
+ */
 function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }: CheckObservation): string | undefined {
   const ids = faultsOf(state, ['request_unanswered']).flatMap((fault) => fault.brokers ?? [])
   if (ids.length === 0 && areTopicConfigsUnanswered !== true && isAnyWaitingForDisk !== true) return undefined
@@ -36,7 +39,10 @@ function rerunCaution({ state, areTopicConfigsUnanswered, isAnyWaitingForDisk }:
   return `Do not repeat this check until you have found the cause: each run can hold another thread of ${which}.`
 }
 
-/** The exporter waits a few seconds before it shows these. A check has ended by then. */
+/**
+ * Findings for the unanswered requests that the status does not show yet. The exporter waits a few seconds before it
+ * shows them, and a check has ended by then.
+ */
 function lateRequests({ state }: CheckObservation): readonly TypedFinding[] {
   const isUnnoticed = (id: number): boolean => state.judgement.brokers.get(id)?.unanswered?.isNoticed === false
   const late = faultsOf<NoticeKind>(state, ['request_unanswered']).filter((fault) => fault.brokers?.some(isUnnoticed))
@@ -47,8 +53,8 @@ function lateRequests({ state }: CheckObservation): readonly TypedFinding[] {
 }
 
 /**
- * The status shows a slow broker only after 30 s, which a check cannot wait for. If the status lacks a slow broker, one
- * finding about all of them replaces its warning.
+ * Adds the slow brokers that the status lacks: it shows one only after 30 s, which a check cannot wait for. If any is
+ * missing, one finding about all slow brokers replaces the status's own warnings about them.
  */
 function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObservation): readonly TypedFinding[] {
   const { judgement } = state
@@ -74,7 +80,10 @@ function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObse
   return [...kept, { kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaBrokerDegraded' }]
 }
 
-/** The exporter says after about 20 s whether a replica catches up or is stuck. A check has usually ended by then. */
+/**
+ * A finding that it is not known whether out-of-sync replicas catch up or are stuck. The exporter decides that after
+ * about 20 s, and a check has usually ended by then.
+ */
 function unwatchedReplicas(observation: CheckObservation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
   const { at, judgement } = observation.state
   const waits = findings.flatMap(({ steps = [] }) => steps.filter(({ reason }) => reason === 'out_of_sync'))
@@ -87,10 +96,11 @@ function unwatchedReplicas(observation: CheckObservation, findings: readonly Typ
 
 function withRerunCaution(finding: TypedFinding, caution: string | undefined): TypedFinding {
   if (caution === undefined) return finding
-  // Its only advice is to check again.
+  // Replace this finding's whole advice, which is only to check again.
   if (finding.kind === 'brokers_unsettled') return { ...finding, advice: caution }
   if (finding.kind !== 'request_unanswered') return finding
-  // A check repeats nothing, so it cannot rule out that even a Fetch is blocked.
+  // Raise a note to a warning: a check does not repeat a request, so it cannot rule out that even Fetch requests are
+  // blocked.
   const severity = finding.severity === 'note' ? 'warning' : finding.severity
   return { ...finding, severity, advice: finding.advice.replace(asksAgain, caution) }
 }
@@ -100,20 +110,23 @@ export function finalFindings(
   findings: readonly TypedFinding[],
   observation: CheckObservation,
 ): readonly TypedFinding[] {
-  // The exporter asks for more time, which a check does not have.
+  // Findings that only say that the exporter needs more time. A check has no more time, so they are reported as missing
+  // facts.
   const isStarting = ({ kind }: TypedFinding): boolean =>
     kind === 'starting' || (kind === 'writes_unproven' && observation.isCutShort)
-  // A fault that was found is not hidden behind a late fact.
+  // Unless the time ran out, late facts do not replace a warning, so that a fault that was found stays visible.
   const hasWarning = !observation.isCutShort && findings.some(({ severity }) => severity === 'warning')
   const lacksFacts = findings.some(isStarting) || (isIncomplete(observation) && !hasWarning)
   const isOutage = findings.some(({ severity }) => severity === 'critical')
   const isExplained = findings.some(({ kind, severity }) => kind === 'request_unanswered' && severity === 'unknown')
   const caution = rerunCaution(observation)
   const missing = lacksFacts && !isOutage && !isExplained ? [missingFacts(observation)] : []
-  // One bootstrap server that is down is no outage while another may still respond.
+  // If the cluster was not reached and facts are late, report only the missing facts. One bootstrap server that is down
+  // is no outage while another may still respond.
   if (!isClusterSeen(observation.state) && observation.late.length > 0) return [missingFacts(observation)]
   const all = [
-    // If the time ran out, that explains the other doubts. Otherwise they explain why facts are missing.
+    // If the time ran out, that explains the other uncertainties, so the missing facts come first. Otherwise the other
+    // findings explain why facts are missing, and come first.
     ...(observation.isCutShort ? missing : []),
     ...unprovenQuorums(observation),
     ...[...findings, ...lateRequests(observation)]
@@ -128,8 +141,8 @@ export function finalFindings(
 }
 
 /**
- * The exporter only notes partitions that never accepted writes with acks=all, or it would alert forever. A check has
- * no history, so for all it knows they stopped a minute ago.
+ * Raises the note about partitions that never accepted writes with acks=all to a warning. The exporter only notes them,
+ * or it would alert forever. But a check has no history, so the writes may have stopped only a minute ago.
  */
 function asWarningIfUnwritable(finding: TypedFinding): TypedFinding {
   return finding.kind === 'never_writable' ? { ...finding, severity: 'warning' } : finding
@@ -239,7 +252,10 @@ export function limitsOf(observation: CheckObservation): readonly string[] {
   ].filter((text) => text !== false)
 }
 
-/** A quorum that `check` cannot ask about has no finding, and the status mentions it only after its first seconds. */
+/**
+ * Sentences about the quorums that `check` cannot query. Such a quorum has no finding, and the status mentions it only
+ * after the exporter's first seconds.
+ */
 function hiddenQuorums({ state, zookeeperServers }: CheckObservation): readonly string[] {
   return quorumUncertainties(state, zookeeperServers).flatMap((proof) => {
     const { isManaged } = state.judgement.service

@@ -1,6 +1,9 @@
 /** Breaks sentences and shell commands into lines of a given width. A word is never split. */
 
-/** The markup that `code` in advice/sentences.ts writes. A group's name can have backticks too. */
+/**
+ * Matches a command in backticks, as `code` in advice/sentences.ts writes it. Only known commands match, because a
+ * consumer group's name can have backticks too.
+ */
 const commandInText = /`((?=[^`]*kafka-[\w-]+\.sh |--zookeeper\.server=)[^`]+)`[.,]?/g
 
 /** `first` begins the first line, and `indent` the others. */

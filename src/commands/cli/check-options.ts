@@ -75,7 +75,8 @@ export function parseCheckOptions(argv: readonly string[]): CheckOptions {
       const takesNext = flag === word && argv[at + 1]?.startsWith('-') === false
       const value = takesNext ? (argv[++at] ?? '') : word.slice(flag.length + 1)
       if (values.has(flag)) problems.push(`${flag}: given more than once`)
-      // An empty value usually comes from an unset shell variable, which must not switch a gate off.
+      // Reject an empty value. It usually comes from an unset shell variable, which must not silently disable a flag
+      // such as --fail-on.
       if (value === '') problems.push(`${flag}: needs a value`)
       else values.set(flag, value)
     } else {

@@ -24,10 +24,10 @@ import { jsonText, print } from './output.ts'
 import { columnsOf, ProgressLine, type Output } from './progress.ts'
 import { withReadiness } from '../check/migration.ts'
 
-/** The end of --timeout is kept for the review, the plan and the output. */
+/** The part of --timeout that is reserved for the risk review, the plan and the output. */
 const finishMs = 500
 const progressIntervalMs = 250
-/** A healthy disk needs far less for the plan's file. */
+/** The timeout of each operation on the plan's file. A healthy disk needs far less. */
 const diskMs = 3_000
 
 const { version } = buildInfo
@@ -142,12 +142,15 @@ async function reviewed(
   const review = riskReportOf(observation.state, { planFile, checkFlags })
   if (planFile === undefined) return resultOf(observation, review, { version, config, failOn })
   const plan = await settlePlan(planFile, review.reassignment, observation, hasPlan)
-  // No command may name a file that was not written.
+  // If the plan was not written, rebuild the review without the file, so that no printed command refers to it.
   const shown = plan.state === 'written' ? review : riskReportOf(observation.state, { checkFlags })
   return resultOf(observation, shown, { version, config, failOn, plan })
 }
 
-/** Leaves the file alone if facts are missing, or if a running reassignment needs the earlier plan for --verify. */
+/**
+ * Moves an earlier plan away and writes the new one. Leaves the file alone if facts are missing, or if a running
+ * reassignment needs the earlier plan for --verify.
+ */
 async function settlePlan(
   file: string,
   reassignment: ReassignmentFix,
@@ -167,7 +170,9 @@ async function settlePlan(
   return { ...((await deadline(writePlan(file, reassignment), diskMs)) ?? late), previousFile }
 }
 
-/** Fails even with --fail-on=never, because nothing was checked. */
+/**
+ * The result after a usage error or an internal error. It fails even with --fail-on=never, because nothing was checked.
+ */
 function failure(error: unknown): CheckVerdict {
   return {
     level: 'unknown',

@@ -43,7 +43,7 @@ export function parseCommandFlags<Options extends NonNullable<ParseArgsConfig['o
   argv: readonly string[],
   commandOptions: Options,
 ) {
-  // A subcommand's help is complete, so both spellings print it.
+  // A subcommand has only one help text, so --help-all means --help.
   const args = argv.map((word) => (word === '--help-all' ? '--help' : word))
   try {
     return parseArgs({ args, allowPositionals: true, options: { ...connectionOptions, ...commandOptions } })
@@ -113,7 +113,7 @@ export function pageUrl(address: string, page: string): URL {
   if (url.username !== '' || url.password !== '') {
     throw new Error('a password in the URL is visible in the process list: use --username and --password-file')
   }
-  // In /clusters/metrics, that word is the name of a cluster.
+  // Do not strip `/metrics` from `/clusters/metrics`, where it is the name of a cluster.
   const base = url.pathname.replace(/((?<!\/clusters)\/metrics|\/api\/v1\/status|\/)\/?$/, '')
   url.pathname = `${base}${page}`
   return url
@@ -197,8 +197,9 @@ function isReset(error: unknown): boolean {
 }
 
 /**
- * Node's server closes the connection of a client with an invalid certificate, and sends no alert. An exporter that is
- * restarting looks the same, but would also do that to a client without a certificate.
+ * Whether the exporter resets connections because it rejects the client certificate. Node's server closes such a
+ * connection without a TLS alert. A restarting exporter looks the same, but would also reset a connection without a
+ * certificate, so both are tried.
  */
 async function rejectsCertificate(url: URL, tls: RequestOptions, signal: AbortSignal): Promise<boolean> {
   if (url.protocol !== 'https:' || tls.cert === undefined) return false

@@ -27,7 +27,8 @@ export async function runExporter(
     process.stdout.write(info === 'version' ? `${versionText(buildInfo)}\n` : help())
     return exitCodes.ok
   }
-  // Once a flag is set, V8 rejects the precompiled code of Node's own modules. So load those that listening needs first.
+  // Once `startWithSmallHeap` has set a V8 flag, V8 rejects the precompiled code of Node's own modules. So first load
+  // the modules that the HTTP server needs.
   const load = createRequire(import.meta.url)
   for (const name of ['http', 'https', 'cluster', 'dns', 'fs/promises']) load(`node:${name}`)
   const { startWithSmallHeap } = await import('./heap.ts')

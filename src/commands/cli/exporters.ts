@@ -80,7 +80,10 @@ export class Exporters {
     return Promise.all(this.#targets.map((target) => this.#request(target, step)))
   }
 
-  /** `prepare` asks like `ask`, but for a client that is about to take the turn. */
+  /**
+   * `take` sends the POST. `ask` and `prepare` send a GET, but `prepare` also fails if this client has no permission to
+   * take the turn.
+   */
   async #request(target: ExporterClient, step: 'ask' | 'prepare' | 'take'): Promise<ExportersAnswer> {
     try {
       const reply = await target.request(step === 'take' ? 'POST' : 'GET', page, this.#query, [200, 400, 409, 503])

@@ -59,11 +59,17 @@ const exitCodes = { passed: 0, failed: 1, unknown: 3 } as const
 const headlines = { passed: 'PASSED.', failed: 'FAILED.', unknown: 'NO RESULT.' } as const
 
 const pollMs = 500
-/** A request for a turn makes the exporter re-read all topic configs, so it is repeated slowly. */
+/**
+ * The interval at which a refused start is retried. It is long, because a request for a turn makes the exporter re-read
+ * all topic configs.
+ */
 const retryMs = 5_000
 /** Unchanged progress is printed again at this interval. */
 const repeatMs = 30_000
-/** A working canary writes through every broker within a second or two. */
+/**
+ * The longest wait for the canary's writes before the fault. A working canary writes through every broker within a
+ * second or two.
+ */
 const maxPreparationMs = 15_000
 
 interface Io {
@@ -134,7 +140,7 @@ const options = {
 interface Plan {
   /** undefined: the user causes the fault by hand. */
   readonly command: readonly string[] | undefined
-  /** All grant the turn, and the first measures. */
+  /** The exporters. All must grant the turn, and the first one measures the test. */
   readonly targets: readonly [ExporterClient, ...ExporterClient[]]
   readonly releaseCommand: string
   readonly holder: string
@@ -284,7 +290,8 @@ class Run {
       this.#print(isWaitingForCommand ? `${test.progress} Waiting for the command to exit.` : test.progress)
       if (this.#isOver(test) || state === 'not_started') return test
       if (test.phase === 'recovered' && !isWaitingForCommand) return test
-      // A command that failed may still have caused the fault: `ssh HOST reboot` exits with 255.
+      // Wait for the fault even after the command has failed, because it may still have caused the fault: `ssh HOST
+      // reboot` exits with 255.
       if (state === undefined || state === 'running' || test.phase !== 'waiting_for_fault') activeAt = this.#timer.now()
       else if (this.#timer.now() - activeAt >= faultTimeoutMs) return test
     }
@@ -294,7 +301,10 @@ class Run {
     return isOver || this.#isInterrupted || this.#elapsedMs > this.#plan.deadlineMs + testAbandonedAfterMs
   }
 
-  /** The fault may also cut this machine off from the exporter for a while. */
+  /**
+   * Polls the test's progress. Failed requests are retried, because the fault may also cut this machine off from the
+   * exporter for a while.
+   */
   async #next({ id }: FailoverTestStatus): Promise<FailoverTestStatus> {
     const since = this.#timer.now()
     for (;;) {
@@ -313,7 +323,8 @@ class Run {
   async #settleTurn({ phase }: Outcome, wasHeldBefore: boolean): Promise<void> {
     const state = this.#command?.().kind
     const isUntouched = phase === 'preparing' || phase === 'waiting_for_fault'
-    // Ctrl-C also ends a local ssh, while the remote command may go on.
+    // A command that failed after Ctrl-C may still cause the fault: the signal ends a local ssh, while the remote
+    // command may go on.
     const isFaultPending = state === 'running' || state === 'succeeded' || (state === 'failed' && this.#isInterrupted)
     if (phase === 'recovered' || (isUntouched && !isFaultPending && !wasHeldBefore)) {
       await this.#turnsAt(this.#plan.targets).release()

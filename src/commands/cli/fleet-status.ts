@@ -55,7 +55,10 @@ function reportsOf({ status }: Answer): readonly Report[] {
   return 'clusters' in status ? status.clusters : [{ ...status.cluster, level: status.level }]
 }
 
-/** Neither key is enough alone: regions reuse names, and many KRaft clusters have the ID of some tutorial. */
+/**
+ * Two reports are about the same cluster if the name and the ID agree, as far as both reports have them. Neither is
+ * reliable alone: regions reuse names, and many KRaft clusters have an ID that was copied from a tutorial.
+ */
 function isSameCluster(a: Report, b: Report): boolean {
   const known = (['name', 'id'] as const).filter((key) => a[key] !== undefined && b[key] !== undefined)
   return known.length > 0 && known.every((key) => a[key] === b[key])

@@ -15,17 +15,22 @@ process.exit((await isHealthy()) ? 0 : 1)
 
 async function isHealthy(): Promise<boolean> {
   const programs = ['main.js', kafkaExporterName].map((name) => join(dirname(process.argv[1] ?? ''), name))
-  // Plain HTTP also does for a port with TLS: only a process that runs its event loop rejects the request.
+  // Plain HTTP also works for a port with TLS. The request is then rejected, but only a process whose event loop is
+  // running can reject it.
   const found = listenersOf(programs).map((address) => `http://${addressText(address)}`)
   const origins = found.length > 0 ? found : await configuredOrigins()
-  // All must respond, because a debugger's port does so even while the process hangs.
+  // All ports must respond, because a debugger's port responds even while the process hangs.
   return origins.length > 0 && (await Promise.all(origins.map(responds))).every(Boolean)
 }
 
-/** For a system whose /proc does not show the exporter. Empty if the configuration is invalid. */
+/**
+ * The exporter's origin according to its configuration, for a system whose /proc does not show the listener. Empty if
+ * the configuration is invalid.
+ */
 async function configuredOrigins(): Promise<readonly string[]> {
   const [program = '', ...argv] = exporterCommand()
-  // The table of options takes its defaults from the program's name when it is imported.
+  // Set the program's name before the imports below, because the table of options derives its defaults from that name
+  // when it is loaded.
   process.argv[1] = program
   const { expandArgumentFiles } = await import('../../config/input/argument-files.ts')
   const { loadConfig } = await import('../../config/load.ts')

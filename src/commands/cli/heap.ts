@@ -3,11 +3,15 @@
  * old one to four times its live size, although a cluster of a few thousand partitions keeps only about 30 MiB alive.
  *
  * V8 reads its size limits before any script runs, but its growth rates at each collection. So setting the rates works
- * however the process is started. Before Node 24, a worker thread, as for passwords, resets the young generation's rate.
+ * however the process is started. Before Node 24, starting a worker thread, such as the one that verifies passwords,
+ * resets the young generation's rate.
  */
 import { setFlagsFromString } from 'node:v8'
 
-/** A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. */
+/**
+ * The RSS above which a cluster counts as large. A process that exceeds it despite a small heap has much to do, and
+ * frequent collections would slow it down.
+ */
 const largeRssBytes = 240 * 2 ** 20
 const checkEveryMs = 2_000
 
@@ -18,7 +22,7 @@ const rates = {
    * With 50,000 partitions, these rates take less memory than those for a fleet, and cause fewer full collections.
    */
   large: { young: 1, oldPercent: 70 },
-  /** V8's own percentage takes 170 MiB more for 100 clusters. */
+  /** With V8's default percentage, a fleet of 100 clusters takes 170 MiB more. */
   fleet: { young: 2, oldPercent: 30 },
 } as const
 
@@ -61,7 +65,7 @@ function isLarge({ rssBytes }: Runtime): boolean {
   try {
     return rssBytes() > largeRssBytes
   } catch {
-    // On Linux, reading the RSS needs a free file descriptor.
+    // On Linux, reading the RSS fails if no file descriptor is free. The next check tries again.
     return false
   }
 }
@@ -70,7 +74,8 @@ function setRates(size: keyof typeof rates, { nodeFlags, hasMaglev, setFlag }: R
   const { young, oldPercent } = rates[size]
   if (!/semi[-_]space/.test(nodeFlags)) setFlag(`--semi-space-growth-factor=${young}`)
   if (!/heap[-_]growing/.test(nodeFlags)) setFlag(`--heap-growing-percent=${oldPercent}`)
-  // Maglev's code and working memory take 5 to 15 MiB. The other compilers still run.
+  // Switch Maglev off while the heap is small, because its code and working memory take 5 to 15 MiB. The other
+  // compilers still run.
   if (hasMaglev && !/maglev|jitless|lite[-_]mode|max[-_]opt|optimizing/.test(nodeFlags))
     setFlag(size === 'small' ? '--no-maglev' : '--maglev')
 }

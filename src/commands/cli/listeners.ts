@@ -19,7 +19,10 @@ export function listenersOf(programs: readonly string[]): readonly Address[] {
   })
 }
 
-/** PID 1 may be an init process, and containers may share their process list, as in a pod. */
+/**
+ * The PIDs in this container that run one of `programs`. PID 1 may be an init process, so all are searched. Containers
+ * may share their process list, as in a pod, so the mount namespace must match.
+ */
 function processesOf(programs: readonly string[]): readonly string[] {
   const containerOf = (pid: string): string => targetOf(`/proc/${pid}/ns/mnt`)
   const own = containerOf('self')
@@ -43,7 +46,7 @@ function addressOf(local: string): Address {
   const port = Number.parseInt(hexPort, 16)
   const bytes = Buffer.from(words, 'hex')
   if (endianness() === 'LE') bytes.swap32()
-  // Node's wildcard for IPv6 also accepts IPv4, and a container may have no ::1.
+  // Use 127.0.0.1 for any wildcard address. Node's IPv6 wildcard also accepts IPv4, and a container may have no ::1.
   if (bytes.every((byte) => byte === 0)) return { host: '127.0.0.1', port }
   return { host: bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replaceAll(/(.{4})(?!$)/g, '$1:'), port }
 }
@@ -60,7 +63,10 @@ function entriesOf(directory: string): readonly string[] {
   return orElse(() => readdirSync(directory), [])
 }
 
-/** Processes and descriptors disappear while they are listed, and those of other users cannot be read. */
+/**
+ * Ignores errors, because processes and descriptors disappear while they are listed, and those of other users cannot be
+ * read.
+ */
 function orElse<Value>(read: () => Value, otherwise: Value): Value {
   try {
     return read()

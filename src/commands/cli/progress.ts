@@ -3,10 +3,10 @@ import type { Writable } from 'node:stream'
 
 export type Output = Writable & { readonly isTTY?: boolean; readonly columns?: number }
 
-/** A terminal that does not know its size reports 0 columns. */
+/** The width to assume for a terminal that does not know its size, and so reports 0 columns. */
 const usualColumns = 80
 
-/** undefined if the output is no terminal. */
+/** The terminal's width. Undefined if the output is not a terminal. */
 export function columnsOf({ isTTY, columns = 0 }: Output): number | undefined {
   if (isTTY !== true) return undefined
   return columns > 0 ? columns : usualColumns

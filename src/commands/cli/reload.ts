@@ -14,9 +14,12 @@ Exit code: 0 reloaded, 1 the configuration is invalid and the old one stays in u
 `
 
 const exitCodes = { reloaded: 0, invalid: 1, unknown: 3 } as const
-/** systemd accepts a reload as soon as the process exists, which is before it listens. */
+/**
+ * How long to wait for a starting exporter to listen. systemd accepts a reload as soon as the process exists, which is
+ * before it listens.
+ */
 const maxStartMs = 20_000
-/** Together with `maxStartMs`, less than the 90 s that systemd waits. */
+/** The timeout of the reload request. Together with `maxStartMs`, it is less than the 90 s that systemd waits. */
 const timeoutMs = 60_000
 const retryMs = 250
 const maxBytes = 8 * 1024 * 1024

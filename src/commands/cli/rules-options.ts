@@ -210,7 +210,8 @@ function severitiesOf(text: string): RuleSettings['severities'] {
     if (!names.includes(name)) refuse(`there is no alert ${name}${didYouMean(name, names)}`)
     if (!/^[\w-]+$/.test(value)) refuse(`the severity of ${name} must be one word, such as critical, warning or off`)
     const meant = value === 'false' ? 'off' : nearest(value, knownSeverities)
-    // Some routes use capitals, but a misspelled severity is on no route, and its page would be lost.
+    // Reject a near miss of a known severity: it would match no Alertmanager route, and its page would be lost. Capital
+    // letters are accepted, except in `off`, because some routes use them.
     if (meant !== undefined && meant !== (meant === 'off' ? value : value.toLowerCase()))
       refuse(`${name} has the unknown severity ${value}; did you mean ${meant}?`)
   }

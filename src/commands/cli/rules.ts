@@ -33,7 +33,10 @@ export function runRules(argv: readonly string[], { write, warn }: Io): number {
   return 0
 }
 
-/** Any word is a valid severity, so one that was meant to disable the alert gets only a note. */
+/**
+ * The note about an unusual severity. Any word is a valid severity, so even one that was meant to disable the alert is
+ * not an error.
+ */
 function severityNote(alert: string, severity: string): string {
   return /^(never|no|none|disabled?|ignored?|drop|0)$/i.test(severity)
     ? `${alert} still fires, with the label severity="${severity}". To disable it, use --severity=${alert}=off.`

@@ -57,7 +57,7 @@ export async function serve({ files, loaded, env, webPort, stopRequested, onHang
     closeSocket = await openReloadSocket(app, config)
   } catch (error) {
     logger.error({}, error instanceof Error ? error.message : String(error))
-    // The parts that have started would keep the process alive.
+    // Exit explicitly, because the parts that have started would keep the process alive.
     process.exit(exitCodes.failed)
   }
   onHangup(() => void app.reloader?.reload('SIGHUP'))
@@ -86,8 +86,9 @@ function perCluster(loaded: Valid, warningsOf: (cluster: Config) => readonly str
 }
 
 /**
- * An exception in a socket's or a timer's callback must not end the watch of all other clusters. Its cluster is not
- * known here. If it has stopped a source, that source's facts go stale, and the verdicts on them become unknown.
+ * Logs uncaught exceptions instead of exiting, so that an exception in one cluster's socket or timer callback does not
+ * stop the monitoring of all others. The affected cluster is not known here. If the exception has stopped a source,
+ * that source's facts go stale, and the verdicts that depend on them become unknown.
  */
 function surviveErrors(logger: Logger): void {
   const logError = errorLog(logger)

@@ -25,10 +25,10 @@ export async function start(argv: readonly string[], env: NodeJS.ProcessEnv, onH
   }
   const stopRequested = stopSignal(exitCodes.failed)
   const webPort = createWebPort(config.web, loaded.clusters !== undefined)
-  // The eviction webhook must listen first: a pod whose readiness probe is the health check would otherwise join the
-  // webhook's Service while that port is still closed.
+  // With the eviction webhook, do not open the web port early. The webhook must listen first: a pod whose readiness
+  // probe is the health check would otherwise join the webhook's Service while the webhook's port is still closed.
   const listensEarly = config.evictions === undefined
-  // There is no logger yet. `serve` gets the same error from the port, and logs it.
+  // Ignore a failure here, because there is no logger yet. `serve` gets the same error from the port, and logs it.
   if (listensEarly) await webPort.start().catch(() => undefined)
   await preload()
   const { serve } = await import('./serve.ts')
@@ -41,7 +41,10 @@ function refuse(...lines: readonly string[]): number {
   return exitCodes.badConfiguration
 }
 
-/** The unit's user is transient, so the usual remedy, chown, does not work. */
+/**
+ * A hint for a file that the exporter may not read under systemd. The unit's user is transient, so the usual remedy,
+ * chown, does not work.
+ */
 function systemdHints({ contents }: ConfigFiles, env: NodeJS.ProcessEnv): readonly string[] {
   const isDenied = [...contents.values()].some((content) => 'code' in content && content.code === 'EACCES')
   return isDenied && env['SYSTEMD_EXEC_PID'] === String(process.pid)

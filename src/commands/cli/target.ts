@@ -64,7 +64,10 @@ export class ExporterClient {
     return parseJsonObject(await requestExporter(url, this.#connection, method, (status) => statuses.includes(status)))
   }
 
-  /** In `status URL payments`, the second word is read as the host of another exporter. */
+  /**
+   * A hint for a user who gave a cluster's name without --cluster. In `status URL payments`, the second word is read as
+   * the host of another exporter.
+   */
   #clusterHint(): string {
     const isBareWord = isClusterName(this.#address) && !this.#address.includes('.')
     return isBareWord && this.#connection.cluster === undefined

@@ -16,7 +16,7 @@ interface Window {
   readonly until: number
 }
 
-/** The lanes extend this fraction of the incident's duration before and after it. */
+/** The timeline rows extend this fraction of the incident's duration before and after it. */
 const margin = 0.05
 
 /** Lays the problems over an `ok` background for the `covered` time. Of two that overlap, the earlier one is shown. */

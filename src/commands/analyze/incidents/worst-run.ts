@@ -1,13 +1,19 @@
-/** Puts the periods from logs into the form in which the exporter weighs its own, so that both choose the same moment. */
+/**
+ * Converts the periods from the logs into `ImpactRun`s, which the running exporter ranks too, so that both choose the
+ * same worst moment.
+ */
 import { costOf, lengthOf, type ImpactRun } from '../../../answers/incidents/record.ts'
 import { worstRun } from '../../../answers/incidents/worst.ts'
 import { lastUntil } from '../timeline/by-time.ts'
 import type { TotalOutage, Unavailability } from '../timeline/types.ts'
 import { spellsOf, type Spell } from './impact.ts'
 
-/** The comparison takes quadratic time. */
+/** The most spells that are compared, because the comparison takes quadratic time. */
 const maxSpells = 20
-/** Kafka logs one change partition by partition, so a spell is sampled in this many slices. */
+/**
+ * The number of points at which a spell's partition count is sampled. Kafka logs one change partition by partition, so
+ * using every step would split the change into many tiny intervals.
+ */
 const slices = 50
 
 function intervalsOf(spell: Spell): ImpactRun[] {

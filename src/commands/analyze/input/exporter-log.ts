@@ -43,9 +43,9 @@ function kindOf(journal: string, msg: string): KindName | 'listening' | 'other' 
   return msg === 'listening' ? msg : (kindOfOldMessage(msg) ?? 'other')
 }
 
-/** Lines of the process, which concern each of its clusters. */
+/** Events of the exporter process as a whole. They name no cluster, and are accepted for every cluster. */
 const processEvents: readonly string[] = ['exporter_listening', 'exporter_other'] satisfies ExporterEvent[]
-/** A corrupt log may contain any number of names. */
+/** The most cluster names that are remembered, because a corrupt log may contain any number of them. */
 const maxNames = 10_000
 
 /** Selects one cluster from the log of a fleet, by the field `kafka_cluster`. Broker ids repeat across clusters. */
@@ -70,7 +70,10 @@ export class ClusterChoice {
     return false
   }
 
-  /** After all logs are read: why the accepted events are not those of one known cluster. */
+  /**
+   * An error message if the log has several clusters and none was chosen, or lacks the chosen one. Call this after all
+   * logs are read.
+   */
   problem(): string | undefined {
     const names = clusterNamesText([...this.#names])
     if (this.#wanted === undefined) {

@@ -59,7 +59,7 @@ async function* decoded(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Decode
   yield rest()
 }
 
-/** Windows saves UTF-16, with a byte order mark or without. */
+/** Detects the encoding from the first bytes. Windows tools save UTF-16, with or without a byte order mark. */
 function encodingOf([first, second, third, fourth]: Uint8Array): string {
   if (first === 0xff && second === 0xfe && (third !== 0 || fourth !== 0)) return 'utf-16le'
   if (first === 0xfe && second === 0xff) return 'utf-16be'

@@ -220,7 +220,9 @@ const startEvents: ReadonlySet<string> = new Set([
   'kraft_controller_starting',
   'zk_started',
 ])
-/** A start that fails early logs no event of the quorum. */
+/**
+ * The line prefixes of a KRaft server. They identify KRaft mode even if a start fails before it logs any quorum event.
+ */
 const kraftServer = /^\[(?:BrokerServer|ControllerServer|KafkaRaftServer) /
 const maxPeers = 1000
 const isAboutPeer = ({ event, severity }: LogEvent): boolean => severity !== 'noise' && /^(kafka|kraft|zk)_/.test(event)
@@ -269,7 +271,7 @@ class LogPart {
     this.#logsConnections ||= line.component !== 'controller' && !line.text.includes('(state.change.logger)')
     this.#begins.kafka ??= kafkaServerLogger.test(line.text) ? line.at : undefined
     this.#begins.zookeeper ??= line.text.includes('.zookeeper.server.') ? line.at : undefined
-    // A server's log needs no search for the marks of a client.
+    // Look for evidence of a client application only until a line has shown that this is a server's log.
     if (this.#begins.kafka === undefined) this.#hasClientMark ||= kafkaClientMark.test(line.text)
     this.owner.line(line.text)
   }
@@ -339,16 +341,13 @@ function guessComponent(path: string, text: string): LogComponent {
   return /zoo|(^|[^a-z])zk/i.test(path) ? 'zookeeper' : 'kafka'
 }
 
-/** A silence is a gap of at least this length between two lines. */
+/** The shortest time between two lines that counts as a log gap. */
 const minLogGapMs = 300
 const maxRecentGaps = 256
-/**
- * Of the silences (periods without a log line), normally only the longest are kept. Within this time before a process
- * starts, short silences are kept too.
- */
+/** Normally only the longest log gaps are kept. Within this time before a process starts, short gaps are kept too. */
 const beforeStartMs = 10_000
 
-/** Tracks the first and last timestamp of a log, and its silences (periods without a line). */
+/** Tracks the first and last timestamp of a log, and its gaps (periods without a line). */
 class LogTimes {
   /** The number of lines with a timestamp. */
   lines = 0
@@ -375,7 +374,7 @@ class LogTimes {
     this.#last = { ...line, at }
   }
 
-  /** Keeps the silences just before a process start at `at`, because the previous process exited during one of them. */
+  /** Keeps the log gaps just before a process start at `at`, because the previous process exited during one of them. */
   keepGapsBefore(at: number): void {
     for (const gap of this.#recent) if (gap.to <= at && gap.to > at - beforeStartMs) this.#beforeStarts.add(gap)
     if (this.#beforeStarts.size > maxLogGaps)

@@ -5,7 +5,10 @@ import type { LoggedError } from '../../../model/facts/log-errors.ts'
 const messageStart = /(?<=^|[\]:-] |INFO )Failed [a-z]/
 const loggerAtEnd = / \([\w.$]{1,200}\)$/
 
-/** The line as a warning without an exception, so that it is counted like the errors. */
+/**
+ * If the line reports a failure at INFO, returns it as a warning without an exception, so that it is counted like the
+ * errors.
+ */
 export function quietFailureIn({ level, text, at, line, source, component }: ReadLine): ErrorLine | undefined {
   if (level !== 'info' || component === 'exporter' || !text.includes('Failed ')) return undefined
   const start = text.search(messageStart)
@@ -14,6 +17,9 @@ export function quietFailureIn({ level, text, at, line, source, component }: Rea
   return { at, line, source, component, level: 'warn', isTimeless: false, rule: undefined, ...quote }
 }
 
-/** The parser reports a warning only with an exception. */
+/**
+ * Whether the error came from `quietFailureIn`. Any other warning has an exception, because the parser reports none
+ * without one.
+ */
 export const isQuietFailure = ({ level, exception, rootCause }: LoggedError): boolean =>
   level === 'warn' && exception === undefined && rootCause === undefined

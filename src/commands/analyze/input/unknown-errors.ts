@@ -8,7 +8,10 @@ import type { AnalyzeOptions } from '../options.ts'
 import type { LogFileFacts } from '../parsed-logs.ts'
 
 export interface CountedError extends LoggedError {
-  /** It counts the lines of all kinds that did not fit. Only the first of them is known to be of `kind`. */
+  /**
+   * True if this entry counts the lines of all kinds that exceeded `maxSeries`. Only its first line is known to be of
+   * `kind`.
+   */
   readonly isOverflow: boolean
   readonly isKraftNode: boolean
 }
@@ -28,11 +31,13 @@ export class UnknownErrors {
 
   add(file: string, line: ErrorLine): void {
     const { at } = line
-    // A line without a time already makes the report incomplete.
+    // Skip a line without a timestamp. Such a line already marks the report as incomplete.
     if (at === undefined) return
-    // Lines outside the range are kept apart, because a correction of the file's time zone may move them into it.
+    // Lines outside the requested range are counted separately and not dropped, because a correction of the file's time
+    // zone may move them into the range.
     const side = at < this.#from ? 'before' : at > this.#to ? 'after' : 'within'
-    // Each share has its own limit, so that a flood of errors leaves room for a fatal line.
+    // `maxSeries` applies separately to each combination of these properties, so that a flood of errors leaves room for
+    // a fatal line.
     const share = [side, line.level, line.rule === undefined, isRoutine(line)].join(' ')
     const used = this.#counts.get(share) ?? 0
     const ownKey = `${file} ${share} ${kindOf(line)}`

@@ -37,7 +37,10 @@ const GiB = 1024 ** 3
 const maxUnpackedBytes = 256 * GiB
 /** A zip archive that is not a file on disk has to fit into memory. */
 const maxZipBytesInMemory = GiB / 4
-/** The default limit of `zstd -d`. It halves with each level of nesting, because the windows of all levels are in memory. */
+/**
+ * The largest zstd window that is accepted, which is the default limit of `zstd -d`. It halves with each level of
+ * nesting, because the windows of all levels are in memory at once.
+ */
 const maxZstdWindowBytes = GiB / 8
 
 /** The magic bytes of unsupported formats, with the command that extracts each. */
@@ -190,7 +193,8 @@ async function* tarEntries(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Ent
 async function* zipEntries(disk: DiskFile | undefined, bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
   // Reopen the path only if it is a regular file. A named pipe also has a path, but cannot be read twice.
   const isSeekable = disk !== undefined && (await stat(disk.path)).isFile()
-  // When yauzl decodes the names, it rejects an archive with `../` or an absolute name. Here a name is only a label.
+  // Decode the entry names here, because yauzl's decoding rejects an archive with `../` or an absolute name. Such names
+  // are harmless, because a name is only used as a label.
   const options = { decodeStrings: false }
   const zip = isSeekable
     ? await openPromise(disk.path, options)

@@ -48,7 +48,7 @@ export function keyDurationsOf({
   // the cluster notices it, so the time would be zero.
   if (how === 'stop' && at('asked to stop') !== undefined)
     add('until noticed', from, noticed.length === 0 ? undefined : Math.min(...noticed))
-  // Skip the session durations if the lost process is a ZooKeeper server, because only ZooKeeper's clients have
+  // Skip the session durations if the failed process is a ZooKeeper server, because only ZooKeeper's clients have
   // sessions.
   if (scope !== 'zookeeper') {
     add('until the session ended', from, at('session expired') ?? at('session closed'))

@@ -18,7 +18,10 @@ export const findingOf = (line: ProofLine & { readonly meaning: string }): LogFi
   proof: [line],
 })
 
-/** Resource errors, repeated failures and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
+/**
+ * The findings besides the incidents, in time order: resource errors, repeated failures and sessions of unknown owners.
+ * If no node failed, also the most severe lines.
+ */
 export function otherFindingsOf({ timeline, reading, severeLines }: AnalysisReport): LogFinding[] {
   const sessions = timeline.failovers
     .filter((failover) => !isOfServer(failover))

@@ -1,7 +1,7 @@
 /**
- * Renders the report as one self-contained HTML page without scripts: the summary, each incident as the running exporter
- * shows it, all periods of trouble, and the input. Log lines are untrusted, so all HTML goes through the escaping
- * `markup` template.
+ * Renders the report as one self-contained HTML page without scripts: the summary, each incident as the running
+ * exporter shows it, all periods with a problem, and the input. Log lines are untrusted, so all HTML goes through the
+ * escaping `markup` template.
  */
 import { joinHtml, markup, trustedHtml, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { count } from '../../../model/text/text.ts'
@@ -75,7 +75,7 @@ function itemsOf<T>(items: readonly T[], render: (item: T) => HtmlValue): Html[]
   return rows.length === 0 ? [] : [markup`<ul>\n`, ...rows, markup`</ul>\n`]
 }
 
-/** Further items go into a fold-out. */
+/** The most items that a list shows at first. Further items go into a fold-out. */
 const maxOpenItems = 10
 
 function foldedItemsOf<T>(items: readonly T[], render: (item: T) => HtmlValue): Html[] {
@@ -129,7 +129,10 @@ function periodsOf({ heading, periods, rest }: PeriodList, { cite }: AnalysisRep
   ])
 }
 
-/** An incident's chronology is abridged, and gives neither the reasons for a cause nor the steps of a client's session. */
+/**
+ * Embeds the whole text report, because an incident's chronology is abridged: it gives neither the evidence for a cause
+ * nor the steps of a client's session.
+ */
 function* stepsOf(report: AnalysisReport): Generator<Html> {
   yield markup`<section class="ir-card"><h2 class="ir-heading">Each loss, step by step</h2>\n`
   yield markup`<details class="ir-fold"><summary>The report as text, with the reasons for each cause</summary><pre>`

@@ -20,9 +20,9 @@ export interface AnalyzeJson {
   readonly toldFrom: Time | null
   readonly verdict: string | null
   readonly incomplete: IncompleteJson | null
-  /** One entry for each loss, or for losses that share a cause. */
+  /** One entry for each server failure, or for failures that share a cause. */
   readonly incidents: readonly LogIncidentJson[]
-  /** Overlapping losses as one incident, in the form of `/api/v1/incidents`. The newest first. */
+  /** Overlapping failures as one incident, in the form of `/api/v1/incidents`. The newest first. */
   readonly incidentReports: readonly IncidentReportJson[]
   readonly troubles: readonly FindingJson[]
   /** The lines at level ERROR or FATAL that no rule knows. */
@@ -31,7 +31,7 @@ export interface AnalyzeJson {
   readonly recognizedErrors: ErrorsJson
   /** Failures that were logged at INFO several times. */
   readonly repeatedFailures: readonly FindingJson[]
-  /** Controller elections and ISR changes that are no step of a loss. */
+  /** Controller elections and ISR changes that are not a step of any failover. */
   readonly otherChanges: readonly FindingJson[]
   readonly quorum: readonly QuorumJson[]
   readonly zookeeperLost: readonly ZookeeperLostJson[]

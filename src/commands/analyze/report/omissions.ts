@@ -1,5 +1,5 @@
 /**
- * Lists the input that was skipped or not understood. If there is any, the report must not claim that no node was lost.
+ * Lists the input that was skipped or not understood. If there is any, the report must not claim that no node failed.
  */
 import { count, fullList } from '../../../model/text/text.ts'
 import type { InputReading } from '../input/record.ts'

@@ -36,7 +36,7 @@ export function zookeeperPeriodsOf({ timeline, clock }: AnalysisReport): PeriodL
   return { heading: 'Brokers without ZooKeeper', periods, rest: undefined }
 }
 
-/** The `limit` longest periods, which show the harm, and then the `limit` earliest, which show where it began. */
+/** The `limit` longest periods, which show the impact, and then the `limit` earliest, which show where it began. */
 export function leaderlessPeriodsOf(
   { timeline: { leaderless }, clock, logsEndAt }: AnalysisReport,
   limit: number,
@@ -52,7 +52,10 @@ export function leaderlessPeriodsOf(
   return { heading: 'Partitions without a leader', periods, rest: more === 0 ? undefined : rest }
 }
 
-/** A cluster may have 100,000 partitions, or a broker that flaps for a week. No one reads that many in a document. */
+/**
+ * The limit on the periods or changes that a report lists. A cluster may have 100,000 partitions, or a broker that
+ * flaps for a week, and a list of all would be unreadable.
+ */
 const maxInDocument = 200
 
 export function otherChangesOf({ timeline: { otherChanges }, clock }: AnalysisReport): PeriodList {

@@ -1,4 +1,7 @@
-/** Selects and words the repeated failures at INFO (input/quiet-failures.ts) that no rule knows. */
+/**
+ * Selects and describes the failures that were logged repeatedly at INFO (input/quiet-failures.ts) and that no rule
+ * recognizes.
+ */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { thousands } from '../../../model/text/text.ts'
 import type { InputReading } from '../input/record.ts'

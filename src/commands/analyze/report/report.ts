@@ -41,7 +41,7 @@ export interface AnalysisReport extends AnalysisFindings {
   readonly range: string
   /** The requested time range and how much of it the logs cover. Undefined without --from and --to. */
   readonly requestedRange: string | undefined
-  /** The conclusion when no node is known to have been lost. Otherwise undefined. */
+  /** The conclusion when no node is known to have failed. Otherwise undefined. */
   readonly verdict: AnalysisVerdict | undefined
   /** Undefined if all input was read and understood. */
   readonly omissions: Omissions | undefined
@@ -112,8 +112,8 @@ export interface AnalysisVerdict {
 }
 
 /**
- * The report's conclusion when no node is known to have been lost. If input was skipped, or an error was not
- * understood, the conclusion always says so, and never just "no loss of a node".
+ * The report's conclusion when no node is known to have failed. If input was skipped, or an error was not understood,
+ * the conclusion always says so, and never just "no loss of a node".
  */
 function verdictOf(
   findings: AnalysisFindings,
@@ -147,7 +147,8 @@ function verdictOf(
   }
   const [error] = timeline.resourceErrors
   if (error !== undefined) {
-    // Plain text has the head in upper case, which would spoil a path or an exception.
+    // Keep the details in parentheses out of the head. Plain text prints the head in upper case, which would spoil a
+    // path or an exception.
     const [head = ''] = error.text.split(' (', 1)
     return { head: capitalize(head), rest: `${error.text.slice(head.length)}${noFailure('node')}` }
   }
@@ -155,7 +156,7 @@ function verdictOf(
   if (worst !== undefined) return { head: worst.incident.title, rest: incomplete ?? '' }
   if (evidence !== undefined)
     return { head: 'A node may have been lost', rest: `${evidenceText(evidence, clock)}${incomplete ?? ''}` }
-  // If a broker crashed before the logs begin, its log recovery is the only sign of that crash.
+  // If a broker crashed before the logs begin, its log recovery is the only evidence of that crash.
   if (reading.completeFrom === undefined && severeLines.lines.some(({ event }) => event === 'kafka_unclean_restart')) {
     return {
       head: 'Possible crash before these logs begin',
@@ -184,7 +185,7 @@ function withWorstLine(
   return { head: line.meaning, rest: `${quote}. ${verdict.head}${verdict.rest}` }
 }
 
-/** Leaves room for a message and its exception. */
+/** The longest quote in a verdict. It leaves room for a message and its exception. */
 const maxQuoteLength = 300
 
 /** Besides fatal errors, the lines that say that a server left the cluster or the quorum. */
@@ -203,8 +204,9 @@ const serverFailureEvents: ReadonlySet<string> = new Set([
 ])
 
 /**
- * The first line in the requested range that suggests a lost server. The timeline may have set it aside, because it
- * names no server or other lines contradict it. Even so, the report must not deny a loss above such a line.
+ * The first line in the requested range that suggests a server failure. The timeline may have ignored the line, because
+ * it names no server or other lines contradict it. Even so, the verdict must not deny a failure if the logs have such a
+ * line.
  */
 function evidenceOfFailure({
   reading,
@@ -220,7 +222,7 @@ function evidenceOfFailure({
 const evidenceText = ({ at, text }: TimedEvent, clock: LogClock): string =>
   `: at ${clock.time(at)} a server logged "${truncateQuoting(text, 120)}"`
 
-/** The verdict when all input was understood and no node was lost. */
+/** The verdict when all input was understood and no node failed. */
 function verdictWithoutFailure({ timeline, reading, options }: AnalysisFindings, clock: LogClock): AnalysisVerdict {
   const requestedRange = windowText(options, clock)
   const { files } = timeline

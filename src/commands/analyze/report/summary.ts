@@ -37,7 +37,7 @@ export function entryOf(incident: Incident, { clock }: AnalysisReport): string {
   return `${categoryNameOf(incident)}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : caveat}${impact}: ${title}`
 }
 
-/** Empty if every error was recognized. */
+/** A line that counts the unrecognized errors and quotes one. Empty if every error was recognized. */
 export function errorSummaryOf({ errors, clock }: AnalysisReport): string[] {
   return errors.groups
     .slice(0, 1)

@@ -1,4 +1,7 @@
-/** Groups the errors across all files, and words them: all that no rule knows, and the fatal and repeated ones that one does. */
+/**
+ * Groups the logged errors across all files, and describes them. It covers the errors that no rule recognizes, and the
+ * recognized ones that are fatal or repeated.
+ */
 import { isError, quoteText } from '../../../model/facts/log-errors.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { count, list } from '../../../model/text/text.ts'
@@ -10,11 +13,11 @@ type ListedError = CountedError & Pick<ErrorGroup, 'level'>
 
 export interface ErrorGroup {
   readonly level: 'error' | 'fatal'
-  /** undefined if no rule knows the error. */
+  /** The event of the rule that recognizes the error. Undefined if no rule does. */
   readonly event: string | undefined
   readonly lines: number
   readonly files: number
-  /** Those of its files' servers whose id is known, such as `broker 1`. */
+  /** The servers that logged the error, such as `broker 1`. Servers whose id is unknown are left out. */
   readonly servers: readonly string[]
   readonly until: number
   readonly first: ProofLine
@@ -29,7 +32,10 @@ export interface ErrorList {
   readonly moreLines: number
 }
 
-/** The errors that no rule knows. Only these cast doubt on the verdict, because the timeline has the others. */
+/**
+ * The errors that no rule recognizes, with the others in `recognized`. Only unrecognized errors make the verdict
+ * uncertain, because the timeline takes the others into account.
+ */
 export interface ErrorGroups extends ErrorList {
   readonly recognized: ErrorList
 }

@@ -11,7 +11,10 @@ export interface WorstLine {
   readonly meaning: string
   readonly at: number
   readonly text: string
-  /** It says more than an error that no rule knows. */
+  /**
+   * The line is critical, or was logged as an error. The verdict then quotes it even if there are also unrecognized
+   * errors.
+   */
   readonly isGrave: boolean
 }
 
@@ -19,7 +22,10 @@ export const meanings: ReadonlyMap<string, string> = new Map(allRules.map(({ eve
 export const severities: readonly LogSeverity[] = ['critical', 'major', 'minor', 'info', 'noise']
 
 const rankOf = (level: LogLevel | undefined): number => logLevels.indexOf(level ?? 'info')
-/** Servers that start together warn about each other for this long. */
+/**
+ * Warnings up to this long before a broker has started are ignored, because servers that start together warn about each
+ * other.
+ */
 const startMs = 60_000
 
 /**
