@@ -95,7 +95,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
       ['text_id', 'annotation', 'piece', 'text'],
       (state) => withReplaced(state).flatMap(textSeries),
     ),
-    // The value saves the rules a second query for each alert.
+    // The value is the text's timestamp, which saves the rules a second query for each alert.
     gauge(
       'kafka_ha_alert_description',
       `The value of kafka_ha_alert_text_timestamp_seconds, with a piece of a firing alert's description. The wording may change. ${aggregation.none}`,
@@ -105,14 +105,16 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
           pieceSeries({ text_id: id }, brief.description, Math.floor(trueAt / 1_000)),
         ),
     ),
-    // Not in kafka_ha_alert_text, because the rules of 1.1.0 would append it to the description.
+    // The link has its own family, because the rules of 1.1.0 would append it to the description if it were in
+    // kafka_ha_alert_text.
     gauge(
       'kafka_ha_alert_link',
       `1, with a piece of the URL of a firing alert's consumer group, or of the current steps. Needs --web.external-url. ${aggregation.none}`,
       ['text_id', 'piece', 'text'],
       (state) => withReplaced(state).flatMap(({ id, pageUrl }) => pieceSeries({ text_id: id }, pageUrl)),
     ),
-    // Not in kafka_ha_alert_text either, because all released rules would.
+    // The short annotations have their own family, because all released rules would append them to the description if
+    // they were in kafka_ha_alert_text.
     gauge(
       'kafka_ha_alert_brief',
       `1, with a piece of a firing alert's short annotations. The wording may change. ${aggregation.none}`,
@@ -172,7 +174,10 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
   ]
 }
 
-/** `moreLabels` returns the text that follows the labels of group and topic, or undefined for no series. */
+/**
+ * One series for each group and topic. `moreLabels` returns the label text that follows the labels of group and topic,
+ * or undefined for no series.
+ */
 function* topicSeries(state: State, moreLabels: (limit: GroupLimit) => string | undefined): Iterable<Row> {
   const texts = new Map<GroupLimit, string | undefined>()
   for (const { id, topics } of judgeGroups(state) ?? []) {
@@ -184,13 +189,19 @@ function* topicSeries(state: State, moreLabels: (limit: GroupLimit) => string | 
   }
 }
 
-/** An isolated exporter gives other steps, and so does one that watches no quorum or does not know of a turn. */
+/**
+ * Ranks how much of the cluster this exporter sees, so that the rules can prefer the texts of the best-informed
+ * exporter. An exporter gives different steps if it is isolated, watches no quorum, or does not know of a turn.
+ */
 function rankOf({ judgement, sources, turns }: State): number {
   const reached = [...judgement.brokers.values()].filter(({ state }) => state === 'up').length
   return 1_000 * reached + 10 * sources.size + Number(turns.length > 0)
 }
 
-/** The pieces of all annotations but the URL are the description of the rules up to 1.3.0, in the order of `piece`. */
+/**
+ * The series of kafka_ha_alert_text for one text. The rules up to 1.3.0 build the description by joining the pieces of
+ * all annotations but the URL, in the order of `piece`.
+ */
 function textSeries(text: RuleText): readonly Row[] {
   const parts = [...descriptionParts(text), ['incident_url', text.incidentUrl] as const]
   return parts.flatMap(([annotation, whole], part) =>
@@ -210,7 +221,10 @@ function pieceSeries(labels: Readonly<Record<string, string | number>>, whole: s
   return piecesOf(whole).map((text, i) => series({ ...labels, piece: String(i).padStart(3, '0'), text }, value))
 }
 
-/** The rules join the pieces again, so the text is made safe as a whole. */
+/**
+ * Splits a text into pieces that fit into a label. `templateSafe` is applied before the split, because the rules join
+ * the pieces again.
+ */
 function piecesOf(text: string): readonly string[] {
   const pieces: string[] = []
   const room = new Uint8Array(maxLabelBytes)

@@ -60,8 +60,9 @@ export class Bytes {
   }
 
   /**
-   * Copies `from[start .. end)`. For a few dozen bytes, this is several times faster than a byte loop or `Buffer.copy`.
-   * A float keeps its bits unless it is NaN. A NaN ends in 0xff, or in 0x7f after a byte from 0xf0: neither is UTF-8.
+   * Copies `from[start .. end)`, eight bytes at a time as floats. For a few dozen bytes, this is several times faster
+   * than a byte loop or `Buffer.copy`. It is safe because a float keeps its bits unless it is NaN, and UTF-8 text never
+   * forms a NaN: a NaN ends in 0xff, or in 0x7f after a byte of 0xf0 or more.
    */
   copy({ view: from }: EncodedText, start: number, end: number): void {
     const to = this.#view

@@ -13,7 +13,10 @@ import { aggregation, gauge, series, type Family } from './family.ts'
  */
 const aggregationOfConditions = `${aggregation.min} For leaderless, under_min_isr, under_replicated, writes_stalled, broker_degraded and broker_unregistered, aggregate with max.`
 
-/** An urgent part makes its general condition overdue, and has only a duration of its own. */
+/**
+ * The conditions without their urgent parts. An urgent part only makes its general condition overdue, so nothing but
+ * its duration is exported.
+ */
 const alerting = conditionNames.filter((name) => !urgentParts.has(name))
 
 function seriesOf({ kind: trouble, subject: { broker = '', kind = '' } }: Fault, value: number) {

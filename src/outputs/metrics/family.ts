@@ -45,7 +45,10 @@ export function series(labels: Readonly<Record<string, string | number>>, value:
   return { labels: labelText(labels), value }
 }
 
-/** No label value that the exporter composes is longer. Past a label limit, Prometheus drops the whole scrape. */
+/**
+ * The maximum size of a label value that the exporter composes. If a value exceeds a configured label limit, Prometheus
+ * drops the whole scrape.
+ */
 export const maxLabelBytes = 200
 
 export const fitsLabel = (value: string): boolean => Buffer.byteLength(value) <= maxLabelBytes

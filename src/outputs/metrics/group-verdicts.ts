@@ -24,7 +24,10 @@ const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => 
     }
   }
 
-/** Each reading of the two clocks differs by a millisecond, which would pass for progress. One serves until the clock is set. */
+/**
+ * The reading of both clocks with which monotonic times are converted. It is reused until the system clock is set,
+ * because each new reading can differ by a millisecond, and a changed timestamp would look like progress.
+ */
 let clockReading: Instant | undefined
 
 function unixSecondsOf(mono: number, now: Instant): number {

@@ -192,7 +192,10 @@ function heldFamilies(granularity: Granularity, wantsTopic: (topic: string) => b
   ]
 }
 
-/** The source applies the topic filter, but a reload may have changed it since a held offset was read. */
+/**
+ * Hides the offsets of topics that the filter excludes. The source applies the filter too, but a reload may have
+ * changed it since a held offset was read.
+ */
 function ofWantedTopics(offsets: GroupOffsets, wantsTopic: (topic: string) => boolean): GroupOffsets {
   const { partitions, partitionOf } = offsets.layout
   const unwanted = unwantedTopics(offsets.layout, wantsTopic)

@@ -4,7 +4,10 @@ import { unwritableSecondsOf } from '../../engine/tracking/ledger/ledger.ts'
 import { aggregation, columnGauge, histogram, scalarGauge, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 
-/** A counter cannot go back when a failure is refuted. */
+/**
+ * The caveat in the help texts. It is needed because a counter cannot decrease when a suspected failure turns out to be
+ * false.
+ */
 const asObserved = 'As this exporter saw it, so a fault in its own connections counts too.'
 
 export function impactFamilies(labels: TopicLabels): readonly Family[] {

@@ -50,7 +50,10 @@ export const adviceFamily = gauge(
   },
 )
 
-/** A step without its cautions may do harm. So the cautions stay, and one sentence covers those that do not fit. */
+/**
+ * The advice for when the steps do not fit into a label. It drops the steps and keeps the cautions, because a step
+ * without its cautions may do harm. If not all cautions fit, one general sentence covers the rest.
+ */
 function onlyCautions(state: State): string {
   const cautions = cautionsBeside(state, []).map(({ text }) => templateSafe(text))
   const all = ['Follow the steps on the status page.', ...cautions].join(' ')

@@ -8,8 +8,8 @@ import type { LabelBlock } from './labels.ts'
 export const contentType = 'text/plain; version=0.0.4; charset=utf-8'
 
 /**
- * Each chunk waits for the event loop, behind whatever else is due. So the chunks of a large exposition grow, up to a size
- * that is filled in a few milliseconds.
+ * The sizes of the first and of the largest chunk. Each chunk waits for the event loop, behind whatever else is due, so
+ * a large exposition needs larger chunks. The largest is still filled in a few milliseconds.
  */
 const chunkBytes = { first: 128 * 1024, max: 512 * 1024 }
 
@@ -121,7 +121,10 @@ class ColumnWriter {
   }
 }
 
-/** Encoding costs more for each call than for each character, so lines are joined up to this length. */
+/**
+ * Lines are joined up to this length before they are encoded, because the cost of encoding lies mostly in the call and
+ * not in the characters.
+ */
 const batchLength = 4 * 1024
 
 function* lines(family: Family, state: State, constant: string): Generator<string> {

@@ -13,7 +13,7 @@ import { writeStates } from '../../engine/subjects/partitions/health.ts'
 import type { State } from '../../engine/store.ts'
 import { aggregation, gauge, scalarGauge, series, type Family, type Row } from './family.ts'
 
-/** In the order of their values in `kafka_ha_broker_verdict`, which never change. */
+/** The index of each verdict is its value in `kafka_ha_broker_verdict`, so the order must never change. */
 export const brokerVerdicts = ['up', 'maintenance', 'degraded', 'down'] as const
 
 export const summaryFamilies: readonly Family[] = [
@@ -59,11 +59,17 @@ export const summaryFamilies: readonly Family[] = [
   ),
 ]
 
-/** A fault counts once it is seen, but "none" needs every fact. */
+/**
+ * Returns the count, but returns 0 only if the facts are complete. A fault that was seen is certain, whereas "none"
+ * needs every fact.
+ */
 const countIf = (isComplete: boolean, count: number | undefined): number | undefined =>
   count !== 0 || isComplete ? count : undefined
 
-/** The last verdicts on brokers outlast their probes. They are then no evidence that a broker is up. */
+/**
+ * Whether the probes are current. The last verdicts on brokers outlast stale probes, and are then no evidence that a
+ * broker is up.
+ */
 const isProbing = ({ view }: State): boolean => view.liveness !== undefined
 
 function brokerRows(state: State): readonly Row[] {
@@ -124,7 +130,7 @@ function groupsOverLimit(state: State): readonly Row[] {
 
 const noTeam = ''
 
-/** The limits of a group's topics may name different teams. */
+/** The teams of a group. There can be several, because the limits of its topics may name different teams. */
 function teamsOf({ limits }: GroupVerdict): readonly string[] {
   const teams = labelsOf(limits).flatMap(([name, value]) => (name === 'team' ? [value] : []))
   return teams.length === 0 ? [noTeam] : teams

@@ -54,11 +54,12 @@ export function availabilityJson(availability: Availability): AvailabilityJson {
 
 export function percentText(ratio: number | undefined): string {
   if (ratio === undefined) return 'not known'
-  // The addend only undoes a floating-point error. One millisecond in 30 days is 40 times as much.
+  // Adding 1e-6 only undoes a floating-point error. It cannot hide downtime: one millisecond in 30 days is 40 times as
+  // much.
   return ratio === 1 ? '100 %' : `${(Math.floor(ratio * 100_000 + 1e-6) / 1_000).toFixed(3)} %`
 }
 
-/** Keeps the page under 200 kB. */
+/** The maximum number of topics in the table, which keeps the page under 200 kB. */
 const maxRows = 100
 
 export function availabilityHtml({ from, until, countedSince, observedMs, topics, moreTopics }: Availability): Html {

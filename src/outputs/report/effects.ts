@@ -1,8 +1,8 @@
-/** Says what clients suffered in an incident. It has amounts only where the figures beside it would mislead. */
+/** Describes an incident's impact on clients. The text has amounts only where the figures beside it would mislead. */
 import type { Incident } from '../../model/records/incident.ts'
 import { count, fullList, truncate } from '../../model/text/text.ts'
 
-/** For an incident with an impact on clients. */
+/** Describes the impact. Call this only for an incident that affected clients. */
 export function effectText(incident: Incident): string {
   const { topics, groups = [], outcome } = incident
   if (outcome !== undefined) return outcome
@@ -27,7 +27,10 @@ export function countedTopics({ topics }: Incident): Incident['topics'] {
 const maxNameLength = 80
 const maxNames = 3
 
-/** Names all topics or none. The one that was affected for longest may be idle, and matter least. */
+/**
+ * Names all topics, or only counts them. Naming only the first few would mislead, because the topic that was affected
+ * for longest may be idle, and matter least.
+ */
 function topicsText(topics: Incident['topics'], more: number): string {
   if (more > 0 || topics.length > maxNames) return count(topics.length + more, 'topic')
   return fullList(topics.map(({ topic }) => truncate(topic, maxNameLength)))

@@ -50,7 +50,7 @@ export function incidentList(incidents: readonly Incident[], now: number, { href
   return markup`<ol class="ir-rows ir-list">\n${rows}</ol>`
 }
 
-/** What an incident cost, in one line. The duration of the impact stands beside it. */
+/** The impact of an incident, in one line. It omits the duration, which is shown beside it. */
 export function outcomeOf(incident: Incident): string {
   const { dataLoss, impact } = incident
   const sentences: string[] = []

@@ -115,7 +115,7 @@ function chartOf({ incident, now, zone }: Context): Part {
   if (incident.lanes.length === 0) return false
   const end = Math.max(incident.from, incident.until ?? now)
   const margin = (end - incident.from) * chartMargin
-  // A margin that no lane covers would be drawn as time that was not observed.
+  // Limit the margin to what the timeline rows cover. The rest would be drawn as time that was not observed.
   const first = Math.min(incident.from, ...incident.lanes.map(({ segments }) => segments[0]?.from ?? end))
   const last = Math.max(end, ...incident.lanes.map(({ segments }) => segments.at(-1)?.until ?? end))
   const window = { from: Math.max(first, incident.from - margin), until: Math.min(last, end + margin) }

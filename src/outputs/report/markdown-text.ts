@@ -20,7 +20,7 @@ export function markdownText(text: string): string {
 function wordOf(word: string): string {
   if (!syntax.test(word)) return word
   if (unsafeInCode.test(word)) return word.replace(punctuation, '\\$&')
-  // The sentence's own punctuation is no part of a name that the reader may copy.
+  // Keep the sentence's punctuation outside the code span, because the reader may copy the name.
   return /\w[.,;]$/.test(word) ? `\`${word.slice(0, -1)}\`${word.slice(-1)}` : `\`${word}\``
 }
 

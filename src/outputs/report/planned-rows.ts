@@ -1,7 +1,13 @@
-/** Gives the colour of maintenance to the pauses of maintenance and of failover tests, and to nothing in an outage. */
+/**
+ * Colours the timeline: pauses during maintenance and failover tests get the colour of maintenance, and nothing during
+ * an outage does.
+ */
 import type { Incident, TimelineRow, Segment, Span } from '../../model/records/incident.ts'
 
-/** Lanes are recorded before the kind of their incident is known. Maintenance that does harm has another kind. */
+/**
+ * Corrects the states of segments by the kind of their incident, which is not known yet when timeline rows are
+ * recorded. This hides no impact, because maintenance that harms clients is not of kind `maintenance`.
+ */
 export function withPlannedPauses(
   rows: readonly TimelineRow[],
   incidents: readonly Pick<Incident, 'kind' | 'from' | 'until'>[],
@@ -11,7 +17,8 @@ export function withPlannedPauses(
   const shown = (segment: Segment): Segment => {
     const isFault = segment.state === 'critical' || segment.state === 'warning'
     if (isFault && isDuring(segment, planned)) return { ...segment, state: 'maintenance' }
-    // Not critical, because a harmless stop or a catch-up can be part of an outage too. The clients' lanes show the harm.
+    // Use `warning` and not `critical`, because a harmless stop or a catch-up can be part of an outage too. The rows of
+    // the clients show the impact.
     if (segment.state === 'maintenance' && isDuring(segment, outages)) return { ...segment, state: 'warning' }
     return segment
   }

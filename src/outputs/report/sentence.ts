@@ -7,7 +7,10 @@ import { markup, type HtmlValue } from '../../model/text/html.ts'
 const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-])`
 const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${amount}(?: ${amount})?)`)
 
-/** The markup of `code` in advice/sentences.ts. Backticks inside a word, as in a group's name, are text. */
+/**
+ * Matches a command in backticks, as `code` in advice/sentences.ts writes it. Backticks inside a word, as in a group's
+ * name, are plain text.
+ */
 const command = /(?<=^|[ (])`([^` ]+ [^`]+)`(?=$|[ .,:;)])/
 
 export function sentence(text: string): HtmlValue {
@@ -16,7 +19,10 @@ export function sentence(text: string): HtmlValue {
     .map((part, index) => (index % 2 === 1 ? markup`<code>${keptTogether(part)}</code>` : keptTogether(part)))
 }
 
-/** An element and not a no-break space, so that copied text can be searched and used in a command. */
+/**
+ * Prevents line breaks inside flags, ports and amounts. It uses an element and not a no-break space, so that copied
+ * text can be searched for and used in a command.
+ */
 function keptTogether(text: string): HtmlValue {
   // With a capture group, `split` puts the matches at the odd indexes.
   return text

@@ -36,7 +36,7 @@ interface CategoryLook {
   readonly symbol: string
 }
 
-/** Only an outage is red. */
+/** The name, colour and symbol of each category. Only an outage is red. */
 export const categories: Readonly<Record<Category, CategoryLook>> = {
   outage: { name: 'Outage', tone: 'critical', symbol: '✕' },
   failover: { name: 'Routine failover', tone: 'warning', symbol: '↻' },
@@ -46,7 +46,10 @@ export const categories: Readonly<Record<Category, CategoryLook>> = {
   maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
 }
 
-/** Without a quorum nothing fails over, which is worse than its category says. */
+/**
+ * Whether an incident of reduced redundancy lost the quorum. Its category understates it, because nothing fails over
+ * without a quorum.
+ */
 export const isWithoutFailover = ({ category, hasLostQuorum }: Incident): boolean =>
   category === 'reduced_redundancy' && hasLostQuorum === true
 
@@ -68,7 +71,7 @@ export function briefOf(incident: Incident): readonly string[] {
 export const lengthOf = (span: Span, incident: Incident, now: number): number =>
   Math.max(0, (span.until ?? incident.until ?? now) - span.from)
 
-/** undefined once the incident is final. */
+/** The label of an incident that can still change. Undefined once the incident is final. */
 export function openText({ until, origin, isProvisional }: Incident): string | undefined {
   if (until !== undefined) return isProvisional ? 'Provisional' : undefined
   return origin === 'logs' ? 'End not in the logs' : 'Ongoing'
@@ -77,10 +80,13 @@ export function openText({ until, origin, isProvisional }: Incident): string | u
 /** A lower bound of nothing says nothing. */
 export const atLeast = (ms: number): string => (Math.round(ms) > 0 ? `at least ${elapsedText(ms)}` : 'not known')
 
-/** A duration that was measured during the incident. It needs `lowerBoundsOf` in the same report. */
+/**
+ * Formats a duration that was measured during the incident. It adds no "at least", so the same report must show
+ * `lowerBoundsOf`.
+ */
 export const measured = (ms: number): string => (Math.round(ms) === 0 ? 'none seen' : elapsedText(ms))
 
-/** The same for a line that is read by itself: `at least 91 s` if part of the incident was not observed. */
+/** Like `measured`, for a line that is read by itself: `at least 91 s` if part of the incident was not observed. */
 export const measuredText = (ms: number, { isLowerBound }: Incident): string =>
   isLowerBound && Math.round(ms) > 0 ? atLeast(ms) : measured(ms)
 
@@ -95,12 +101,13 @@ export const isOngoing = ({ until, origin }: Incident): boolean => until === und
 
 /** The exporter's first polls after a gap report what happened during it. They come within this time. */
 const firstPollsMs = 5_000
-/** No server starts and fails again in less time. */
+/** The shortest gap in which a server could have started and failed again. Shorter gaps count as downtime. */
 const minRestartMs = 5_000
 
 /**
- * An end that was noticed right after a gap may lie anywhere in that gap, so only the time before the gap is certain.
- * That does not apply to the end of an impact that was still seen after the gap.
+ * The part of a span that is certain, in ms. An end that was noticed right after a gap in the observation may lie
+ * anywhere in that gap, so only the time before the gap counts. That does not apply to the end of an impact that was
+ * still seen after the gap.
  */
 function seenMs(from: number, until: number, { kind, gaps, impactPeriods }: Incident): number {
   const isImpactEnd = impactPeriods.some((period) => period.until === until)
@@ -110,11 +117,11 @@ function seenMs(from: number, until: number, { kind, gaps, impactPeriods }: Inci
   return Math.max(0, (gap?.from ?? until) - from)
 }
 
-/** A lower bound of nothing says nothing. */
+/** Formats an observed duration. If the incident has gaps, 0 is only a lower bound, so it becomes "not known". */
 const seenText = (ms: number, { gaps }: Incident): string =>
   Math.round(ms) <= 0 && gaps.length > 0 ? 'not known' : elapsedText(ms)
 
-/** How long a span was seen to last, or has lasted so far. It needs `lowerBoundsOf` in the same report. */
+/** How long a span was seen to last, or has lasted so far. The same report must show `lowerBoundsOf`. */
 export function lengthText(span: Span, incident: Incident, now: number): string {
   if (span.until !== undefined) return seenText(seenMs(span.from, span.until, incident), incident)
   const ms = lengthOf(span, incident, now)
@@ -132,7 +139,10 @@ function wholeLengthText(incident: Incident, now: number): string {
     : lengthText(incident, incident, now)
 }
 
-/** A server may have run while nothing was observed, so that time is no part of a lower bound. */
+/**
+ * How long a server was down. Unobserved time is left out of this lower bound, because the server may have been
+ * running.
+ */
 export function downtimeOf(server: ServerEpisode, incident: Incident, now: number): string {
   const { from, until = isOngoing(incident) ? now : undefined } = server
   if (until === undefined || incident.origin !== 'exporter' || server.cause === 'unconfirmed')
@@ -171,7 +181,10 @@ export function statementsOf(incident: Incident, now: number, zone: TimeZone, cl
   })
 }
 
-/** These stay out of a report's head, so that it has one duration to quote. */
+/**
+ * The further times of an incident. They are kept out of the report's head, so that the head has only one duration to
+ * quote.
+ */
 export function timesOf(incident: Incident, now: number, zone: TimeZone): Statement[] {
   const { worst } = incident
   return statements({
@@ -222,11 +235,14 @@ function dataLossText({ dataLoss }: Incident): string {
   return `${verdict}. ${dataLoss.basis}`.trim()
 }
 
-/** Stands beside the figures, in place of an "at least" on each count and in each table. */
+/**
+ * The note that the figures are lower bounds, if they are. It is shown beside the figures, in place of an "at least" on
+ * each count and in each table.
+ */
 export function lowerBoundsOf(incident: Incident, now: number): Statement[] {
   const { isLowerBound, origin } = incident
   if (!isLowerBound) return []
-  // Logs can also give an upper bound for the time that a server was away.
+  // For logs, call only the impact a lower bound, because a server's downtime from logs can also be an upper bound.
   const which = origin === 'logs' ? 'The figures of the impact' : 'Durations and counts'
   return [{ name: 'Not observed', text: `${unobservedText(incident, now)}. ${which} in this report are lower bounds.` }]
 }
@@ -288,7 +304,10 @@ export interface Entry {
 
 type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
 
-/** The ledger's times are converted from another clock, so an impact can seem to begin just before its cause. */
+/**
+ * The time by which an entry is sorted. The start of an impact is sorted 2 ms later, because the ledger's times are
+ * converted from another clock, so an impact can seem to begin just before its cause.
+ */
 const placeOf = ({ at, source, tone }: Happening): number => (source === 'clients' && tone !== undefined ? at + 2 : at)
 
 /** Everything that has a time, in order. At equal times a cause precedes its effects. */
@@ -330,7 +349,10 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
     }))
 }
 
-/** A gap in the observation neither ends an impact nor begins one. */
+/**
+ * The entries for the start and end of each impact. A gap in the observation is not reported as the end of an impact,
+ * or as the start of one.
+ */
 function impactHappenings({ impactPeriods, gaps, category }: Incident): Happening[] {
   return impactPeriods.flatMap((period) => {
     const followsGap = gaps.some(({ until = Infinity }) => until <= period.from && period.from <= until + firstPollsMs)
@@ -340,12 +362,15 @@ function impactHappenings({ impactPeriods, gaps, category }: Incident): Happenin
   })
 }
 
-/** What the exporter said, as opposed to what happened. It has a list of its own. */
+/**
+ * Whether an entry is advice or an alert, as opposed to something that happened in the cluster. Such entries have their
+ * own list.
+ */
 export const isBookkeeping = ({ source }: Entry): boolean => source === 'advice' || source === 'alert'
 
 export const bookkeepingTitle = 'Advice and alerts'
 
-/** The cause stands in for the first phase if no phase marks the start. */
+/** The entries of one server. If no phase marks the start, the cause is used as the first entry. */
 function serverHappenings({ name, from, causeText, phases, isBrief }: ServerEpisode): Happening[] {
   const start: Event[] = phases.some(({ at }) => at <= from) ? [] : [{ at: from, text: causeText }]
   return [...start, ...phases].map((event) => ({ ...event, source: name, isBrief: isBrief === true || event.isBrief }))

@@ -26,7 +26,7 @@ const notListed = (number: number, what: string): string[] =>
 /** The title and the summary have room for this many faults. */
 const maxFaultsInHead = 3
 
-/** Without rows if the head of the report names every fault. */
+/** The table of all faults. It has no rows if the head of the report already names every fault. */
 export const faultsTable = ({ from, causes }: Incident, zone: TimeZone): AmountTable => ({
   header: ['fault', 'first seen'],
   rows:

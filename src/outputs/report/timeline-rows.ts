@@ -1,6 +1,6 @@
 /**
- * Reduces lanes to the rows of the chart: clipped to the window, at a fixed resolution, with healthy servers collapsed.
- * The size of the result does not depend on the number of servers or segments.
+ * Reduces timeline rows to the rows of the chart: clipped to the window, at a fixed resolution, with healthy servers
+ * collapsed. The size of the result does not depend on the number of servers or segments.
  */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { TimelineRow, Segment } from '../../model/records/incident.ts'
@@ -26,7 +26,7 @@ export interface ChartRow {
   readonly columns: Uint8Array
   readonly periods: readonly Period[]
   readonly isAffected: boolean
-  /** The row stands for several lanes, so its periods may overlap. */
+  /** The chart row merges several timeline rows, so its periods may overlap. */
   readonly isMerged: boolean
 }
 
@@ -34,7 +34,7 @@ export interface ChartRow {
 export const columnCount = 400
 /** However short a fault is, it gets this many columns, so that it is visible on a phone. */
 const minFaultColumns = 2
-/** More rows of servers would push the lanes of the clients off a laptop's screen. */
+/** The maximum number of rows for servers. More would push the rows of the clients off a laptop's screen. */
 const maxServerRows = 10
 /** A collapsed row names up to this many servers, and counts them beyond that. */
 const maxNamedServers = 4
@@ -44,7 +44,7 @@ export const statesByRank: readonly SegmentState[] = ['ok', 'unknown', 'maintena
 const rankOf = (state: SegmentState): number => statesByRank.indexOf(state)
 const isFault = (state: SegmentState): boolean => state !== 'ok' && state !== 'unknown'
 
-/** The exporter extends its lanes about once a second. A lane that ends longer ago than this has a real gap. */
+/** The exporter extends its timeline rows about once a second. A row that ended longer ago than this has a real gap. */
 const maxSampleAgeMs = 2_000
 
 /** Removes the end of each segment that reaches the newest sample, because its state still lasts. */

@@ -1,5 +1,5 @@
 /**
- * Draws lanes as a timeline. Each row is an inline SVG whose bars stretch with the page while its text keeps its size,
+ * Draws the timeline chart. Each row is an inline SVG whose bars stretch with the page while its text keeps its size,
  * so the same markup is readable on a phone. Each state has its own shape, and a fold-out repeats the chart as text.
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
@@ -21,7 +21,7 @@ export interface TimelineOptions {
   readonly id?: string | undefined
   /** Formats the times on the axis and in the fold-out, if they need a date. */
   readonly datedText?: ((at: number) => string) | undefined
-  /** By default the window ends now, and the newest state of each lane still lasts. */
+  /** The window lies in the past. By default it ends now, and the newest state of each row still lasts. */
   readonly isPast?: boolean | undefined
 }
 
@@ -144,7 +144,7 @@ export function legendOf(states: readonly SegmentState[]): Html[] {
   })
 }
 
-/** A phone and a keyboard cannot show tooltips. */
+/** Lists the periods as text, because tooltips are not available on a phone or with a keyboard. */
 function periodList(
   rows: readonly ChartRow[],
   describe: (period: Period) => string,

@@ -5,19 +5,25 @@ import type { RuleSettings } from './settings.ts'
 
 const named = (names: readonly string[]): string => `alertname=~"${names.join('|')}"`
 
-/** An urgent alert must page although an incident is open. A data loss alerts for an hour, and must not keep one open. */
+/**
+ * The alerts that open an incident of their own at the pager. An urgent alert must page even if an incident is already
+ * open. A data loss alert fires for an hour, and must not keep another incident open.
+ */
 const withOwnIncident = [...urgentOutages, ...dataLossAlerts]
 
 const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
 const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }}`
 const summary = '{{ or .Annotations.summary .Labels.alertname }}'
-/** PagerDuty cuts the text, so all summaries come before the descriptions. */
+/** The template for a text on one line. All summaries come before the descriptions, because PagerDuty cuts the text. */
 const oneLine = `{{ range .Alerts.Firing }} ${summary}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}`
 const pairsOf = (field: string): string =>
   `{{ range .${field}.SortedPairs }}{{ println .Name "=" .Value | ${singleBraces} }}{{ end }}`
 const firstAlert = '(index (or .Alerts.Firing .Alerts) 0)'
 
-/** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
+/**
+ * A duration that is longer than the time between two resends of an alert. Prometheus resends an alert at the first
+ * evaluation after a minute, and `marginSeconds` allows for a late evaluation.
+ */
 const outlastingResends = (evaluationSeconds: number, marginSeconds: number): string =>
   `${(Math.floor(60 / evaluationSeconds) + 1) * evaluationSeconds + marginSeconds}s`
 

@@ -17,18 +17,21 @@ import { alertLabelsRule, firingWithLabels } from './routing.ts'
 import type { Alerting, PrometheusRule } from './rule.ts'
 import { whenFired } from './waits.ts'
 
-/** Their rules look further back than the exporter can, so they are written in PromQL. */
+/** The alerts that are written in PromQL, because they need a longer history than the exporter has. */
 const needsHistory: readonly AlertName[] = ['KafkaDiskFullSoon']
 const decided = alertNames.filter((name) => !needsHistory.includes(name))
 
-/** The time of the last event, by the alert that lasts for an hour after it. */
+/** Alert -> the metric with the time of its last event. Each of these alerts fires for an hour after the event. */
 const eventTimes: Readonly<Partial<Record<AlertName, string>>> = {
   KafkaRecordsTruncated: 'kafka_ha_last_truncation_timestamp_seconds',
   KafkaCanaryRecordsLost: 'kafka_ha_last_canary_loss_timestamp_seconds',
   KafkaUncleanLeaderElection: 'kafka_ha_last_unclean_election_timestamp_seconds',
 }
 
-/** An exporter whose probes have stalled decides nothing, so Prometheus has to notice that. */
+/**
+ * Additional expressions for what the exporter cannot decide. An exporter whose probes have stalled decides nothing, so
+ * Prometheus has to notice the stall.
+ */
 export const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
   KafkaHaBlind: `0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
@@ -37,7 +40,10 @@ and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachabl
 /** Identifies an alert in the exporter's series. */
 export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
 
-/** These wait for minutes. A veto that is two minutes old cannot delay them much, unlike an alert about an outage. */
+/**
+ * The alerts that wait for minutes and need all exporters to agree. For these, an exporter's veto may be up to two
+ * minutes old. That delays them little, but would be too long for an alert about an outage.
+ */
 const slowWithVeto = alertingKinds
   .map((kind) => faultKinds[kind].alert)
   .filter(({ agreement, forMs }) => agreement === 'all' && forMs > 0)
@@ -136,7 +142,7 @@ function ruleOf(name: AlertName): Alerting {
   const time = eventTimes[name]
   const withoutDecision =
     time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
-  // The exporter's steps have the cautions that the facts call for.
+  // A fixed caution is enough here, because the exporter's steps include the cautions that depend on the facts.
   const caution = fixedCautionOf(name)
   return {
     alert: name,
@@ -152,7 +158,10 @@ function ruleOf(name: AlertName): Alerting {
   }
 }
 
-/** `group.limits` can make these critical, so their rules must not take an evaluation longer than the other critical ones. */
+/**
+ * The alerts that `group.limits` can make critical. They go into the section of the critical alerts, so that they do
+ * not fire one evaluation later than those.
+ */
 const mayBeCritical: readonly AlertName[] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
 
 type Section = Alerting['severity'] | 'consumers'

@@ -8,7 +8,7 @@ import { descriptionOf } from './lookups.ts'
 import { cluster } from './placeholders.ts'
 import type { Alerting } from './rule.ts'
 
-/** They last for an hour after the outage, and must not keep its incident open. */
+/** The alerts about data loss. They fire for an hour after the outage, and must not keep the outage's incident open. */
 export const dataLossAlerts = alertNames.filter((name) => alertRules[name].isAboutDataLoss === true)
 export const urgentOutages = alertNames.filter((name) => alertRules[name].isUrgent && !dataLossAlerts.includes(name))
 const wasFiring = (name: AlertName): string =>

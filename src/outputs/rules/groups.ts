@@ -9,7 +9,10 @@ import type { Alerting, RuleGroup, PrometheusRule } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
 import { canarySloRules, diskRules } from './trends.ts'
 
-/** Kafka still serves during these alerts, so they can wait for another group's evaluation. */
+/**
+ * Whether a rule is an alert about a migration. Kafka still serves during these alerts, so they can be in another rule
+ * group and wait for its evaluation.
+ */
 const isOfMigration = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
 const isOfLogs = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert === 'KafkaHaRemoteLogsNotRead'
 

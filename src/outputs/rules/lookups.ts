@@ -1,11 +1,17 @@
 /** The annotations that print the exporter's texts. The value of an alert is the id of its texts. */
 import { clusterName } from './placeholders.ts'
 
-/** With a `query_offset`, an alert's value is minutes older than its annotations' queries, and its text may be gone. */
+/**
+ * The query for the series of an alert's text. It looks back 10 minutes: with a `query_offset`, an alert's value is
+ * minutes older than its annotations' queries, and its text may no longer be exported.
+ */
 const ofText = (family: string, matcher = ''): string =>
   `last_over_time(${family}{text_id='%.0f'${matcher && `,${matcher}`}}[10m])`
 
-/** The exporter splits a text into pieces, because Prometheus may limit the length of a label. */
+/**
+ * The query for the pieces of a text, in order. The exporter splits a text into pieces, because Prometheus may limit
+ * the length of a label.
+ */
 const pieces = (family: string, matcher = ''): string =>
   `printf "max by (piece, text) (${ofText(family, matcher)})" $value | query | sortByLabel "piece"`
 
@@ -46,5 +52,8 @@ export const lookups = {
   runbook_url: brief('runbook_url'),
 }
 
-/** For an alert on `up`, which lacks the labels from --kafka.labels. */
+/**
+ * A template that names the clusters that an exporter watched. An alert on `up` needs it, because `up` lacks the labels
+ * from --kafka.labels.
+ */
 export const watchedClusters = `{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}`

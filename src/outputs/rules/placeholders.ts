@@ -7,7 +7,7 @@ import type { RuleSettings } from './settings.ts'
 
 /** The labels that identify a cluster. */
 export const cluster = '@cluster@'
-/** Those of them that a cluster's `up` has. `cluster` may come from --kafka.labels, which `up` lacks. */
+/** The cluster labels that `up` has too. The label `cluster` may come from --kafka.labels, which `up` lacks. */
 export const target = '@target@'
 /** The labels that, with `instance`, identify a process. A fleet's process has no cluster. */
 export const exporter = '@exporter@'
@@ -17,18 +17,18 @@ export const replica = '@replica@'
 export const clusterName = '{{ or @names@ }}'
 /** Sets the template variable `$at` to the matchers of the alert's cluster. */
 export const defineAt = '{{ $at := printf "@matchers@" @values@ -}}'
-/** Ends the pipeline of a name or a path, for the reason given at `templateSafe`. */
+/** A template stage that collapses `{{` in a name or a path. `templateSafe` explains why. */
 export const singleBraces = 'reReplaceAll "[{]+" "{"'
 export const logDir = `{{ print $labels.log_dir | ${singleBraces} }}`
-/** Any client can choose a group's name, so it is quoted, with its line breaks escaped. */
+/** A template for a group's name. Any client can choose that name, so it is quoted, with its line breaks escaped. */
 export const group = `{{ printf "%.80q" $labels.consumergroup | ${singleBraces} }}`
 export const runbookUrl = '@runbookUrl@'
 export const interval = '@interval@'
 export const canaryObjective = '@canaryObjective@'
 
 /**
- * Marks the part of an alert's expression whose series keep their own labels. The user's labels are only their defaults.
- * A template in `labels` would not do: if it made two series equal, the whole rule would fail.
+ * Marks the part of an alert's expression whose series keep their own labels. The user's labels are added only where a
+ * series lacks them. A template in `labels` would not work: if it made two series equal, the whole rule would fail.
  */
 export const withDefaultLabels = (expr: string): string => `@defaults@${expr}@endDefaults@`
 

@@ -56,7 +56,10 @@ const theExporter = `${clusterName}: The exporter at {{ $labels.instance }}`
 const unnamed = (metric: string, matchers = ''): string =>
   `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
 
-/** What an exporter cannot decide about itself. The other columns are those of the full rule. */
+/**
+ * The alerts that an exporter cannot decide about itself. Their remaining fields are taken from the full rule of the
+ * same name.
+ */
 const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' | 'description' | 'for'>>> = {
   KafkaHaNoExporter: {
     comment: `
@@ -118,7 +121,7 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' 
 const exporterRules = allAlerts.flatMap(({ alert, severity, component, summary, for: wait }): readonly Alerting[] => {
   const own = aboutExporters[alert]
   if (own === undefined) return []
-  // The exporter serves the runbook, and may be down.
+  // These alerts have no default runbook link, because the exporter serves the runbook, and may be down.
   return [{ alert, severity, component, summary, ...(wait && { for: wait }), ...own, defaultRunbookUrl: '' }]
 })
 

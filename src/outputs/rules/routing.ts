@@ -8,7 +8,10 @@ import type { Recording } from './rule.ts'
 
 const ofAlert = `${cluster}, alertname, consumergroup, topic, routing_id`
 
-/** The names that targets and entries most often share. Any other name needs `honor_labels`. */
+/**
+ * The label names that targets and entries of `group.limits` most often share. A collision of any other name needs
+ * `honor_labels`.
+ */
 const ownerLabels = ['team', 'owner']
 
 /** Prometheus renames a series' label to exported_NAME if the target has a label of that name. This undoes that. */
@@ -34,8 +37,9 @@ export const alertLabelsRule: Recording = {
 }
 
 /**
- * The expression of an alert that the exporter decides. When the alert resolves, a rule in another group may see its labels
- * go before `firing` does. `active` goes first, and so prevents an alert without labels.
+ * The expression of an alert that the exporter decides, with the labels from `group.limits`. When the alert resolves, a
+ * rule in another group may see the series `labels` disappear before `firing` does. The series `active` disappears
+ * first, so requiring it prevents an alert without labels.
  */
 export function firingWithLabels(name: string): string {
   const firing = `kafka_ha:alert:firing{alertname="${name}"}`

@@ -61,7 +61,7 @@ export function templateOf(groups: readonly RuleGroup[]): readonly object[] {
 }
 
 interface Layout {
-  /** A comment. */
+  /** The comment at the top of the file. */
   readonly header: string
   /** Makes the result a PrometheusRule. */
   readonly resource?: Resource | undefined
@@ -124,7 +124,10 @@ export function ruleFileOf(
   return document.toString({ ...printOptions, directives: false, indentSeq: !isCompact })
 }
 
-/** Shows the severity at each use, such as `*critical` or `*warning-quorum`. */
+/**
+ * The name of the YAML anchor for a set of labels. It shows the severity at each use, such as `*critical` or
+ * `*warning-quorum`.
+ */
 function anchorOf({ severity = '', component }: Texts): string {
   if (severity.includes('{{')) return 'from-group-limits'
   return component === 'kafka' ? severity : `${severity}-${component}`

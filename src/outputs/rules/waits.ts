@@ -51,13 +51,16 @@ const conditions: Readonly<Record<AlertName, string>> = {
   KafkaHaRemoteLogsNotRead: 'a server responds, and its logs on another host have been unreadable for a minute',
 }
 
-/** The kinds that make another kind overdue sooner. */
+/** The fault kinds that make a more general kind overdue sooner, each with the words for its condition. */
 const soonerIf: Readonly<Record<KindWith<{ readonly partOf: string }>, string>> = {
   leaderless_redundant: 'if they have several replicas',
   under_min_isr_several_missing: 'if several replicas are out of sync, or min ISR was raised',
 }
 
-/** The waits of a kind, each with its condition. Some readings replace the wait of their row, or have waited already. */
+/**
+ * The waits of a fault kind, each with its condition. For some kinds the wait in `faultKinds` is not the whole truth:
+ * their reading replaces that wait, or has already waited.
+ */
 function waitsOf(kind: ConditionName): readonly (readonly [seconds: number, condition?: string])[] {
   const { waitSeconds } = faultKinds[kind]
   if (kind === 'broker_unregistered') return [[waitSeconds + lostAfterMs / 1_000]]

@@ -43,7 +43,10 @@ export function alertSection(
 
 const heldAlert = savedAlert.omit({ startsAt: true }).extend({ agreement: z.enum(['any', 'all']) })
 
-/** The alerts of the plain rules, which would otherwise resolve while a new process waits or cannot check them. */
+/**
+ * Saves the alerts that the plain rules hold. They would otherwise resolve after a restart, while the new process is
+ * still waiting or cannot check them.
+ */
 export function heldAlertSection(held: HeldAlerts): Section {
   return {
     write() {

@@ -1,6 +1,6 @@
 /**
- * The state file's section for the topics' availability: the calendar, then one row for the topics that fared alike.
- * If it is invalid, counting begins anew, so that it never costs the rest of the file.
+ * The state file's section for the topics' availability: the calendar, then one row for each set of topics with the
+ * same figures. If the section is invalid, counting starts again, and the rest of the file is still used.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
@@ -53,7 +53,8 @@ export function availabilitySection(recorder: AvailabilityRecorder): Section {
     }
   }
   return {
-    // An incident causes writes by itself. Calm time that a crash loses counts as not observed.
+    // This section never triggers a write, because an incident causes writes anyway. Time without an incident that is
+    // lost in a crash counts as not observed.
     write: () => ({ parts: { availability: rows() }, changes: [] }),
     read({ availability }) {
       const found: readonly unknown[] = Array.isArray(availability) ? availability : []

@@ -98,7 +98,8 @@ function eventsOf(saved: Readonly<Record<string, unknown>>, writtenAt: number, n
   const parse = <Event extends { readonly at: number }>(part: unknown, event: z.ZodType<Event>): readonly Event[] => {
     const rows = z.array(z.unknown()).parse(part ?? [])
     const events = rows.slice(-maxEvents).map((row) => event.parse(row))
-    // The system clock may have been set back. If it is ahead, it may be corrected, so no event is dropped by it.
+    // If the system clock was set back, move the events back with it. If the clock is ahead, drop no event as too old,
+    // because the clock may yet be corrected.
     const setBackMs = Math.max(0, writtenAt - now.wall)
     return events.map((restored) => ({ ...restored, at: Math.min(restored.at - setBackMs, now.wall) }))
   }

@@ -87,7 +87,7 @@ export class StateFile {
   #clusterId: string | undefined
   #isConfirmed = false
   readonly #kept = new KeptParts()
-  /** False once a write would lose what a later release has saved. */
+  /** Whether the file may be written. False once a write would lose what a later release has saved. */
   #mayWrite = true
   #problem: StateFileProblem | undefined
   #writtenChanges: readonly unknown[] = []

@@ -1,6 +1,6 @@
 /**
- * The state file's section for the memory of consumer groups. A row that is invalid is left out, so that it never costs
- * the rest of the file.
+ * The state file's section for the usage and commit histories of consumer groups. An invalid row is skipped, and the
+ * rest of the file is still used.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
@@ -22,9 +22,14 @@ import type { Section } from './file.ts'
 import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'
 
-/** About 1.5 MB. Partitions that keep up and commit often come last, because three polls show their rhythm again. */
+/**
+ * The maximum number of partitions whose commit history is saved, which takes about 1.5 MB. Partitions that keep up and
+ * commit often have the lowest priority, because three polls show their commit interval again.
+ */
 export const maxSavedPartitions = 25_000
-/** Of the groups that were never seen in use. Some clusters have a hundred thousand. */
+/**
+ * The maximum number of saved groups that were never seen in use. Some clusters have a hundred thousand such groups.
+ */
 const maxSavedUnused = 1_000
 
 export function groupSection(store: Store, clock: Clock): Section {
@@ -47,7 +52,10 @@ export function groupSection(store: Store, clock: Clock): Section {
   }
 }
 
-/** Changes with what a crash must not lose. The times alone can wait for the next regular write. */
+/**
+ * A summary whose change triggers a write. It covers what a crash must not lose. A change of times alone can wait for
+ * the next regular write.
+ */
 const gistOf = memoize(({ byId }: GroupUsages): string => {
   const counts = { used: 0, idle: 0, replaced: 0, skipped: 0, reset: 0, losing: 0, dropped: 0, expired: 0, over: 0 }
   for (const { usedAt, isIdle, hadMembers, successor, skippedTotal, resets, lost, topics } of byId.values()) {
@@ -133,7 +141,7 @@ function groupRow(id: string, usage: GroupUsage, topics: readonly object[], unix
       middle: mark(marks.middle),
       newest: mark(marks.newest),
       pauseMs: Math.round(marks.pauseMs),
-      // Apart from the marks, whose length earlier releases check.
+      // These ages have their own key, because earlier releases check the length of each mark.
       passedAgesMs: [marks.oldest, marks.middle, marks.newest].map(({ passedAgeMs = Number.NaN }) =>
         Math.round(passedAgeMs),
       ),
@@ -167,7 +175,10 @@ function topicRow(usage: TopicUsage, hasCommitHistories: boolean, unix: ToUnix):
   }
 }
 
-/** Bounds the file. The longest wait decides the alert, and the other partitions are found again. */
+/**
+ * The uncommitted partitions that have waited longest, to limit the file's size. The longest wait decides the alert,
+ * and the other partitions are found again after a restart.
+ */
 function longestWaiting({ uncommitted }: TopicUsage): TopicUsage['uncommitted'] {
   const byWait = uncommitted.toSorted((a, b) => (a.since ?? Number.MAX_VALUE) - (b.since ?? Number.MAX_VALUE))
   return byWait.slice(0, maxUncommitted).sort((a, b) => a.partition - b.partition)
@@ -256,7 +267,8 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
       pasts: arrayOf(arrayOf(z.number().nullable())).default([]),
     })
     .transform((saved): TopicUsage => {
-      // Without the past of its partitions, a topic's ages rest on the producer's timestamps again.
+      // If no commit histories were saved, observation of the topic starts again, so that its ages are based on the
+      // producer's timestamps.
       const observedSince = saved.pasts.length === 0 && saved.expiredAt === undefined ? nowMs : saved.observedSince
       return { ...saved, ...decodeCommitHistories(saved.pasts), observedSince, totals: noTopicTotals }
     })

@@ -1,6 +1,6 @@
 /**
  * The state file's section for incidents: the finished records, the incident that is still being recorded, and the
- * lanes of the last day. A record that is invalid is skipped, so that the history never costs the rest of the file.
+ * timeline rows of the last day. An invalid record is skipped, and the rest of the file is still used.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
@@ -63,7 +63,9 @@ const fault = objectOf<FaultPeriod>({
   until: time.optional(),
   isOlder: z.boolean().optional(),
 })
-/** A later release may know more kinds, which must not cost the whole record. */
+/**
+ * Skips invalid faults. A later release may know more kinds, and one unknown kind must not invalidate the whole record.
+ */
 const faults = arrayOf(z.unknown()).transform((rows) => rows.flatMap((row) => fault.safeParse(row).data ?? []))
 
 const impactPeriods = {

@@ -1,6 +1,6 @@
 /**
- * Carries what a later release has written, and this one does not understand, from each state file into the next. It is
- * held as JSON text, whose size is known.
+ * Preserves data that a later release has written and this release does not understand, by copying it from each state
+ * file into the next. The data is held as JSON text, so that its size is known.
  */
 import { getHeapStatistics } from 'node:v8'
 import { identityOf, isObject, unknownFields, withUnknownFields, type UnknownFields } from './unknown-fields.ts'
@@ -50,7 +50,10 @@ interface Remainder {
   readonly records: readonly unknown[]
 }
 
-/** All state files of a fleet share one limit, as they share the heap. */
+/**
+ * The share of the heap that kept data may take. The limit applies to all state files of a fleet together, because they
+ * share the heap.
+ */
 const heapShare = 1 / 8
 let heldBytes = 0
 
@@ -73,7 +76,10 @@ function withRecords(part: unknown, others: readonly unknown[]): unknown {
 export class KeptParts {
   readonly #whole = new Map<string, JsonText>()
   readonly #remainders = new Map<string, JsonText>()
-  /** Part -> when a release that knew it last wrote it (Unix ms). The file's `writtenAt` no longer tells. */
+  /**
+   * Part -> when a release that understands the part last wrote it (Unix ms). The file's `writtenAt` does not show
+   * that, because this release rewrites the file.
+   */
   readonly #since = new Map<string, number>()
   readonly #withRecords = new Set<string>()
   #bytes = 0
@@ -82,12 +88,18 @@ export class KeptParts {
     return this.#bytes === 0
   }
 
-  /** The parts of which more than fields is kept. This release also writes some fields that it does not read. */
+  /**
+   * The names of the parts that are kept whole, or have kept records. Parts with only unknown fields are not listed,
+   * because this release also writes some fields that it does not read.
+   */
   get names(): readonly string[] {
     return [...this.#whole.keys(), ...this.#withRecords]
   }
 
-  /** `understood`: what the sections would write just after they have read `found`. Returns false if it is too much. */
+  /**
+   * Keeps whatever `found` has and `understood` lacks. `understood` is what the sections would write just after they
+   * have read `found`. Returns false if the data is too large to keep.
+   */
   take(
     found: Parts,
     understood: Parts,
@@ -139,7 +151,8 @@ export class KeptParts {
 
   #keepRemainder(name: string, found: unknown, understood: unknown, keepsRecords: boolean): void {
     const read = new Set(recordsOf(understood).map(identityOf))
-    // A server that is still down gets a new record, so an open one would come back as a duplicate.
+    // Keep only finished records. A server that is still down gets a new record, so its open record would come back as
+    // a duplicate.
     const isKept = (row: unknown): boolean => isObject(row) && 'until' in row && !read.has(identityOf(row))
     const records = keepsRecords ? recordsOf(found).filter(isKept) : []
     if (records.length > 0) this.#withRecords.add(name)

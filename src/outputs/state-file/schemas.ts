@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
 import type { ServerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 
-/** Unix ms. Beyond this, a time cannot be formatted or gives durations that overflow. */
+/** The latest time that is accepted, in Unix ms. A later time cannot be formatted, or gives durations that overflow. */
 export const maxTime = Date.UTC(9999, 0)
 export const savedTime = z.number().refine((time) => Math.abs(time) <= maxTime, 'is out of range')
 
@@ -14,7 +14,10 @@ export const amount = z.number().min(0)
 /** A schema for each field of `T`, the optional ones included. */
 export type Shape<T> = { readonly [Key in keyof T]-?: z.ZodType<T[Key]> }
 
-/** Parsing drops a field that the schema lacks, which would change the record at a restart. Here that is a type error. */
+/**
+ * Like `z.object`, but a field of `T` without a schema is a type error. Parsing would drop such a field, and so change
+ * the record at a restart.
+ */
 export const objectOf = <T>(shape: Shape<T>): z.ZodType<T> => z.object(shape) as z.ZodType<T>
 
 /** The file has topic ids in base64url, as Kafka's tools print them. In memory an id is a string of its raw bytes. */

@@ -288,7 +288,8 @@ function partitionsOf(
     // The restored topology is stale by definition: no verdict may treat it as a fresh fact.
     topologyAt: -Infinity,
     brokers: new Map(),
-    // The first fact judges these partitions again, for the service that the saved signs show.
+    // Assume plain Kafka for now. When the first fact arrives, these partitions are judged again for the service that
+    // the saved evidence shows.
     service: plainKafka,
     restoredMinIsr: saved.minIsr,
   }

@@ -23,6 +23,6 @@ export function encodeReason(failure: { readonly reason?: ExitCause | undefined 
 export function decodeReason(saved: unknown): unknown {
   if (!isObject(saved) || !startReasons.has(saved['startReason'])) return saved
   const { startReason, ...others } = saved
-  // A `reason` beside it was found later, by 1.1.0.
+  // If the record also has a `reason`, that one wins, because release 1.1.0 found it later.
   return { reason: startReason, ...others }
 }

@@ -2,7 +2,10 @@
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Plain JSON. `within` is by key for an object, and by `identityOf` for the items of an array. */
+/**
+ * The unknown fields of a value (`own`) and of its children (`within`), as plain JSON. `within` is by key for an
+ * object, and by `identityOf` for the items of an array.
+ */
 export interface UnknownFields {
   readonly own?: Fields
   readonly within: readonly (readonly [string, UnknownFields])[]
@@ -19,7 +22,7 @@ export const identityOf = (item: unknown): string =>
 const childrenOf = (value: Fields): (readonly [string, unknown])[] =>
   Array.isArray(value) ? value.map((item: unknown) => [identityOf(item), item]) : Object.entries(value)
 
-/** undefined if `understood` has all the fields of `found`. */
+/** The fields of `found` that `understood` lacks, at any depth. Undefined if there are none. */
 export function unknownFields(found: unknown, understood: unknown): UnknownFields | undefined {
   if (!isObject(found) || !isObject(understood)) return undefined
   const known = new Map(childrenOf(understood))
