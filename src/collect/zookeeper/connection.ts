@@ -147,7 +147,10 @@ export class SessionConnection extends RequestConnection {
     this.socket.destroy()
   }
 
-  /** A reply after the deadline is measured too, so that the next request waits long enough. */
+  /**
+   * Sends a request, and measures its response time. A reply after the deadline is measured too, so that the next
+   * request waits long enough.
+   */
   async #timed(what: string, usualMs: number, request: (xid: number) => readonly Buffer[]): Promise<Result<Buffer>> {
     const [sentAt, deadlineMs] = [unblockedNow(), responseDeadlineMs(usualMs, this.responseMs)]
     const reply = this.exchange(what, Infinity, request).then((result) => {
@@ -208,8 +211,8 @@ export class SessionConnection extends RequestConnection {
 
   /**
    * Sends pings at intervals of one third of the session timeout. Closes the connection if no data has arrived for two
-   * thirds of the timeout. A slow server gets more time, and pings before it has answered the last, or the session
-   * would expire.
+   * thirds of the timeout. A slow server gets more time. It is also sent the next ping before it has answered the last
+   * one, because the session would otherwise expire.
    */
   #checkHeartbeat(timeoutMs: number): void {
     const now = performance.now()

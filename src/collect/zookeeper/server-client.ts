@@ -62,7 +62,7 @@ export class ServerClient {
   #adminTimedOutAt = -Infinity
   readonly #wordTime = new ResponseTime()
   readonly #adminTime = new ResponseTime()
-  /** Which of those two times belong to commands that this poll, and the poll before it, have sent. */
+  /** Which of `#wordTime` and `#adminTime` this poll, and the poll before it, have used. */
   #used = { now: new Set<ResponseTime>(), before: new Set<ResponseTime>() }
   /** The AdminServer's commands that are under way. */
   readonly #adminReplies = new Map<AdminCommand, Promise<Result<string>>>()
@@ -82,8 +82,9 @@ export class ServerClient {
   }
 
   /**
-   * The longest of the last three responses to four-letter words, or from the AdminServer, in ms. Each of the two counts
-   * only while the polls use it. Otherwise one slow response to a rare command would keep the server slow for minutes.
+   * The longest of the last three responses to four-letter words, or from the AdminServer, in ms. Each of the two kinds
+   * counts only if this poll or the last has used it. Otherwise one slow response to a rare command would make the
+   * server count as slow for minutes.
    */
   get responseMs(): number {
     return Math.max(0, ...[...this.#used.now, ...this.#used.before].map(({ ms }) => ms))
@@ -146,7 +147,8 @@ export class ServerClient {
     this.#used.now.add(this.#adminTime)
     const pending = this.#adminReplies.get(command) ?? this.#sendAdmin(server, command)
     const { adminMs } = limits()
-    // The usual wait is shorter than the time from which a server counts as slow.
+    // Wait longer if the AdminServer needs more than half of `adminMs`. That wait is shorter than `slowResponseMs`, so
+    // it could time out before the server counts as slow and its deadline stretches.
     const usualMs = this.#adminTime.ms > adminMs / 2 ? Math.max(adminMs, 2 * slowResponseMs) : adminMs
     const waitMs = responseDeadlineMs(usualMs, this.#adminTime.ms)
     const inTime = await deadline(pending, waitMs)

@@ -207,7 +207,10 @@ export class Session {
     return performance.now() - openedAt >= minConnectionAgeMs ? 'settled' : 'failed'
   }
 
-  /** The first round is always short, so that a prompt server is preferred to a slow one. */
+  /**
+   * The timeout for connecting to a server. It is always short in the first round, so that a prompt server is preferred
+   * to a slow one.
+   */
   #connectMs(server: string, rounds: number): number {
     const { isServing, timeoutMs } = this.#setup
     if (rounds > 0 && isServing?.(server) === true) return maxResponseDeadlineMs

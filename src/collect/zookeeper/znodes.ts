@@ -153,7 +153,10 @@ export function readController(send: SendQuery, path: string): Promise<Result<Zn
   return readNode<Znodes['controller']>(send, path, parseController, { id: undefined })
 }
 
-/** The ZooKeeper security migration tool can leave the znode empty, which stalls a migration. */
+/**
+ * Reads `/migration`. Invalid content is reported as `malformed` instead of failing, because the ZooKeeper security
+ * migration tool can leave the znode empty, which stalls a migration.
+ */
 export function readMigration(send: SendQuery, path: string): Promise<Result<MigrationZnode>> {
   const parse = (data: Buffer): MigrationZnode => {
     const { kraft_metadata_offset: offset, kraft_controller_epoch: kraftEpoch } = jsonFieldsOf(data)
@@ -163,7 +166,10 @@ export function readMigration(send: SendQuery, path: string): Promise<Result<Mig
   return readNode(send, path, parse, { state: 'absent' })
 }
 
-/** An election writes the epoch and creates `/controller` in one transaction, so both then have the same zxid. */
+/**
+ * Reads `/controller_epoch`. An election writes the epoch and creates `/controller` in one transaction, so both have
+ * the same zxid. An epoch that was written later than `/controller` therefore comes from no election (`isUnclaimed`).
+ */
 export async function readControllerEpoch(send: SendQuery, path: string): Promise<Result<ControllerEpoch | undefined>> {
   const data = await readWatched(send, getData(path, true))
   if (!data.ok) return data
