@@ -102,7 +102,8 @@ function controllerSecurityOf(
   env: NodeJS.ProcessEnv,
 ): ListenerSecurity | undefined {
   if (ofControllers === undefined) return undefined
-  // kafka_exporter's variable names the brokers' token.
+  // Hide SASL_OAUTHBEARER_TOKEN_FILE (kafka_exporter's variable) from the controllers' settings, because it names the
+  // token for the brokers.
   const surroundings = { env: { ...env, SASL_OAUTHBEARER_TOKEN_FILE: undefined }, isInFleet: false }
   return {
     commandConfig: settings['controller-command-config'],
@@ -121,7 +122,10 @@ function exportedTopicKeys({ settings, warn, warnIfSet }: Validator): readonly s
   return keys
 }
 
-/** The user's queries need each label on kafka_exporter's families, and our rules need their own labels on the rest. */
+/**
+ * Splits --kafka.labels. A label with a reserved name goes only on kafka_exporter's families, where the user's queries
+ * need it. On the other families, the exporter's rules need their own label of that name.
+ */
 function constantLabels({ settings, warn }: Validator): Pick<Config, 'labels' | 'kafkaExporterLabels'> {
   const all = settings['kafka.labels']
   const reserved = all.filter(([name]) => reservedLabels.has(name))
@@ -183,8 +187,8 @@ function clientTls(validator: Validator, prefix: TlsPrefix): ClientTls | undefin
 }
 
 /**
- * Without verification the file may be a placeholder: kafka_exporter's Helm chart requires one beside a client
- * certificate.
+ * Reads the CA certificates. If verification is off, a file without certificates is ignored, because it may be a
+ * placeholder: kafka_exporter's Helm chart requires a CA file beside a client certificate.
  */
 function trustedCa(validator: Validator, prefix: TlsPrefix): PemFile | undefined {
   const option = `${prefix}ca-file` as const
@@ -195,8 +199,9 @@ function trustedCa(validator: Validator, prefix: TlsPrefix): PemFile | undefined
 }
 
 /**
- * As with kafka_exporter, the pair may be absent: its Helm chart passes both flags even if the Secret has only a CA.
- * Paths in a configuration file must exist, so that a typo cannot drop a working pair at a reload.
+ * Reads the client certificate and key for Kafka. Files that flags name may be absent, as with kafka_exporter, whose
+ * Helm chart passes both flags even if the Secret has only a CA. Paths in a configuration file must exist, so that a
+ * typo cannot drop a working pair at a reload.
  */
 function kafkaKeyPair(validator: Validator): KeyPair | undefined {
   const given = (['tls.cert-file', 'tls.key-file'] as const).filter((name) => validator.settings[name] !== '')
@@ -250,7 +255,7 @@ function alertsConfig(validator: Validator): AlertsConfig | undefined {
   const reserved = settings['alert.labels'].find(([name]) => ['alertname', 'severity'].includes(name))
   if (reserved !== undefined)
     validator.problem(['alert.labels'], `${reserved[0]} is set by each alert and cannot be overridden`)
-  // An entry of group.limits can make a group's alert critical.
+  // Alerts about groups are never disabled by severity here, because an entry of group.limits can make them critical.
   const isBelowSeverity = (name: AlertName): boolean =>
     settings['alert.severity'] === 'critical' && alertRules[name].severity !== 'critical' && !isAboutGroup(name)
   const disabled = alertNames.filter(isBelowSeverity).map((name) => [name, Infinity] as const)
@@ -353,7 +358,8 @@ function remoteLogsConfig(validator: Validator): RemoteLogsConfig | undefined {
     validator.warnIfNotDefault(optionsWithPrefix('logs.tls.'), 'no --logs.sidecar begins with https://')
   if (sidecars.some((url) => /[{}]/.test(new URL(url.reveal()).host.replaceAll('{host}', ''))))
     validator.problem(['logs.sidecar'], 'the only placeholder is {host}')
-  // Part of such a password would be read as the path, which names the sidecar in labels and messages.
+  // Reject a password with an unescaped /, \, ? or #. Part of it would be read as the URL's path, which names the
+  // sidecar in labels and messages.
   if (sidecars.some((url) => /^\w+:\/\/[^/\\?#]*[/\\?#].*@/.test(url.reveal())))
     validator.problem(['logs.sidecar'], 'has an @ after its host: percent-encode any /, \\, ? or # in the password')
   if (sidecars.length + podNamespaces.length === 0) return undefined
@@ -365,7 +371,10 @@ function remoteLogsConfig(validator: Validator): RemoteLogsConfig | undefined {
   }
 }
 
-/** The option's type cannot check this, because the sidecar loads the options without the engine. */
+/**
+ * Checks the alert names in --alert.wait. The option's type cannot do this, because the sidecar loads the options
+ * without the engine, which has the names.
+ */
 function checkAlertNames({ settings, problem }: Validator): void {
   for (const name of settings['alert.wait'].keys())
     if (!alertNames.some((known) => known === name))

@@ -11,7 +11,10 @@ export function isSameExceptCredentials(a: unknown, b: unknown): boolean {
   return a === b || textOf(a, false) === textOf(b, false)
 }
 
-/** Also ignores whose credentials they are and which files hold them, because a rotation may change both. */
+/**
+ * Like `isSameExceptCredentials`, but also ignores user names and the paths of the credentials' files, because a
+ * rotation may change both.
+ */
 export function isSameExceptIdentity(a: unknown, b: unknown): boolean {
   const ignored = ['pem', 'path', 'keyPath', 'username']
   return textOf(a, false, ignored) === textOf(b, false, ignored)

@@ -19,7 +19,10 @@ Commands, each with its own --help:
   reload                Reload the exporter on this machine.
 `
 
-/** With the usage and the shell's next prompt, these fill a screen of 24 lines and 80 columns. */
+/**
+ * The flags that `--help` lists. Together with the usage and the shell's next prompt, they fill a screen of 24 lines
+ * and 80 columns.
+ */
 const commonFlags: readonly (readonly [name: OptionName, value: string, help: string])[] = [
   ['kafka.server', 'HOST:PORT', 'Bootstrap server. Repeat it for several.'],
   ['command-config', 'FILE', "TLS and SASL from Kafka's client.properties."],

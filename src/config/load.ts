@@ -53,10 +53,10 @@ export function loadConfig(
   const problems = [...flags.problems, ...environment.problems, ...file.problems]
   const findings = { problems, warnings: [...file.warnings] }
   const context = { files, findings, cutOrigins: file.cutOrigins }
-  // The one login in the JAAS file of KAFKA_OPTS must not reach the brokers of several clusters.
+  // A fleet ignores KAFKA_OPTS, so that the one login in its JAAS file does not reach the brokers of several clusters.
   const clientEnv = file.clusters ? { ...env, KAFKA_OPTS: undefined } : env
   const readCluster = (given: GivenValues['given']) => readLayerWithCommandConfig(given, context, clientEnv)
-  // In a fleet, an empty flag keeps one cluster's password from reaching the others.
+  // A fleet does not fill empty flags from variables, so that one cluster's password does not reach the others.
   const ofFlags = file.clusters ? flags.given : fillEmptyFlags(flags.given, env)
   const atTop = overlay([file.given, environment.given, ofFlags])
   const top = file.clusters ? readLayer(atTop, context) : readCluster(atTop)
@@ -75,7 +75,7 @@ export function loadConfig(
     action: top.settings['config.check'] ? 'check' : 'run',
     config,
     clusters,
-    // Only `--config.check` prints it, and rendering it would delay every start.
+    // A getter, because only `--config.check` prints the file, and rendering it would delay every start.
     get file() {
       return asConfigFile(top, entries)
     },
@@ -94,7 +94,7 @@ function filesOf(readFile: ReadFile, isDirectory: IsDirectory): Files {
 }
 
 interface ConfigFile extends FileValues {
-  /** Listed first if the configuration is refused. */
+  /** A probable cause of the errors. It is listed first if the configuration is refused. */
   readonly likelyCause?: string | undefined
   readonly cutOrigins: readonly string[]
   readonly warnings: readonly string[]

@@ -265,7 +265,8 @@ export const OPTIONS = {
   'server.tls.cert-file': web(text('FILE'), 'Server certificate (PEM).'),
   'server.tls.key-file': web(text('FILE'), 'Private key (PEM, unencrypted).'),
 
-  // The chart sets the aliases, because an older image exits on an unknown key or KAFKA_HA_ variable.
+  // The Helm chart sets these options through their aliases, because an older image exits on an unknown key or
+  // KAFKA_HA_ variable.
   'kubernetes.lease': kubernetes(
     text('NAME', checkLeaseName),
     "Name of the Lease, in the pod's namespace, through which replicas share their turns. A fleet adds a suffix for each cluster.",

@@ -16,7 +16,8 @@ import { hiddenText, Secret, withoutCredentials } from './values/secret.ts'
 export function asConfigFile(top: Layer, entries: ReadonlyMap<string, Layer> | undefined): string {
   const isAtTop = (name: OptionName): boolean => entries === undefined || !identifyingOptions.includes(name)
   const hasValue = (name: OptionName): boolean => valueOf(top, name) !== '' || optionNamed(name).default !== ''
-  // A source that is switched on runs only if it has something to read, so `true` would be misleading.
+  // List a source only if it is switched off. An enabled source runs only if it has something to read, so `true` would
+  // be misleading.
   const isTelling = (name: OptionName): boolean => !name.startsWith('source.') || valueOf(top, name) === false
   const tree = treeOf(top, OPTION_NAMES.filter(isAtTop).filter(hasValue).filter(isTelling))
   if (entries !== undefined) {

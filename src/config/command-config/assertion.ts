@@ -11,7 +11,10 @@ import { pemOfKey } from './stores.ts'
 
 const prefix = 'sasl.oauthbearer.assertion'
 
-/** undefined if the file has neither, and after an error. */
+/**
+ * The assertion from its file, or else a template for signing one. Undefined if client.properties has neither an
+ * assertion file nor a private key, and after an error.
+ */
 export function assertionOf(login: Login): Credential | undefined {
   const { properties } = login
   const ready = fileAt(login, properties.setting(`${prefix}.file`))
@@ -27,7 +30,7 @@ export function assertionOf(login: Login): Credential | undefined {
       return claim ? [[name, claim.value] as const] : []
     }),
   )
-  // The template has precedence in Kafka's clients, and the keys have it in librdkafka.
+  // If both set a claim, Kafka's clients prefer the template, and librdkafka prefers the `claim.*` keys.
   const isLibrdkafka = properties.has(`${prefix}.jwt.template.file`)
   return {
     header: { ...template?.header, alg: algorithmFor(login, key), typ: 'JWT' },

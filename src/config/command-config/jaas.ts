@@ -21,7 +21,7 @@ const startsAsNumber = /^[\d.-]/
 
 export function parseJaas(config: string): Jaas | Invalid {
   const jaas = loginOf(tokensOf(config))
-  // Text that was copied from a web page often has these, and they look like blanks.
+  // Point out no-break spaces, which look like blanks. Text that was copied from a web page often has them.
   const hasNoBreakSpace = isInvalid(jaas) && config.includes('\xa0')
   return hasNoBreakSpace ? { problem: `${jaas.problem}; replace its no-break spaces with ordinary ones` } : jaas
 }

@@ -4,7 +4,10 @@ import type { KafkaConfig } from '../config.ts'
 import type { ClientProperties } from './client-properties.ts'
 import { librdkafkaKeys, type Key } from './keys.ts'
 
-/** librdkafka's keys, and the keys of which Java needs one in their place. A file may have both. */
+/**
+ * Patterns of librdkafka's keys, each with the Java keys of which Kafka's tools need one in their place. A file may
+ * have both kinds.
+ */
 const counterparts: readonly (readonly [librdkafka: RegExp, java: readonly Key[]])[] = [
   [/^sasl\./, ['sasl.jaas.config']],
   [/^sasl\.mechanisms$/, ['sasl.mechanism']],
@@ -21,7 +24,10 @@ export function isForLibrdkafka(properties: ClientProperties): boolean {
   )
 }
 
-/** The exporter's principal may only describe, so Kafka would refuse a change that is sent with the exporter's file. */
+/**
+ * The properties files that printed commands name. Commands that make a change name admin.properties: the exporter's
+ * principal may only describe, so Kafka would refuse a change that is sent with the exporter's file.
+ */
 export function clientFilesOf({ commandConfig, toolsNeedOwnConfig, tls, sasl }: KafkaConfig): ClientFiles {
   const hasJavaKeys = commandConfig !== undefined && !toolsNeedOwnConfig
   return { ofExporter: commandConfig, hasJavaKeys, ofTools: (tls ?? sasl) && 'admin.properties' }

@@ -93,7 +93,10 @@ export function loginOptions(properties: ClientProperties, above: Above, files: 
   return { ...options, ...kind.translate({ properties, above, files, jaas }) }
 }
 
-/** The brokers want their SASL extensions wherever the token comes from. Errors in the replaced login do not count. */
+/**
+ * The file's SASL extensions, for when options replace its login. The brokers need the extensions wherever the token
+ * comes from. Errors in the replaced login are ignored.
+ */
 function keptExtensions({ path, all }: ClientProperties, above: Above, files: Files): Options {
   const login = { properties: new ClientProperties(path, all), above: { ...above, env: {} }, files }
   const extensions = extensionsOf({ ...login, jaas: jaasOptionsOf(login, kinds.oauthbearer, undefined) })

@@ -18,7 +18,10 @@ const strimziOptions = [
   /(connect|read)\.timeout\.seconds|http\.retr.+|enable\.metrics|config\.id|include\.accept\.header/,
 ]
 
-/** Kafka's own handler ignores the options that it does not know. */
+/**
+ * The JAAS options that are accepted: the known `oauth.*` options of Strimzi, and all options without that prefix,
+ * because Kafka's own handler ignores those that it does not know.
+ */
 export const oauthJaasOptions = new RegExp(
   `^(?!oauth\\.)|^oauth\\.(${strimziOptions.map(({ source }) => source).join('|')})$`,
 )
@@ -80,7 +83,8 @@ function withEndpoint(login: Login, url: Setting | undefined): TranslatedLogin {
     jaas: ['clientSecret', 'oauth.client.secret'],
   })
   const options = {
-    // librdkafka takes a URL without a scheme for HTTP. Here that holds only where the secret stays on the host.
+    // librdkafka reads a URL without a scheme as HTTP. The exporter does so only for localhost, where the secret does
+    // not leave the host.
     'sasl.oauthbearer-token-url': url && {
       ...url,
       value: url.value.replace(/^(localhost|127\.0\.0\.1):\d/, 'http://$&'),
@@ -99,7 +103,7 @@ function trimmed(setting: Setting | undefined): Setting | undefined {
   return setting && { ...setting, value: setting.value.trim() }
 }
 
-/** undefined if the client's id and secret are all that it takes. */
+/** The fields of the token request's grant. Undefined if the request needs only the client's id and secret. */
 function grantOf(login: Login): TokenRequest['grant'] {
   const { properties, above } = login
   const type = properties.setting('sasl.oauthbearer.jwt.retriever.class', 'sasl.oauthbearer.grant.type')
@@ -141,7 +145,10 @@ function strimziSecret(login: Login, name: string): Secret | undefined {
 
 const strimziParameters = { audience: 'oauth.audience', grant_type: 'oauth.client.credentials.grant.type' }
 
-/** Kafka 4.1 and librdkafka do not encode the scope, so users encode it themselves, or append `&audience=...` to it. */
+/**
+ * Parses the scope, which may be URL-encoded and have further parameters. Kafka 4.1 and librdkafka do not encode the
+ * scope, so users encode it themselves, or append `&audience=...` to it.
+ */
 function scopeOf(login: Login): { readonly scopes: GivenValue | undefined } & Pick<TokenRequest, 'parameters'> {
   const setting = lookUp(login, {
     option: 'sasl.oauthbearer-scopes',
@@ -168,7 +175,8 @@ function scopeOf(login: Login): { readonly scopes: GivenValue | undefined } & Pi
 function endpointTlsOf({ properties, files, jaas }: Login): ClientTls | undefined {
   const settings = new Map<string, Setting>()
   for (const [name, setting] of jaas) {
-    // Unlike Strimzi's handler, Kafka's always verifies the endpoint's host name.
+    // Skip ssl.endpoint.identification.algorithm without the `oauth.` prefix. Unlike Strimzi's handler, Kafka's always
+    // verifies the endpoint's host name.
     if (/^(oauth\.)?ssl\./.test(name) && name !== 'ssl.endpoint.identification.algorithm')
       settings.set(name.replace(/^oauth\./, ''), setting)
   }

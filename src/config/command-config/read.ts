@@ -37,7 +37,7 @@ export function readLayerWithCommandConfig(given: Given, context: Context, env: 
   const file = fileOf('command-config', given, context)
   const layer = file === undefined ? readLayer(all, context) : readFileBelow(file, all, context, env)
   if (ofControllers === undefined) return layer
-  // krb5.conf belongs to the process.
+  // The controllers use the same krb5.conf as the brokers, because a process has only one.
   const krb5 = { 'sasl.kerberos-config-path': layer.settings['sasl.kerberos-config-path'] }
   return { ...layer, ofControllers: { ...ofControllers, settings: { ...ofControllers.settings, ...krb5 } } }
 }
@@ -56,7 +56,10 @@ function fileOf(
   return undefined
 }
 
-/** No option and no JAAS file of KAFKA_OPTS applies, because they hold the brokers' credentials. */
+/**
+ * Reads the controllers' properties file. Neither the options nor the JAAS file of KAFKA_OPTS apply to it, because they
+ * hold the brokers' credentials.
+ */
 function readControllersLayer(file: NamedFile, context: Context, env: NodeJS.ProcessEnv): Layer {
   const { problems } = context.findings
   const errorsBefore = problems.length
@@ -73,7 +76,8 @@ function readFileBelow(file: NamedFile, given: Given, context: Context, env: Nod
   const properties = new ClientProperties(path, isInvalid(all) ? [] : all)
   if (isInvalid(all)) properties.problem(option, all.problem)
   else if (all.length === 0 && !isForControllers) properties.warn(option, `${show(path)} sets no property`)
-  // An earlier problem, such as a misspelled --kafka.server, may be why no address is given.
+  // Do not report a missing address after an earlier problem. That problem, such as a misspelled --kafka.server, may be
+  // why no address is given.
   const mayBeMisspelled = problems.length > 0 && !properties.has('bootstrap.servers')
   const needsServers = !isForControllers && !given.has('kafka.server') && !mayBeMisspelled
   const { options, stored } = isInvalid(all)

@@ -34,7 +34,7 @@ function ofJava({ properties, jaas }: Login): Parts | undefined {
   if (texts.length === 0 || handler?.value.includes('Unsecured') === false) return undefined
   const claims: Record<string, unknown> = Object.fromEntries(texts)
   for (const [name, value] of withPrefix(options, 'unsecuredLoginNumberClaim_')) claims[name] = Number(value)
-  // A list begins with its separator.
+  // The first character of a list claim is its separator.
   for (const [name, value] of withPrefix(options, 'unsecuredLoginListClaim_'))
     claims[name] = value.length > 1 ? value.slice(1).split(value.charAt(0)) : []
   const extensions = withPrefix(options, 'unsecuredLoginExtension_')

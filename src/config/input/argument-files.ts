@@ -4,7 +4,7 @@ import { isInvalid, show, type Invalid } from '../values/invalid.ts'
 import { isKnownFlag, isValueOf } from './flags.ts'
 import { readSecretText, readSmallFile, type ReadFile } from './read-file.ts'
 
-/** Also ends a file that names itself. */
+/** The maximum number of files to read. It also stops the recursion of a file that names itself. */
 const maxFiles = 16
 const maxArguments = 1_000
 /** The same as kafka_exporter's. */

@@ -119,7 +119,8 @@ function readOptions(content: unknown, path: string, entry?: string): GivenValue
       .map(nameOf)
       .some((name) => isOptionName(name) && optionNamed(name).type.secret)
     for (const [key, child] of Object.entries(value)) {
-      // YAML reads `{password:abc}` as one key, and what follows the comma in `{password: a,bc}` as another.
+      // Do not print a key that may be part of a password. YAML reads `{password:abc}` as one key, and what follows the
+      // comma in `{password: a,bc}` as another.
       const isSuspect = showName(key) !== key || child === null || (hasSecret && !isMapping(child))
       const isHarmless = resemblesOption(nameOf(key)) || (!hasSecret && /^[a-z_-]+$/.test(key) && child !== null)
       if (isSuspect && !isHarmless) problems.push(`${originOf(prefix)}: ${unshownKey}`)
@@ -175,7 +176,10 @@ function holdsLimits(value: unknown): boolean {
   return Array.isArray(list) && list.some((item) => isMapping(item) && ('group' in item || 'max-lag' in item))
 }
 
-/** `groups` alone suggests `group.filter`, but `groups: {max-lag: ...}` does not. */
+/**
+ * The option that a plural section name and one of its keys stand for: `groups: {max-lag: ...}` means `group.max-lag`.
+ * The name `groups` alone would suggest `group.filter`.
+ */
 function optionInSingular(name: string, value: unknown): OptionName | undefined {
   const keys = isMapping(value) ? Object.keys(value) : []
   return keys.map((key) => `${name.replace(/s$/, '')}.${key}`).find(isOptionName)

@@ -13,7 +13,10 @@ import { environmentName, OPTION_NAMES, optionNamed, type OptionName } from '../
 const serviceVariable =
   /^KAFKA_HA_(?:\w+_)?(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/
 
-/** Each with the flag that makes its variable unnecessary. */
+/**
+ * The options whose empty flag falls back to kafka_exporter's variable, each with the flag that makes that variable
+ * unnecessary.
+ */
 const variablesOfEmptyFlags = [
   ['sasl.password', 'sasl.password-file'],
   ['sasl.oauthbearer-token-url', 'sasl.oauthbearer-token-file'],
@@ -44,8 +47,8 @@ export function parseEnvironment(env: Readonly<Record<string, string | undefined
 }
 
 /**
- * kafka_exporter reads these variables if their flags are empty, so its templates always write the flags. Any other
- * empty flag switches a variable off.
+ * Fills the empty flags of `variablesOfEmptyFlags` from their variables. kafka_exporter does the same, so templates for
+ * it always write these flags. Any other empty flag switches its variable off.
  */
 export function fillEmptyFlags(
   flags: GivenValues['given'],

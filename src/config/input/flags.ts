@@ -63,7 +63,7 @@ function readFlag(state: State, word: string, next: string | undefined): Consume
 }
 
 function rejectUnknownFlag(state: State, { spelled, value, next }: Argument): Consumed {
-  // The rest of a password with a space in it can look like a flag.
+  // Do not print an unknown flag that may be a secret: the rest of a password with a space in it can look like a flag.
   const mayBeSecret = state.mayHideSecret && !resemblesOption(spelled) && !/^--[a-z.-]+$/.test(spelled)
   state.mayHideSecret = true
   if (value !== undefined && [...helpFlags, '--version'].includes(spelled)) {

@@ -39,7 +39,10 @@ export function readSmallFile(path: string): Uint8Array {
   }
 }
 
-/** Replaces ENOENT for a file that is in use, so that it does not pass for an optional file that never existed. */
+/**
+ * The error code for a removed file that is in use. It replaces ENOENT, so that the file is not mistaken for an
+ * optional file that never existed.
+ */
 export const removedCode = 'EREMOVED'
 
 const reasons: Readonly<Record<string, string>> = {
@@ -56,7 +59,10 @@ export function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
 }
 
-/** False for PEM text in the place of a path, which is a mistake and not an absent file. */
+/**
+ * Whether the file does not exist. False for PEM text in the place of a path, which is a mistake and not an absent
+ * file.
+ */
 export function isAbsent(path: string, readFile: ReadFile): boolean {
   try {
     readFile(path)

@@ -162,7 +162,7 @@ export interface Written {
 
 const written = new WeakMap<object, Written>()
 
-/** For any mapping within a value from `parseYaml`. */
+/** Returns how a mapping was written. It works for any mapping within a value from `parseYaml`. */
 export const writtenAs = (mapping: object): Written | undefined => written.get(mapping)
 
 function recordWritten(document: Document, root: unknown, lines: LineCounter | undefined): void {
@@ -188,8 +188,8 @@ function recordWritten(document: Document, root: unknown, lines: LineCounter | u
 }
 
 /**
- * The first invisible character in the indentation, a key or right after its colon. YAML reads it as text, so the error
- * appears elsewhere or under another name.
+ * Reports the first invisible character in the indentation, in a key or right after a key's colon. YAML reads such a
+ * character as text, so the resulting error would appear elsewhere or under another name.
  */
 export function invisibleSyntax(text: string): string | undefined {
   for (const [i, line] of text.split(/\r\n?|\n/).entries()) {

@@ -23,8 +23,8 @@ export function unknownProfileWarning(env: NodeJS.ProcessEnv): string | undefine
 }
 
 /**
- * Undefined if the file is too large to tell. It is read directly, because it is no part of the configuration, and
- * rotated keys need no reload.
+ * The section names of an AWS config or credentials file, or undefined if the file is too large. The file is read
+ * directly, because it is not part of the exporter's configuration, and rotated keys need no reload.
  */
 function sectionsOf(path: string, home: string | undefined): readonly string[] | undefined {
   try {

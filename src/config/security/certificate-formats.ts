@@ -40,7 +40,7 @@ export function binaryFormatHint(bytes: Uint8Array, path: string): string | unde
   return `a ${tool === 'pkey' ? 'private key' : 'certificate'} in DER form: openssl ${tool} -inform der -in ${from} -out ${to}`
 }
 
-/** Recognizes the magic number of JKS after the two most common accidents. */
+/** Recognizes a JKS file that was Base64-encoded or copied as text, by what became of its magic number. */
 export function mangledStoreHint(bytes: Uint8Array, path: string): string | undefined {
   const start = Buffer.from(bytes.subarray(0, 20)).toString()
   if (start.startsWith('/u3+7Q'))

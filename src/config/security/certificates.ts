@@ -124,12 +124,18 @@ export function validityWarning(
   return `the certificate of ${show(subject)} in ${show(path)} ${isNotYetValid ? 'is not valid before' : 'expired on'} ${day}`
 }
 
-/** Node exposes neither extension, so these match their DER in hex. The group is the first byte of the usage bits. */
+/**
+ * Patterns for two certificate extensions in hexadecimal DER, because Node exposes neither. The capture group is the
+ * first byte of the key usage bits.
+ */
 const basicConstraints = '0603551d13'
 const keyUsage = /0603551d0f(?:0101..)?04..03....(..)/
 const keyCertSign = 0x04
 
-/** OpenSSL lets a trusted certificate issue others on its key usage alone. RFC 5280 also requires basic constraints. */
+/**
+ * Warns about a trusted CA certificate without basic constraints. OpenSSL lets it issue certificates on its key usage
+ * alone, but RFC 5280 also requires basic constraints, so other clients may refuse them.
+ */
 export function issuerWarning(trusted: readonly X509Certificate[], path: string): string | undefined {
   const issuer = trusted.find(({ ca, raw }) => {
     if (ca) return false

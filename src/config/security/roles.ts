@@ -29,8 +29,9 @@ export function verifiesClients({ tls }: WebAccess): boolean {
 }
 
 /**
- * An error for a start and a reload, but not for a renewal of the users. If that were refused, an admin who has been
- * deleted from the file would keep a working password.
+ * Reports the admins that are not among the basic-auth users. This is an error at the start and in a reload, but not in
+ * a renewal of the users. If the renewal were refused, an admin who has been deleted from the file would keep a working
+ * password.
  */
 export function unknownAdminsProblem({ roles, users = {} }: WebConfig): string | undefined {
   const named = (roles.admins ?? []).flatMap((name) => /^user:(.*)/.exec(name)?.[1] ?? [])

@@ -56,7 +56,10 @@ function requireCredentials({ settings, problem }: Validator, secret: 'sasl.pass
   if (value === '') required(secret)
 }
 
-/** kafka_exporter's variable never replaces another source of tokens, and its token never reaches several clusters. */
+/**
+ * The token file from kafka_exporter's variable. It is ignored if there is another source of tokens, and in a fleet,
+ * where its token would reach several clusters.
+ */
 function defaultTokenFile({ settings, stored }: Validator, { env, isInFleet }: Surroundings): string {
   const hasOtherSource = settings['sasl.oauthbearer-token-url'] !== '' || stored?.oauth !== undefined
   return hasOtherSource || isInFleet ? '' : (env['SASL_OAUTHBEARER_TOKEN_FILE'] ?? '')
@@ -77,7 +80,8 @@ function tokenSource(validator: Validator, surroundings: Surroundings): TokenSou
   if (stored && 'token' in stored) return stored
   if (stored?.grant === undefined) {
     if (settings['sasl.username'] === '') requireCredentials(validator, 'sasl.password')
-    // As with kafka_exporter: a token endpoint on the same host may need no secret.
+    // A missing secret is only a warning. kafka_exporter accepts it too, because a token endpoint on the same host may
+    // need no secret.
     else if (settings['sasl.password'].reveal() === '')
       validator.warn('sasl.password', 'is not set, so the token is requested without a client secret')
   }

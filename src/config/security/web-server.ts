@@ -177,7 +177,8 @@ function withoutEmpty(mapping: object): Record<string, unknown> {
 }
 
 function describe(issue: z.core.$ZodIssue): readonly string[] {
-  // YAML reads `{user:password}`, and what follows a comma in a password, as a key without a value.
+  // Do not print this key, because it may contain a password. YAML reads `{user:password}`, and what follows a comma in
+  // a password, as a key without a value.
   if (issue.path[0] === 'basic_auth_users' && issue.input === null)
     return ['basic_auth_users has a user without a hash: write USER: HASH, with a space after the colon']
   const at = issue.path.map((key) => showName(String(key))).join('.')

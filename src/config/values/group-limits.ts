@@ -25,14 +25,17 @@ export interface LimitEntry extends Omit<GroupLimit, 'maxLagMs'> {
 }
 
 const maxEntries = 1_000
-/** In all entries together. Each exact name can become an alert, and each group meets every wildcard. */
+/**
+ * The maximum number of names in all entries together. Each exact name can become an alert, and each group is tested
+ * against every wildcard.
+ */
 const maxNames = 5_000
 const maxNameLength = 255
 const maxLabels = 10
 const maxLabelNames = 50
 const maxLabelNameLength = 63
 const maxLabelValueBytes = 200
-/** Two polls of the groups. */
+/** The lowest allowed lag limit: the time of two polls of the groups. */
 const minLagMs = 30_000
 
 const noValue = 'has no value: set one (in quotes if it starts with #, which begins a comment) or remove the key'
@@ -48,7 +51,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ['for', 'did you mean wait?'],
 ])
 
-/** Besides those that `checkLabel` refuses. */
+/** The label names that an entry may not use because alerts have them, besides those that `checkLabel` refuses. */
 const labelsOfAlerts = ['alertname', 'alertstate', 'agreement', 'problem', 'routing_id']
 
 export function lagLimit(): ValueType<number> {
@@ -174,7 +177,10 @@ function parseNames(given: unknown, key: 'group' | 'topic'): readonly string[] |
   return problems.length > 0 ? problems : [...new Set(names as readonly string[])]
 }
 
-/** `orders.*` is no evidence, because dots are common in names. Neither is the `$` of Event Hubs' `$Default`. */
+/**
+ * Matches a name that was probably meant as a regex. `orders.*` does not match, because dots are common in names.
+ * Neither does the `$` of Event Hubs' `$Default`.
+ */
 const regexSyntax = /^\^|\$$|[|\\?]|\[.*\]|[.)]\+|\)\*|(?:^|[-_(])\.\*/
 
 function whyNoName(name: unknown, key: 'group' | 'topic'): string | undefined {
@@ -219,7 +225,7 @@ function whyNoLabel(name: string, given: unknown): string | undefined {
   return undefined
 }
 
-/** The clusters of a fleet usually share one list. */
+/** Memoized, because the clusters of a fleet usually share one list. */
 const mistakesOf = memoize(mistakesIn)
 
 export function groupLimitsConfig({ settings, problem, warn }: Validator): GroupLimits {

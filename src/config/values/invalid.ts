@@ -20,12 +20,15 @@ export function show(given: unknown): string {
   if (given === null || given === undefined) return 'an empty value'
   if (typeof given === 'number' || typeof given === 'boolean') return show(String(given))
   if (typeof given !== 'string') return 'a mapping'
-  // The path of a webhook's URL is its token.
+  // Hide the path of a URL, because a webhook's path is its token.
   const text = withoutCredentials(given).replace(/(https?:\/\/[^/]*\/).+/is, '$1…')
   return JSON.stringify(text.length > maxShownLength ? `${text.slice(0, maxShownLength)}…` : text)
 }
 
-/** An unknown flag, variable or key, without a value that a wrong separator has attached to it. */
+/**
+ * Formats an unknown flag, variable or key for an error. It cuts off a value that a wrong separator has attached to the
+ * name.
+ */
 export function showName(name: string): string {
   const [start = ''] = /^[\w.-]*?password(?:[_-]?file)?|^-[a-z](?=[a-z]*[A-Z\d])|^[\w.-]*/.exec(name) ?? []
   return start === name ? name : `${start}…`

@@ -23,7 +23,10 @@ export function mistakesIn(entries: readonly LimitEntry[]): readonly Mistake[] {
 
 const isCatchAll = ({ groups, topics }: LimitEntry): boolean => groups.length + topics.length === 0
 
-/** A dash before a key splits an entry in two, and the second half applies to every group. */
+/**
+ * Finds an entry that probably results from a stray dash. A dash before a key splits an entry in two, and the second
+ * half applies to every group.
+ */
 function strayDash(entry: LimitEntry, previous: LimitEntry | undefined): readonly Mistake[] {
   if (!isCatchAll(entry)) return []
   const fitsPrevious =
@@ -38,11 +41,16 @@ interface Scope extends Record<'group' | 'topic', (name: string) => boolean> {
   readonly entry: LimitEntry
 }
 
-/** A pattern that matches the text of another, stars included, matches every name that the other matches. */
+/**
+ * Finds an entry, or a name in it, that never applies because an earlier entry matches first. Patterns are tested as if
+ * they were names: a pattern that matches the text of another, stars included, matches every name that the other
+ * matches.
+ */
 function shadowed(entry: LimitEntry, earlier: readonly Scope[]): readonly Mistake[] {
   const orAll = (patterns: readonly string[]) => (patterns.length === 0 ? ['*'] : patterns)
   const names = { group: orAll(entry.groups), topic: orAll(entry.topics) }
-  // An exact name alone makes a group expected, under the earlier entry's limit.
+  // An entry with only exact group names still has an effect: it makes those groups expected, under the earlier entry's
+  // limit. So only an earlier entry with `ignore` shadows it.
   const onlyExpects = Object.keys(entry.given).join() === 'group' && !entry.groups.join().includes('*')
   const rivals = earlier.filter((scope) => scope.entry.isIgnored || !onlyExpects)
   const covering = (key: keyof typeof names) => rivals.filter((scope) => names[key].every(scope[key]))
@@ -62,7 +70,10 @@ function shadowed(entry: LimitEntry, earlier: readonly Scope[]): readonly Mistak
 const variable = /\$\{.*\}|\$\(.*\)|\{\{.*\}\}/
 const unexpanded = 'contains a variable, which the exporter does not expand'
 
-/** Kafka allows any text as a group id, so none of these is an error. */
+/**
+ * Patterns of group names that are probably mistakes. They are only warnings, because Kafka allows any text as a group
+ * id.
+ */
 const oddSyntax: readonly (readonly [RegExp, string])[] = [
   [variable, unexpanded],
   [/[\u2010-\u2015\u2018-\u201f\u2212]/, 'contains a typographic dash or quote: type the name again'],
@@ -76,7 +87,8 @@ const oddSyntax: readonly (readonly [RegExp, string])[] = [
 function whyOdd(name: string): string | undefined {
   const invisible = invisibleIn(name)
   if (invisible !== undefined) return `contains ${invisible}: type the name again`
-  // Another dot, as in com.shop.*, shows that the groups have dotted names.
+  // Warn about `.*` only if the name has no other dot. Another dot, as in com.shop.*, shows that the groups have dotted
+  // names.
   if (/\.\*(?!\*)/.test(name) && !/\.(?!\*)/.test(name)) {
     const [anyText, withDot] = ['*', '.**'].map((stars) => show(name.replaceAll('.*', stars)))
     return `is not a regex, and matches only names with that dot: write ${anyText}, or ${withDot} if you mean the dot`
@@ -99,7 +111,10 @@ function misreadCount(entry: LimitEntry): readonly Mistake[] {
   return [{ entry, key, text }]
 }
 
-/** A key that is indented too far, or a value that the team's route in Alertmanager would not match. */
+/**
+ * Finds labels that are probably mistakes: a key that is indented too far, or a value that the team's route in
+ * Alertmanager would not match.
+ */
 function oddLabels(entry: LimitEntry): readonly Mistake[] {
   return Object.entries(entry.labels).flatMap(([name, value]) => {
     if (['wait', 'ignore'].includes(name))

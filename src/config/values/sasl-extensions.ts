@@ -21,7 +21,10 @@ function parse(given: unknown): Extensions | Invalid {
   return extensions
 }
 
-/** A value may have commas, as a list of Confluent's identity pools does. librdkafka escapes those with a backslash. */
+/**
+ * Splits `a=b,c=d` into pairs. A value may contain commas, as a list of Confluent's identity pools does. librdkafka
+ * escapes those with a backslash.
+ */
 function pairsIn(list: unknown): readonly (readonly [string, unknown])[] {
   if (typeof list !== 'string') return [['', list]]
   const items = list.split(/(?<!\\),(?=[^,=]*=|\s*$)/).filter((item) => item.trim() !== '')

@@ -27,7 +27,7 @@ export class Secret {
   }
 }
 
-/** Each pattern captures what may stay of its match. */
+/** Patterns that find credentials. The capture group of each is the part of the match that may be shown. */
 const credentials: readonly RegExp[] = [
   // USER:PASSWORD@HOST. A Kerberos principal has no colon.
   /^(\s*[\w+]+:\/\/|(?=[^@]*:)).*(?=@)/s,

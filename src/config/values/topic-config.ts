@@ -8,7 +8,7 @@ const meansAll = ['all', 'true']
 const keyPattern = /^(?:preallocate|[a-z][\w-]{0,60}\.[\w.-]{1,200})$/
 const meansNone = ['', 'false']
 
-/** Refuses no value, because earlier releases accepted and ignored any. */
+/** The type of `--topic.config`. It accepts every value, because earlier releases accepted and ignored any. */
 export const topicConfigWords: ValueType<readonly string[]> = {
   placeholder: 'KEY',
   shape: 'any',

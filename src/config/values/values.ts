@@ -212,7 +212,10 @@ export const reservedLabels: ReadonlySet<string> = new Set(
   target topic type version zk_host`.split(/\s+/),
 )
 
-/** The reserved labels that not even kafka_exporter's families can take: their own, and those of Prometheus. */
+/**
+ * The reserved labels that cannot be added even to kafka_exporter's families: the labels of those families, and those
+ * of Prometheus.
+ */
 export const clashingLabels: ReadonlySet<string> = new Set(
   'address consumergroup id le partition quantile topic'.split(' '),
 )
@@ -325,7 +328,7 @@ export function checkNamespace(name: string): Invalid | undefined {
   return { problem: `${show(name)} is not a namespace: use at most 63 lower-case letters, digits and inner hyphens` }
 }
 
-/** Kubernetes allows 253 characters, and a fleet adds a suffix. */
+/** Allows 240 characters, because Kubernetes allows 253 and a fleet adds a suffix. */
 export function checkLeaseName(name: string): Invalid | undefined {
   if (name === '' || (name.length <= 240 && name.split('.').every((label) => dnsLabel.test(label)))) return undefined
   return {
@@ -487,7 +490,10 @@ export function checkOutputFile(example: string): (path: string) => Invalid | un
   }
 }
 
-/** The limit of macOS; Linux allows four more. Some versions of Node silently truncate a longer path. */
+/**
+ * The longest path of a Unix socket on macOS. Linux allows four more bytes. Some versions of Node silently truncate a
+ * longer path.
+ */
 const maxSocketPathBytes = 103
 
 export function checkSocketPath(path: string): Invalid | undefined {

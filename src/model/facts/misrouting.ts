@@ -12,7 +12,8 @@ export function misroutedBrokers(
   service: Service,
 ): ReadonlyMap<number, string> {
   const misrouted = new Map<number, string>()
-  // Report nothing for a service, because its gateway may pass each request on to the right broker.
+  // Report nothing for a managed or Kafka-compatible service, because its gateway may pass each request on to the right
+  // broker.
   if (liveness === undefined || service.isManaged || service.isStateless || !hasRealIsr(service)) return misrouted
   const advertisers = advertisersOf(knownBrokers)
   // Report nothing if all brokers advertise one address. It may be a proxy, or a local listener that only the exporter

@@ -21,8 +21,8 @@ export interface UnansweredRequest {
   /** When it was sent, in `mono` ms. */
   readonly since: number
   /**
-   * The broker, not the network, is at fault: a retry is unanswered too, or three different requests are. One
-   * unanswered request proves nothing, because the network may lose any request.
+   * A retry is unanswered too, or three different requests are. One unanswered request is not enough to blame the
+   * broker, because the network may lose any request.
    */
   readonly isConfirmed?: true
   /** So many requests are unanswered that the broker is not asked for its offsets either. */

@@ -35,7 +35,7 @@ export interface FailoverTestStatus {
   readonly lostRecords?: number | undefined
   /** How long partitions of any topic but the canary's were offline or under min ISR. */
   readonly offlineSeconds: number
-  /** From the first sign of the fault until the last server was in sync again. */
+  /** From the first symptom of the fault until the last server was in sync again. */
   readonly recoverySeconds?: number | undefined
   /** The id of the incident that the fault caused. */
   readonly incident?: string | undefined

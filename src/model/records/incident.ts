@@ -1,6 +1,6 @@
 /**
- * An incident: one outage or one maintenance, from the first sign until clients are served and redundancy is back. The
- * running exporter and `analyze` both produce this form, and one renderer shows it. Times are Unix ms.
+ * An incident: one outage or one maintenance, from the first symptom until clients are served and redundancy is back.
+ * The running exporter and `analyze` both produce this form, and one renderer shows it. Times are Unix ms.
  */
 
 export interface Span {
@@ -48,7 +48,7 @@ export interface Cause<Kind extends string = string> {
 export interface Ending {
   /**
    * - `failover`: Kafka moved leaders or shrank ISRs while the fault lasted.
-   * - `fault_cleared`: a fault other than a lost server ended.
+   * - `fault_cleared`: a fault other than a server failure ended.
    */
   readonly kind:
     | 'failover'

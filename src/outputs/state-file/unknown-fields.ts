@@ -13,7 +13,7 @@ export interface UnknownFields {
 
 export const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null
 
-/** The fields that tell the items of a list apart, because their positions can change. */
+/** The fields that identify the items of a list. Positions cannot do that, because they can change. */
 const identifying = 'id name kind topic partition group holder subject severity text at from lostAt takenAt'.split(' ')
 
 export const identityOf = (item: unknown): string =>

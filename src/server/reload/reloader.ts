@@ -111,8 +111,8 @@ export class Reloader {
   #refusalOf({ contents }: LoadAttempt, loaded: Valid): string | undefined {
     const { loaded: inUse, contents: before } = this.#files
     const path = this.#path
-    // Only the brokers' files are checked for being emptied. The controllers' file may be empty: that means PLAINTEXT,
-    // and sends no credentials.
+    // Refuse an emptied YAML file or client.properties of the brokers. The controllers' file may be empty: that means
+    // PLAINTEXT, and sends no credentials.
     const ofBrokers = [...(loaded.clusters?.values() ?? [loaded.config])].map(({ kafka }) => kafka.commandConfig)
     const emptied = settingsPaths(loaded)
       .filter((file) => file === path || ofBrokers.includes(file))

@@ -11,12 +11,15 @@ export interface TlsIdentity {
 }
 
 const clientAuth = '1.3.6.1.5.5.7.3.2'
-/** The chain of each key is searched among all certificates. */
+/**
+ * The maximum number of keys to consider. It bounds the work, because the chain of each key is searched among all
+ * certificates.
+ */
 const maxKeys = 20
 
 /**
- * Java chooses during the handshake, by the CAs that the broker names. Node has to choose before, so this prefers what
- * a broker is likely to accept. `trusted` is the PEM text of the trust store.
+ * Chooses the key that a broker is most likely to accept. Java chooses during the handshake, by the CAs that the broker
+ * names, but Node has to choose before it. `trusted` is the PEM text of the trust store.
  */
 export function identityIn(store: KeyStore, trusted: string, now: number): TlsIdentity | undefined {
   const all = store.keys.slice(0, maxKeys).flatMap((key) => {

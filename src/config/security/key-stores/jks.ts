@@ -69,7 +69,8 @@ function partsOf(bytes: Buffer) {
       throw new Unsupported(`more than ${maxEntries} entries`)
   }
   const [content, checksum] = [bytes.subarray(0, at), take(sha1Bytes)]
-  // An added line break is harmless. Anything longer may be entries that a damaged count has left out.
+  // Allow a few trailing bytes, such as an added line break. Anything longer may be entries that a damaged count has
+  // left out.
   if (bytes.length - at > sha1Bytes) throw new Malformed()
   return { certificates, encryptedKeys, content, checksum }
 }

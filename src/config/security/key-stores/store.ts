@@ -16,7 +16,9 @@ export interface KeyStore {
 
 export type StoreFailure =
   | { readonly failure: 'store password' | 'key password' | 'malformed' }
-  /** JKS has one checksum for the password and the content. */
+  /**
+   * The password is wrong or the file is damaged. JKS has one checksum for both, so the two cannot be distinguished.
+   */
   | { readonly failure: 'checksum' }
   | { readonly failure: 'unsupported'; readonly what: string }
 

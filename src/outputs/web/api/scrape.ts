@@ -9,7 +9,10 @@ import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
 import { compressesAtOnce, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
 
-/** An exposition that does not fill its first chunk is done in one slice, and needs no precedence. */
+/**
+ * A chunk up to this size is not full. An exposition that does not fill its first chunk is done in one slice, so it
+ * needs no precedence over other work.
+ */
 const smallChunkBytes = 100 * 1024
 
 /** `?omit=kafka_cluster` asks for the series without that label. */
@@ -18,7 +21,7 @@ export const omitParameter = 'omit'
 type ScrapeDeps = Pick<WebDeps, 'contentType' | 'render' | 'onError'> & Partial<Pick<WebDeps, 'readiness'>>
 
 const timeoutHeader = 'X-Prometheus-Scrape-Timeout-Seconds'
-/** For a scraper that does not state its timeout. Telegraf's is 5 s. */
+/** How long a scrape waits for the first polls if the scraper does not state its timeout. Telegraf's timeout is 5 s. */
 const defaultWaitMs = 4_000
 const recheckMs = 20
 
@@ -31,7 +34,7 @@ export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandl
   return async (request, response) => {
     response.set({ 'Content-Type': deps.contentType, Vary: 'Accept-Encoding' })
     if (request.method === 'HEAD') return void response.end()
-    // If the state cannot be read, the rendering reports that.
+    // Ignore an error here. If the state cannot be read, the rendering reports that.
     await awaitFirstPolls(deps, request, response).catch(() => undefined)
     // The client may have disconnected during the password check or the wait.
     if (response.destroyed) return
@@ -48,7 +51,10 @@ export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandl
   }
 }
 
-/** Leaves half of the scraper's timeout for the response. */
+/**
+ * Delays a scrape until the first polls are done, but for at most half of the scraper's timeout, which leaves the other
+ * half for the response.
+ */
 async function awaitFirstPolls(deps: ScrapeDeps, request: Request, response: Response): Promise<void> {
   if (scraperOf(request) === undefined) return
   const timeoutMs = 1_000 * Number(request.get(timeoutHeader))
@@ -91,12 +97,13 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   }
 }
 
-/** Undefined for the kubelet's probes, which read no values. */
+/** Identifies the client of a scrape. Undefined for the kubelet's probes, which read no values. */
 function scraperOf(request: Request): Scraper | undefined {
   const agent = request.get('User-Agent')?.slice(0, 100) ?? ''
   if (agent.startsWith('kube-probe/')) return undefined
   return {
-    // Not the port, which changes with each connection. The agent distinguishes Prometheus from a curl on its host.
+    // The client's port is left out, because it changes with each connection. The User-Agent distinguishes Prometheus
+    // from a curl on the same host.
     client: `${request.socket.remoteAddress ?? ''} ${agent}`,
     isPrometheus: request.get(timeoutHeader) !== undefined,
   }

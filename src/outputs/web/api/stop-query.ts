@@ -5,7 +5,7 @@
 import type { Request } from 'express'
 import { truncate } from '../../../model/text/text.ts'
 
-/** Only the raw text tells a bare `force` from `force=`, so the bare form gets its value here. */
+/** Parses the query, and gives a bare `force` its value. Only the raw text distinguishes `force` from `force=`. */
 export function stopQueryOf({ url }: Request): URLSearchParams {
   return new URLSearchParams(new URL(url, 'http://any').search.replaceAll(/(?<=^\?|&)force(?=&|$)/g, 'force=true'))
 }

@@ -9,12 +9,13 @@ const message =
   'Refused: kafka-ha-exporter requires a client certificate from --evictions.client-ca-file, and got no valid one. Give the API server such a certificate, or remove the option and restart the exporter.'
 
 /**
- * The client may be an API server whose certificate is missing or has expired. With `failurePolicy: Ignore` it would
- * take a TLS or HTTP error for a yes, so it gets a regular refusal. Its code is not 429, because retries cannot help.
+ * Passes only verified clients to the webhook. Any other client gets a regular refusal, and not a TLS or HTTP error: it
+ * may be an API server whose certificate is missing or has expired, and with `failurePolicy: Ignore` an error would
+ * allow the eviction. The refusal's code is not 429, because retries cannot help.
  */
 export function onlyVerifiedCallers(webhook: RequestListener): RequestListener {
   const refuse = express().disable('x-powered-by')
-  // An unreadable body gets the same 403 as any other that is no review.
+  // Ignore parse errors, so that an unreadable body gets the same 403 as any other body that is not an AdmissionReview.
   const ignoreError: ErrorRequestHandler = (_error, _request, _response, next) => next()
   refuse.use(express.json({ limit: '64kb' }), ignoreError)
   refuse.use((request, response) => {

@@ -39,7 +39,7 @@ export interface EvictionDeps extends PodCluster, WebhookDeps {
  * a webhook's URL cannot have a query.
  */
 const serverPath = /^\/api\/v1\/evictions(?:\/([a-z.-]+))?$/
-/** For one webhook in front of several replicas. */
+/** The route for one webhook in front of several replicas of the exporter. */
 const sharedPath = /^\/api\/v1\/shared-evictions(?:\/([a-z.-]+))?$/
 /** The last path segment is the name of the exporter's Deployment. */
 const exporterPath = /^\/api\/v1\/evictions\/exporter\/([a-z0-9.-]+)$/
@@ -157,7 +157,7 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
     } finally {
       order.judged(fullName, answer?.answer === 'yes', clock().mono)
     }
-    // An autoscaler may not show the refusal to anyone.
+    // Log the refusal, because an autoscaler may not show it to anyone.
     if (answer?.answer !== 'yes' && !isRetry)
       deps.logger?.info({ pod: fullName, detail: answer?.text }, 'eviction refused')
     return admissionOf(answer)
@@ -207,7 +207,8 @@ function reviewing(admit: Admit): RequestHandler {
       parameter: request.params[0],
     }
     const admission = await inTime(admit(eviction, request, response), budgetMs(request))
-    // Over a kept connection, every retry would reach this replica, even if only another one can judge.
+    // Close the connection. With keep-alive, every retry would reach this replica, even if only another replica can
+    // judge the eviction.
     response.set('Connection', 'close')
     // Respond with an HTTP error, so that the webhook's failurePolicy decides.
     if (admission === undefined) response.sendStatus(503)
@@ -215,10 +216,13 @@ function reviewing(admit: Admit): RequestHandler {
   }
 }
 
-/** Lets a judgement that ends at its deadline give its own reason. */
+/** Extra time after the deadline, so that a judgement that ends at its deadline can still give its own reason. */
 const graceMs = 200
 
-/** The deadlines within a judgement stretch while the process is starved of CPU, but that of the API server does not. */
+/**
+ * Refuses the eviction if the judgement is late. This timer is needed because the deadlines within a judgement stretch
+ * while the process is starved of CPU, but the API server's deadline does not.
+ */
 function inTime(admission: ReturnType<Admit>, withinMs: number): Promise<Admission | undefined> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<Admission>((resolve) => {

@@ -33,7 +33,10 @@ export type NoJudge = 'unknown' | 'no-server' | 'unrelated' | 'elsewhere'
 export interface Target extends PodName {
   /** Undefined unless the pod has been read from Kubernetes. */
   readonly pod: Pod | undefined
-  /** One webhook calls any of several replicas, so a turn is worthless unless all of them know it. */
+  /**
+   * One webhook calls any of several replicas of the exporter. A turn then protects nothing unless all replicas know
+   * it.
+   */
   readonly isShared: boolean
   /** Pods are watched, but the API server has never described this one. */
   readonly isUnread?: boolean | undefined
@@ -74,7 +77,10 @@ function queryOf(names: Names, options: Iterable<[string, string]>): URLSearchPa
   return new URLSearchParams([...names, ...options])
 }
 
-/** Why the pod gets no turn in this cluster now, whatever the state of Kafka. */
+/**
+ * A reason to refuse the pod a turn in this cluster that does not depend on the state of Kafka. Undefined if there is
+ * none.
+ */
 function objectionOf(cluster: PodCluster, { pod, isShared }: Target): StopAnswer | undefined {
   if (isShared && cluster.sharesTurns() !== true)
     return notKnown(
@@ -99,8 +105,8 @@ export function clusterJudges(cluster: PodCluster): JudgeOf {
 }
 
 /**
- * Refuses without reading the facts again while another server is leaving. That read is slowest just then, because the
- * address of a deleted pod is silent.
+ * Wraps a judge so that it refuses without reading the facts again while another server is leaving. That read is
+ * slowest just then, because the address of a deleted pod does not respond.
  */
 function refusingEarly({ pod }: Target, judge: PodJudge): PodJudge {
   if (pod === undefined) return judge
@@ -246,7 +252,7 @@ async function takeAllOrNone(owners: readonly Owner[], options: URLSearchParams,
   if (answer.answer === 'yes') return answer
   // A renewed turn stays: it is that of an earlier eviction of this pod, which was allowed.
   const taken = owners.filter((_, index) => answers[index]?.answer === 'yes' && answers[index].isRenewed !== true)
-  // Waiting for the state file or the Lease could pass the API server's deadline.
+  // Do not await the release. Waiting for the state file or the Lease could exceed the API server's deadline.
   for (const owner of taken) void release(owner, caller)
   return answer
 }

@@ -12,12 +12,18 @@ import { systemClock, type Clock } from '../../../model/time/instant.ts'
 export const readyPath = '/-/ready'
 const processHeader = 'x-exporter-process'
 
-/** An exporter that is not ready is not reachable at all, and it is needed most when Kafka does not respond. */
+/**
+ * After this time the process reports ready even if it cannot judge evictions. An exporter that is not ready is not
+ * reachable at all, and it is needed most when Kafka does not respond.
+ */
 const maxStartMs = 20_000
 /** A stop signal this soon after an allowed eviction is the result of that eviction. */
 const signalWithinMs = 60_000
 const maxHandOverMs = 60_000
-/** The nodes do not all learn of a new endpoint at the same moment. */
+/**
+ * How many consecutive responses must come from a successor. One is not enough, because the nodes do not all learn of a
+ * new endpoint at the same moment.
+ */
 const confirmations = 3
 
 export class WebhookService {
@@ -34,7 +40,10 @@ export class WebhookService {
     this.#startedAt = clock().mono
   }
 
-  /** Holds back the readiness of a server. It is never withdrawn: without an endpoint, `Ignore` allows every eviction. */
+  /**
+   * Wraps a handler so that the readiness probe fails until the process can judge evictions. Readiness is never
+   * withdrawn afterwards: without an endpoint, `failurePolicy: Ignore` allows every eviction.
+   */
   gate(handler: RequestListener): RequestListener {
     return (request, response) => {
       const isProbe = request.url === readyPath
@@ -56,8 +65,8 @@ export class WebhookService {
   }
 
   /**
-   * A drain waits for the pods that it has evicted, so the next drain cannot begin while this process waits here.
-   * Resolves with false if no successor has responded in time.
+   * Waits until another exporter process responds at the Service. This holds up the next drain, because a drain waits
+   * for the pods that it has evicted. Resolves with false if no successor has responded in time.
    */
   async awaitSuccessor(service: Address, intervalMs = 1_000): Promise<boolean> {
     const until = this.#clock().mono + maxHandOverMs
@@ -71,7 +80,8 @@ export class WebhookService {
   }
 
   #isServedByOther({ host, port }: Address): Promise<boolean> {
-    // The exporter does not have the webhook's CA. It sends nothing secret, and a forged response only ends the wait.
+    // Skip certificate verification, because the exporter does not have the webhook's CA. That is safe: the request has
+    // nothing secret, and a forged response only ends the wait.
     const options = { host, port, path: readyPath, agent: false, rejectUnauthorized: false }
     return new Promise((resolve) => {
       get({ ...options, signal: AbortSignal.timeout(2_000) }, (response) => {

@@ -6,8 +6,8 @@ import { userOf } from './basic-auth.ts'
 import { namesIn, verifiedCertificate } from './client-certificate.ts'
 
 /**
- * A reload changes the roles. The rest is what the servers have checked since their start, which a reloaded
- * configuration may contradict.
+ * The roles, and how the web servers identify their clients. A reload changes only the roles. The other fields describe
+ * the checks that the servers were started with, even if a reloaded configuration differs.
  */
 export interface AccessPolicy extends Roles {
   readonly checksPasswords: boolean
@@ -40,7 +40,7 @@ export interface PortRule {
   readonly text: string
 }
 
-/** Readers see this, so it does not name the admins. */
+/** Describes who may make changes on each port. It does not name the admins, because read-only clients see the text. */
 export function portRules(access: AccessPolicy): readonly PortRule[] {
   const web = {
     port: 'web',

@@ -2,7 +2,10 @@
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket, type PeerCertificate } from 'node:tls'
 
-/** Only for a server with its own CA certificates. Any other accepts certificates from all public CAs. */
+/**
+ * Returns the client's certificate if TLS has verified it. Call this only on a server with its own `ca` option: without
+ * it, Node accepts a certificate from any public CA.
+ */
 export function verifiedCertificate({ socket }: IncomingMessage): PeerCertificate | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized || socket.destroyed) return undefined
   const certificate = socket.getPeerCertificate()

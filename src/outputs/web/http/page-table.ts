@@ -30,7 +30,10 @@ const readMethods: readonly string[] = ['GET', 'HEAD']
 
 const healthy: RequestHandler = (_, response) => sendText(response, 200, 'healthy\n')
 
-/** kafka_exporter answers every path with 200, so existing probes also use /health and /ready beside its /healthz. */
+/**
+ * The routes for liveness and readiness probes. They include /health and /ready, because kafka_exporter responds to
+ * every path with 200, so existing probes use these as well as its /healthz.
+ */
 export function probePages(ready: RequestHandler): readonly Page[] {
   return [
     ...['/-/healthy', '/healthz', '/health'].map((path) => ({ path, handler: healthy, isPublic: true })),

@@ -38,7 +38,10 @@ export function lastDay(rows: readonly TimelineRow[], now: number, incidents: re
   return { columns, durationsMs }
 }
 
-/** A routine failover, maintenance and a test have the colour that they have in the list of incidents. */
+/**
+ * The state in which an interval is drawn. A routine failover, maintenance and a test get the same colour as in the
+ * list of incidents.
+ */
 function shownState({ state, from, until }: StateInterval, incidents: readonly Incident[]): SegmentState {
   if (state === 'ok' || state === 'unknown') return state
   const middle = (from + until) / 2
@@ -50,8 +53,8 @@ function shownState({ state, from, until }: StateInterval, incidents: readonly I
 }
 
 /**
- * What a segment says about the whole cluster. Only the lane of writes is evidence that it was healthy. A lost server
- * is critical in its own lane, but for the cluster it is a warning unless clients are affected.
+ * What a segment says about the whole cluster. Only the timeline row of writes is evidence that the cluster was
+ * healthy. A failed server is critical in its own row, but for the cluster it is a warning unless clients are affected.
  */
 function meaningOf(kind: TimelineRow['kind'], { state }: Segment): SegmentState | undefined {
   if (state === 'unknown') return undefined

@@ -53,7 +53,10 @@ function peakText(samples: readonly number[], format: Format): string {
   return samples.every(Number.isNaN) ? 'No samples' : `Highest sample: ${format(peakOf(samples))}`
 }
 
-/** A limit of two hours would flatten the line of a healthy group. */
+/**
+ * The limit is drawn only if it is at most this many times the highest sample. A limit of two hours would otherwise
+ * flatten the line of a healthy group.
+ */
 const maxLimitToPeak = 10
 
 export function scaledChart(title: HtmlValue, samples: readonly number[], format: Format, limit = Infinity): Html {

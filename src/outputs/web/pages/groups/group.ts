@@ -40,7 +40,7 @@ export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'l
   )
   const inSeconds = lagOverTime(verdict, deps.lagSamples(), state, 'seconds')
   const inRecords = lagOverTime(verdict, deps.lagSamples(), state)
-  // The charts are of the whole group, so a limit for some of its topics would mislead.
+  // Draw a limit only if it applies to all of the group's topics, because the charts show the whole group.
   const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
   const detail = groupDetailOf(state, id)
   return markup`<section class="card"><p>${stateLabel(level, label)} ${text} ${cause && causeTexts[cause]}</p>

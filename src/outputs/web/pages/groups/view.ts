@@ -23,7 +23,7 @@ import { chartCss, historyText, trendCell } from './chart.ts'
 import { oneGroup } from './group.ts'
 
 const groupsPerPage = 50
-/** The table of limits links to the others. */
+/** The most "Show only" links above the table of groups. The remaining filters are linked from the table of limits. */
 const maxFilters = 30
 
 const css = `${tableCss}${chartCss}

@@ -43,11 +43,15 @@ export function countsCard(status: Status, tallies: Tallies): Html {
   return markup`<section class="card" id="counts" aria-label="Counts"><dl>${counts.map(countHtml)}</dl>${sum !== '' && markup`<p class="quiet">${sum}</p>`}${foldOut('figures', 'All figures', figuresTable(status, tallies))}</section>\n`
 }
 
-/** The counts overlap, so each shows the whole as soon as any partition is affected. */
+/**
+ * The counts of affected partitions. They overlap, so each one also shows the total as soon as any partition is
+ * affected.
+ */
 function partitionCounts({ partitions }: Status, { unwritable, whole, isMetadataCurrent }: Tallies): readonly Count[] {
   const { unavailable, underMinIsr, underReplicated } = partitions
   const shownWhole = [unwritable, unavailable, underMinIsr, underReplicated].some(Boolean) ? whole : undefined
-  // While Kafka keeps a dead broker in its ISRs, a 0 from those ISRs would be false good news.
+  // Show "not current" instead of 0 while Kafka still lists a failed broker in its ISRs, because that 0 would be
+  // falsely reassuring.
   const ofIsrs = (label: string, number: number | undefined, level: Level, of: number | undefined): Count =>
     number === 0 && isMetadataCurrent === false
       ? { label, value: undefined, whyUnknown: 'not current' }
@@ -92,12 +96,15 @@ function countHtml({ label, value, whole, whyUnknown = 'unknown', level }: Count
 
 function faultCount(label: string, number: number | undefined, level: Level, whole?: number): Count {
   if (number === undefined) return { label, value: undefined }
-  // The whole can come from an older poll than the count.
+  // Omit a total that is below the count. The total can come from an older poll.
   const isPart = whole !== undefined && number <= whole
   return { label, value: thousands(number), whole: isPart ? whole : undefined, level: number > 0 ? level : undefined }
 }
 
-/** "0 groups blocked" would reassure the reader while a group alerts for another reason. */
+/**
+ * The number of blocked groups or, if there are none, of alerting groups. "0 groups blocked" would reassure the reader
+ * while a group alerts for another reason.
+ */
 function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: number | undefined): Count {
   const { firing = 0, worst = [] } = groupAlerts ?? {}
   const noun = (number: number | undefined): string => (number === 1 && (groups ?? 0) <= 1 ? 'group' : 'groups')
@@ -106,7 +113,7 @@ function groupCount({ blockedGroups: blocked, groupAlerts }: Status, groups: num
   return faultCount(`${noun(firing)} alerting`, firing, worst[0]?.severity ?? 'warning', groups)
 }
 
-/** Critical if most brokers have failed, or more than the cluster tolerates. */
+/** The number of responding brokers. It is critical if most brokers have failed, or more than the cluster tolerates. */
 export function brokerCount({ up, total, planned, unknown }: BrokerTally, tolerated = 0): Count {
   const label = 'brokers answer'
   if (unknown === total) return { label, value: undefined }

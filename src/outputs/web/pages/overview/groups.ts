@@ -9,7 +9,10 @@ import { groupLink } from '../groups/cells.ts'
 import { runbookLink, symbolOf, type Links } from '../layout.ts'
 import { card, foldOut } from './parts.ts'
 
-/** A diagnosis takes several lines, and this card can be above the verdict. */
+/**
+ * The number of groups that are shown outside the fold-out. It is small, because a diagnosis takes several lines, and
+ * this card can be above the verdict.
+ */
 const maxOpenRows = 3
 
 /** undefined if the status names no group. */

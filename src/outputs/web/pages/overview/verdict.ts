@@ -62,7 +62,8 @@ export function shownLevel({ level, findings, turns = [], restartingPods }: Stat
 export function incidentLine(incident: Incident, now: number, { root }: Links): Html {
   const ms = Math.round((now - incident.from) / 1_000) * 1_000
   const lasted = ms > 0 && sentence(` (${incident.isLowerBound ? 'at least ' : ''}${elapsedText(ms)})`)
-  // "Outage since" would claim that clients are still affected, and have been all the time.
+  // Say "Incident since" and not "Outage since", which would claim that clients are still affected, and have been all
+  // the time.
   const name = incident.kind === 'maintenance' ? categories[incident.category].name : 'Incident'
   const start = timeSince(now, incident.from, utc)
   return markup`<span><a href="${root}${incidentHref(incident)}">${name}</a> since ${start} UTC${lasted}</span>`

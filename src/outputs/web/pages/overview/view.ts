@@ -53,7 +53,8 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
   const affected = affectedCard(partitions, status)
   const history = historyCard(deps, incidents, links, section('failovers', foldOut))
   const groups = groupsCard(status, links)
-  // A healthy cluster must not look as if nothing were wrong. A fault of the cluster may be the cause of the alerts.
+  // If the cluster is healthy but groups alert, show the groups first, so that the page does not look as if nothing
+  // were wrong. Otherwise the verdict comes first, because the cluster's fault may be the cause of the alerts.
   const areGroupsFirst = status.level === 'ok' && status.groupAlerts !== undefined
   const cards = [
     areGroupsFirst && groups,
@@ -62,7 +63,7 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
     migrationCard(status),
     markup`<div class="pair" id="servers">${nodesCard(nodes, status.nextSteps, state.judgement.service.isManaged)}${affected}</div>`,
     !areGroupsFirst && groups,
-    // Once all is well, the last incident is what the reader looks for.
+    // If no partition is affected, show the history early, because the reader then looks for the last incident.
     affected === undefined && history,
     timelineCard(deps, incidents, links, query),
   ]
