@@ -54,12 +54,21 @@ export interface KubernetesClient {
 const serviceAccount = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Limits a response, or one line of a stream. By default, etcd limits an object to 1.5 MiB. */
 const maxLength = 4 * 2 ** 20
-/** The length alone does not bound the memory: the three characters `{},` take over 60 bytes once parsed. */
+/**
+ * The most JSON values in a response. The length alone does not bound the memory: the three characters `{},` take over
+ * 60 bytes once parsed.
+ */
 const maxValues = 150_000
 const tooLarge: ApiFailure = { ok: false, detail: 'the response is too large', isTooLarge: true }
-/** No stop is allowed during the wait, so a wrong header must not last for hours. */
+/**
+ * The longest `Retry-After` that is honoured. may-stop allows no stop during the wait, so a wrong header must not block
+ * it for hours.
+ */
 const maxRetryAfterMs = 120_000
-/** A connection is reused only at once, because load balancers drop idle connections without a reset. */
+/**
+ * How long an idle connection is kept for reuse. The time is short, because load balancers drop idle connections
+ * without a reset.
+ */
 const idleMs = 2_000
 
 /** Fails outside Kubernetes, and in a pod that has no token. Sends no request. */
@@ -97,7 +106,7 @@ class Client implements KubernetesClient {
 
   constructor(address: https.RequestOptions, read: (file: string) => string, clock: Clock) {
     this.namespace = read('namespace')
-    // An agent of its own also keeps the token away from an HTTPS_PROXY.
+    // Use a separate agent, which also ensures that the token is never sent through an HTTPS_PROXY.
     this.#target = { ...address, agent: new https.Agent({ keepAlive: true, timeout: idleMs }) }
     this.#read = read
     this.#clock = clock
@@ -133,7 +142,8 @@ class Client implements KubernetesClient {
 
   text(path: string, options: RequestOptions, onText: (text: string) => boolean) {
     return this.#exchange('GET', path, options, async (response) => {
-      // Without slices, a flood's chunks would be parsed back to back while a scrape waits.
+      // Yield to the event loop between chunks. Otherwise a flood of log lines would be parsed without a break while a
+      // scrape waits.
       for await (const chunk of response as AsyncIterable<string>)
         if (!(await runInSlice(() => onText(chunk), this))) break
       return { ok: true, value: undefined }
@@ -169,7 +179,8 @@ class Client implements KubernetesClient {
   }
 
   async #send(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
-    // The kubelet replaces the token and the CA certificates. They are in memory (tmpfs), so reading cannot hang.
+    // Read the token and the CA certificates for each request, because the kubelet rotates them. They are in memory
+    // (tmpfs), so reading cannot hang.
     const headers = {
       authorization: `Bearer ${this.#read('token')}`,
       accept: 'application/json',
@@ -186,7 +197,10 @@ class Client implements KubernetesClient {
     return response.setEncoding('utf8')
   }
 
-  /** The Date header has whole seconds. The estimate moves only as far as the header proves it wrong. */
+  /**
+   * Updates the estimate of the API server's clock from a Date header. The header has only whole seconds, so the
+   * estimate moves only as far as the header proves it wrong.
+   */
   #setTime(date: number, sentAt: Instant): void {
     if (Number.isNaN(date)) return
     this.#offsetMs = Math.min(Math.max(this.#offsetMs, date - this.#clock().mono), date + 1_000 - sentAt.mono)
@@ -204,7 +218,10 @@ async function jsonOf(response: IncomingMessage): Promise<ApiResult<unknown>> {
   return parseJson(text)
 }
 
-/** The parser's own message quotes the text, and a pod's specification can contain secrets. */
+/**
+ * Parses JSON. A failure omits the message of `JSON.parse`, because that quotes the text, and a pod's specification can
+ * contain secrets.
+ */
 function parseJson(text: string): ApiResult<unknown> {
   if (hasMoreValues(text, maxValues)) return tooLarge
   try {

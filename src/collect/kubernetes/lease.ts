@@ -23,7 +23,10 @@ export function inClusterLease(name: string): LeaseResult<LeaseAccess> {
 export function leaseAccess(client: KubernetesClient, name: string): LeaseAccess {
   const collection = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(client.namespace)}/leases`
   const path = `${collection}/${encodeURIComponent(name)}`
-  /** A write keeps the labels and annotations of others. The UID makes it fail if the Lease was deleted meanwhile. */
+  /**
+   * The metadata of each Lease that was read. A write sends it back, to keep other tools' labels and annotations. The
+   * UID in it makes the write fail if the Lease was deleted meanwhile.
+   */
   const metadataOf = new WeakMap<StoredLease, z.infer<typeof metadataSchema>>()
 
   function stored(object: unknown): LeaseResult<StoredLease> {
@@ -37,7 +40,8 @@ export function leaseAccess(client: KubernetesClient, name: string): LeaseAccess
   function put(url: string, over: StoredLease, content: LeaseContent, timeoutMs: number): Promise<ApiResult<unknown>> {
     const known = metadataOf.get(over)
     const metadata = {
-      // The API server ignores the version if it creates the Lease. No existing Lease has this one, so that is a conflict.
+      // To create the Lease, send the version 1, which the API server ignores at creation. No existing Lease has that
+      // version, so the write fails with a conflict if the Lease exists by now.
       ...(known ?? { name, resourceVersion: '1', labels: { 'app.kubernetes.io/managed-by': 'kafka-ha-exporter' } }),
       annotations: { ...known?.annotations, [annotation]: content.text },
     }

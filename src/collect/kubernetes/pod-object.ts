@@ -17,7 +17,7 @@ const podSchema = z.object({
     hostname: text,
     nodeName: text,
     hostNetwork: z.boolean().default(false),
-    // With hostNetwork, the API server copies each containerPort to hostPort.
+    // Reading hostPort is enough, because with hostNetwork the API server copies each containerPort to hostPort.
     containers: z.array(z.object({ ports: z.array(z.object({ hostPort: z.number().optional() })).default([]) })),
   }),
   status: z.object({
@@ -41,7 +41,7 @@ export function podOf(object: unknown): Pod | undefined {
   const { data } = podSchema.safeParse(object)
   if (data === undefined) return undefined
   const { metadata, spec, status } = data
-  // A finished pod still shows its address, which another pod may have by now.
+  // Ignore the addresses of a finished pod. It still shows them, although another pod may have them by now.
   const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'
   const ports = spec.containers.flatMap((container) => container.ports.flatMap(({ hostPort }) => hostPort ?? []))
   const isOnNode = !isFinished && (spec.hostNetwork || ports.length > 0)

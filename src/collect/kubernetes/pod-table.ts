@@ -18,7 +18,8 @@ export class PodTable<Each extends Pod = Pod> {
 
   set(pod: Each): void {
     const known = this.get(pod.name)
-    // A deletion cannot be undone, so this is an event from before a direct read.
+    // Ignore an update in which a terminating pod is no longer terminating. A deletion cannot be undone, so the update
+    // is a late watch event from before a direct read of the pod.
     if (known?.uid === pod.uid && known.isTerminating && !pod.isTerminating) return
     this.delete(pod.name)
     for (const key of keysOf(pod)) this.#byKey.set(key, this.find(key).concat(pod))

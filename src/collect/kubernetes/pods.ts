@@ -71,7 +71,8 @@ export class PodWatch implements PodReader {
     const result = await this.#client.request('GET', path, { timeoutMs })
     const pod = result.ok ? podOf(result.value) : undefined
     if (result.ok ? pod === undefined : result.status !== 404) return false
-    // An event that has arrived meanwhile may be newer than the response, and will not be repeated.
+    // If a watch event has arrived during the request, it may be newer than the response and will not be repeated. So
+    // keep it, unless the response shows that the pod has been deleted or replaced, or is terminating.
     const known = this.get(name)
     const isSuccessor = before !== undefined && pod?.uid !== before.uid && (known ?? before).uid === before.uid
     const isDeletion = pod?.isTerminating === true && pod.uid === known?.uid

@@ -23,15 +23,24 @@ type Query = Readonly<Record<string, string>>
 
 const pageSize = 100
 const maxPages = 2_000
-/** Also bounds a collection that grows by events, or whose server ignores the page size. */
+/**
+ * The most objects in a collection. The limit also applies if the collection grows by watch events, or if the server
+ * ignores the page size.
+ */
 const maxItems = pageSize * maxPages
 const pageTimeoutMs = 10_000
-/** The API server ends each watch after this time. That is the only sign that a silent connection is still alive. */
+/**
+ * The API server ends each watch after this time. Without events, that regular end is the only evidence that the
+ * connection is still alive.
+ */
 const watchSeconds = 30
 const watchTimeoutMs = (watchSeconds + 5) * 1_000
 const minPauseMs = 500
 const maxPauseMs = 4_000
-/** A missing permission or an oversized list rarely changes, and each attempt costs the API server. */
+/**
+ * The longest back-off after a missing permission or an oversized list. It is longer, because these rarely change, and
+ * each attempt puts load on the API server.
+ */
 const maxLastingPauseMs = 30_000
 
 const pageSchema = z.object({
@@ -134,7 +143,8 @@ export async function watch<Item>(
     const listed = await list()
     const failure = listed.ok ? await follow(listed.value) : listed
     if (signal.aborted) return
-    // 410 Gone is routine: the API server no longer has the changes since our version.
+    // After a first 410 Gone, list again without reporting a failure. It is routine: the API server no longer has the
+    // changes since our resource version.
     if (failure.status === 410 && failures === 0) failures++
     else await backOff(failure)
   }

@@ -1,4 +1,6 @@
-/** Parses a container's lines into updates. They are dated by the kubelet, so the JVM's time zone does not matter. */
+/**
+ * Parses a container's lines into updates. It uses the kubelet's timestamps, so the JVM's time zone does not matter.
+ */
 import type { PodReport } from '../../model/facts/pod-state.ts'
 import { createParser } from '../logs/parse/line-parser.ts'
 import type { LogParser, ParserSink } from '../logs/parse/parser.ts'
@@ -9,15 +11,24 @@ import { LastException } from './last-exception.ts'
 import type { Home } from './owners.ts'
 import { StampedLines } from './stamped-lines.ts'
 
-/** The parser reports an error after its stack trace, which the JVM limits to 1,024 frames. */
+/**
+ * The number of recent lines whose timestamps are kept. The parser reports an error only after its stack trace, which
+ * the JVM limits to 1,024 frames, and the time of the error's line is needed then.
+ */
 const keptTimes = 2_048
-/** An image's start script prints its configuration before the server logs anything. */
+/**
+ * A log is reported as unreadable only after this many lines, because an image's start script prints its configuration
+ * before the server logs anything.
+ */
 const maxBannerLines = 1_000
 
 const beforeTraceLine = / (?=Exception in thread "main" |Caused by: |at [\w.$/<>]{1,300}\(|\.{3} \d+ more)/
 const maxTraceLines = 200
 
-/** The start script of the image apache/kafka prints all output of the storage tool on one line. */
+/**
+ * Splits a stack trace that was printed on one line. The start script of the image apache/kafka prints all output of
+ * the storage tool that way.
+ */
 function unfolded(text: string): readonly string[] {
   if (!text.includes('Exception in thread "main" ')) return [text]
   return text.split(beforeTraceLine, maxTraceLines).map((line) => line.replace(/^(?=at |\.{3} )/, '\t'))
@@ -31,7 +42,7 @@ export class ContainerLog {
   #exception = new LastException()
   #previousException = new LastException()
   readonly #errors = new RecentErrors()
-  /** By line number. */
+  /** The timestamps of the recent lines, indexed by line number modulo `keptTimes`. */
   readonly #times = new Float64Array(keptTimes)
   readonly #sink: ParserSink
   #tallies = new Tallies([])
@@ -51,7 +62,10 @@ export class ContainerLog {
     }
   }
 
-  /** Call before the first line of each instance. Its fatal line is no repeat, and its banner no unreadable log. */
+  /**
+   * Call before the first line of each container instance. It resets the parser, so that the new instance's fatal line
+   * is not dropped as a repeat, and its banner is not taken for an unreadable log.
+   */
   restart(): void {
     this.flush()
     this.#parser = this.#createParser()
@@ -68,7 +82,10 @@ export class ContainerLog {
     this.#parser.flush(this.#sink)
   }
 
-  /** What has been parsed since the last call. Each update is a run of its own, so no event is kept twice. */
+  /**
+   * Returns what has been parsed since the last call. Each update has a new `run` and counts from 0, so no event has to
+   * be kept both here and by the receiver.
+   */
   takeUpdate(problem: string | undefined): Omit<LogsUpdate, 'isPast'> {
     const unreadable = this.#count > maxBannerLines ? this.#parser.unreadableReason(false) : undefined
     const failure = problem ?? (unreadable && `nothing can be read in its log: ${unreadable}`)

@@ -5,7 +5,9 @@ import { owned, quotable, quotableChain } from '../logs/parse/owned.ts'
 
 const exceptionLine =
   /^(?:(Caused by: )|Exception in thread "[^"]{0,200}" |Error: Exception thrown by the agent ?: )?((?:[a-z]\w{0,50}\.){1,20}[\w$]{0,100}(?:Exception|Error)(?:: .{0,2000}|$))/
-/** A running server logs exceptions too, so an older one says nothing about the exit. */
+/**
+ * An exception explains an exit only if it was logged at most this long before. A running server logs exceptions too.
+ */
 const maxAgeMs = 10_000
 const maxChain = 10
 
@@ -21,12 +23,15 @@ export class LastException {
     this.#at = at
   }
 
-  /** Kubernetes rounds the time of an exit down to a second. */
+  /**
+   * Quotes the last exception if it was logged just before this exit. It may be up to a second later than `at`, because
+   * Kubernetes rounds the time of an exit down to a second.
+   */
   quoteFor({ cause, isKilled, at, startedAt = 0 }: PodReport): string | undefined {
     if (cause !== 'container_exit' || isKilled === true) return undefined
     if (this.#at < Math.max(startedAt, at - maxAgeMs) || this.#at >= at + 1_000) return undefined
     const messages = distinctMessages(quotableChain('', this.#chain))
-    // Backticks mark the exporter's own commands.
+    // Replace backticks, because in the exporter's texts they mark commands to run.
     return quotable(messages.join(': ')).replaceAll('`', "'")
   }
 }

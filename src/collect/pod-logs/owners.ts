@@ -5,17 +5,20 @@ import type { Address } from '../../model/helpers/address.ts'
 import type { Container, DetailedPod } from './pod-details.ts'
 
 export interface WantedServer {
-  /** As in `PodState`. */
+  /** The server's id, as in `PodState.servers`. */
   readonly id: string
   readonly program: 'kafka' | 'zookeeper'
   readonly address: Address | undefined
-  /** The IP address of a broker that Kafka no longer lists may belong to another pod by now. */
+  /**
+   * Whether the address is still known to be this server's. The IP address of a broker that Kafka no longer lists may
+   * belong to another pod by now.
+   */
   readonly ownsAddress: boolean
 }
 
 export interface Home extends PodName, Pick<WantedServer, 'program'> {
   readonly container: string
-  /** Set if only the pod's name suggests this. */
+  /** Set if the pod was inferred only from the ordinal in its name (`homeByOrdinal`). */
   readonly isInferred?: true
   /** Set if the pod was found by this IP address, or by its node's name. */
   readonly foundAt?: string | undefined
@@ -27,7 +30,10 @@ interface Pods {
 
 const onlyOne = <Item>(items: readonly Item[]): Item | undefined => (items.length === 1 ? items[0] : undefined)
 
-/** Server id -> its container. A server keeps its home while its pod is being replaced. */
+/**
+ * Maps each server's id to its pod and container (its `Home`). A server keeps its previous entry while its pod is being
+ * replaced.
+ */
 export function homesOf(
   servers: readonly WantedServer[],
   pods: Pods,
@@ -52,7 +58,8 @@ export function homesOf(
 function homeByName({ address, program }: WantedServer, pods: Pods): Home | undefined {
   if (address === undefined) return undefined
   const [, service] = address.host.toLowerCase().split('.')
-  // kafka-1.example.com may be a server of another cluster than the pod kafka-1.
+  // A host name with a domain must also name the pod's subdomain or a namespace. Otherwise kafka-1.example.com, which
+  // may be a server of another cluster, would match the pod kafka-1.
   const pod = onlyOne(
     podsNamed(address.host, pods).filter(
       ({ subdomain }) => service === undefined || service === subdomain || namespaceIn(address.host) !== undefined,
@@ -62,7 +69,11 @@ function homeByName({ address, program }: WantedServer, pods: Pods): Home | unde
   return pod && container && { namespace: pod.namespace, name: pod.name, container: container.name, program }
 }
 
-/** Kafka lists a crashed broker until its session expires, and any new pod can get its IP address before that. */
+/**
+ * Finds a server's pod by its IP address or its node. Another pod at the same address is rejected while the server's
+ * previous pod is unready: Kafka lists a crashed broker until its session expires, and any new pod can get its IP
+ * address before that.
+ */
 function homeByAddress(
   { address, program, ownsAddress }: WantedServer,
   pods: Pods,
@@ -83,7 +94,10 @@ function isUnready({ namespace, name }: PodName, pods: Pods): boolean {
   return pods.find(name).some((pod) => pod.namespace === namespace && !pod.isReady)
 }
 
-/** The name comes first, because a proxy's container may declare the server's port. */
+/**
+ * Picks the server's container in a pod. The container's name is tried before its ports, because a proxy's container
+ * may declare the server's port.
+ */
 function ownContainer(containers: readonly Container[], program: string, port: number): Container | undefined {
   const candidates = containers.filter(({ name }) => !/proxy|envoy|sidecar|exporter|tunnel/.test(name))
   return (
@@ -94,9 +108,12 @@ function ownContainer(containers: readonly Container[], program: string, port: n
 }
 
 /**
- * After a start in an outage, a broker that is down has no address. If brokers 100 and 102 run in kafka-0 and kafka-2,
- * broker 101 runs in kafka-1. Every other node of that set of pods must agree. Generated ids follow the order of the
- * starts instead, so that pod must also be unready and have no other node.
+ * Infers a broker's pod from the ordinals of the other brokers' pods. This is needed if the exporter starts in an
+ * outage, because a broker that is down then has no address. If brokers 100 and 102 run in kafka-0 and kafka-2, broker
+ * 101 runs in kafka-1.
+ *
+ * Every other node in that set of pods must lead to the same pod. Generated broker ids follow the start order and not
+ * the ordinals, so the pod must also be unready and must not belong to another node.
  */
 function homeByOrdinal(id: number, homes: ReadonlyMap<string, Home>, pods: Pods): Home | undefined {
   const guesses = [...homes].flatMap(([other, home]) => {

@@ -50,7 +50,7 @@ const container = z.object({
   resources: z.object({ limits: z.object({ memory: text }).optional() }).optional(),
 })
 const schema = z.object({
-  // The name becomes part of a command.
+  // The name is validated strictly, because it becomes part of a command in the advice.
   metadata: z.object({ name: z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/), creationTimestamp: time }),
   spec: z.object({ subdomain: text, containers: z.array(container), initContainers: z.array(container).default([]) }),
   status: explained.extend({
@@ -68,7 +68,10 @@ const ordinaryWaits = ['ContainerCreating', 'PodInitializing', undefined]
 const cleanCodes = [0, 143]
 const killedCode = 137
 
-/** Backticks mark the exporter's own commands. */
+/**
+ * Quotes Kubernetes' reason and message. Backticks are replaced, because in the exporter's texts they mark commands to
+ * run.
+ */
 const quote = ({ reason, message }: z.infer<typeof explained>): string =>
   quotable([reason, message?.trim().replace(/\.$/, '')].filter(Boolean).join(': '), 300).replaceAll('`', "'")
 
@@ -124,13 +127,16 @@ function obstacleOf({ spec, status }: Details, waiting: z.infer<typeof explained
   return [...ordinaryWaits, 'CrashLoopBackOff'].includes(waiting.reason) ? undefined : quote(waiting)
 }
 
-/** An init container that keeps failing runs, exits and backs off in turn. Its last exit holds until it succeeds. */
+/**
+ * Why an init container is failing, if it is. A failing one runs, exits and backs off in a loop, so its last exit is
+ * reported in all these states until it succeeds.
+ */
 function initFailureOf(
   { name, state, lastState }: z.infer<typeof statuses>[number],
   spec: Details['spec'],
 ): string | undefined {
   const { restartPolicy, resources } = spec.initContainers.find((each) => each.name === name) ?? {}
-  // A native sidecar is meant to keep running.
+  // A running native sidecar does not block the pod, because it is meant to keep running.
   if (restartPolicy === 'Always' && state.running !== undefined) return undefined
   const { waiting = {} } = state
   const exit = exitOf(state.terminated ?? lastState.terminated, resources?.limits?.memory)?.detail
@@ -138,10 +144,16 @@ function initFailureOf(
   return waiting.reason === 'CrashLoopBackOff' ? (exit ?? quote(waiting)) : quote(waiting)
 }
 
-/** A drain and a node's shutdown are disruptions too, but planned ones. */
+/**
+ * The reasons of a `DisruptionTarget` condition that count as an eviction. A drain and a node's shutdown are
+ * disruptions too, but planned ones.
+ */
 const unplannedDisruptions: readonly unknown[] = ['PreemptionByScheduler', 'DeletionByTaintManager']
 
-/** The container on a node that is only cut off may still run, so a disruption alone shows no exit. */
+/**
+ * Reports that the pod was evicted. A disruption counts only once the container has exited, because the container on a
+ * node that is only cut off may still be running.
+ */
 function evictionOf(status: Details['status'], exitedAt: number | undefined, unreadySince = 0): PodReport | undefined {
   if (status.reason === 'Evicted') return { cause: 'evicted', at: exitedAt ?? unreadySince, detail: quote(status) }
   const disruption = status.conditions.find((each) => each.type === 'DisruptionTarget' && each.status === 'True')
@@ -150,7 +162,10 @@ function evictionOf(status: Details['status'], exitedAt: number | undefined, unr
   return { cause: 'evicted', at: exitedAt, detail: quote(disruption) }
 }
 
-/** Any SIGKILL gives exit code 137, so only the reason shows a lack of memory. */
+/**
+ * Reports a container's exit, unless it was clean. Only the reason `OOMKilled` shows a lack of memory, because any
+ * SIGKILL gives exit code 137.
+ */
 function exitOf(last: z.infer<typeof terminated> | undefined, limit: string | undefined): PodReport | undefined {
   if (last?.finishedAt === undefined) return undefined
   const { reason, exitCode, startedAt, finishedAt: at } = last
@@ -159,7 +174,7 @@ function exitOf(last: z.infer<typeof terminated> | undefined, limit: string | un
       limit === undefined ? 'OOMKilled without a memory limit' : `OOMKilled with a memory limit of ${limit}`
     return { cause: 'oom_killed', at, detail }
   }
-  // With the reason Error, the message is the container's own output.
+  // Do not quote the message if the reason is `Error`, because it is then the container's own output.
   const named = reason === undefined || reason === 'Error' ? '' : `${quote(last)}, `
   return cleanCodes.includes(exitCode)
     ? undefined

@@ -13,17 +13,26 @@ export interface PodSink extends OriginSink {
   gap(): void
 }
 
-/** Enough for the shutdown that follows a fatal line. It also keeps the kubelet from scanning a whole file. */
+/**
+ * How many lines from the log's end are requested. That is enough for a fatal line and the shutdown that follows it.
+ * The limit also keeps the kubelet from scanning a whole file.
+ */
 const tailLines = '2000'
-/** A stream can break without a sign, so it is renewed after this time. */
+/** A log stream is reopened after this time, because it can break without any error. */
 const streamMs = 120_000
 const requestMs = 15_000
 const [minRetryMs, maxRetryMs] = [1_000, 30_000]
 const updateEveryMs = 200
-/** A stream with more than this within the time is closed for the same time, and resumes near the log's end. */
+/**
+ * Flood protection. A stream that delivers more than `length` characters within `ms` is closed for `ms`, and then
+ * resumes near the log's end. The skipped lines are reported as a problem for `shownMs`.
+ */
 const flood = { length: 4 * 2 ** 20, ms: 4_000, shownMs: 20_000 }
 
-/** The watch can report an exit before the stream has delivered the last lines, and a deleted pod's log is gone. */
+/**
+ * How long a stream stays open after the container's state has changed. The watch can report an exit before the stream
+ * has delivered the last lines, and a deleted pod's log cannot be requested again.
+ */
 const drainMs = 3_000
 
 interface LogFailure extends ApiFailure {
@@ -56,7 +65,10 @@ export class PodFollower {
   readonly #stopped = new AbortController()
   /** True until the log has been read once. */
   #isPast = true
-  /** The last instance that was read to its exit or is too old for that, and the last that was read at all. */
+  /**
+   * `#finished` is the last container instance that was read up to its exit, or that is too old to be read. `#begun` is
+   * the last instance of which anything was read.
+   */
   #finished: string | undefined
   #begun: string | undefined
   /** For `#begun`: when a response last reached the end of its log, and when the watch showed that it had exited. */
@@ -73,7 +85,7 @@ export class PodFollower {
     this.#log = new ContainerLog(home)
   }
 
-  /** undefined while the pod does not exist, or its state is not known. */
+  /** Sets the container's current state. Pass undefined while the pod does not exist, or its state is not known. */
   update(container: Container | undefined): void {
     const before = this.#container
     this.#container = container
@@ -119,7 +131,7 @@ export class PodFollower {
     if (isOld) this.#finished = previous
     if (previous !== undefined && previous !== this.#finished && instance !== this.#begun) {
       const failure = await this.#request(previous, 'previous', signal)
-      // 400 means that the kubelet has removed that container.
+      // Ignore a 400, which means that the kubelet has removed the previous container.
       if (failure !== undefined && failure.status !== 400) return failure
     }
     if (this.#isPast || !isRunning) {
@@ -145,7 +157,11 @@ export class PodFollower {
     this.#exitSeenAt ??= performance.now()
   }
 
-  /** A stream ends with its container, shortly before the watch shows that. After any other end, lines may have followed. */
+  /**
+   * Starts on the log of a new instance, and reports a gap if the end of the previous one may have been missed. A
+   * stream normally ends with its container, shortly before the watch shows the exit. If it ended in any other way,
+   * lines may have followed.
+   */
   #begin(instance: string | undefined): void {
     const isWhole = this.#readToEndAt >= (this.#exitSeenAt ?? performance.now()) - terminationSlackMs
     if (this.#begun !== undefined && !isWhole && !this.#isPast) this.#sink.gap()
@@ -207,7 +223,8 @@ export class PodFollower {
       this.#sendUpdate(true, kubeletText(quotable(error)))
       return { ...apiFailure(quotable(error)), isOfKubelet: true }
     }
-    // The next request shows whether a stream has broken for good.
+    // A stream that broke after it was accepted is not reported as a failure. The next request shows whether the
+    // problem persists.
     if (result.ok || wasFollowed) {
       this.#sendUpdate(true)
       return undefined
@@ -225,7 +242,10 @@ export class PodFollower {
     this.#timer = undefined
   }
 
-  /** Until the log is idle, the last line may still get a stack trace. */
+  /**
+   * Passes on what has been parsed. The parser is flushed only once the log is idle, because until then a stack trace
+   * may follow the last line.
+   */
   #sendUpdate(isIdle: boolean, error?: string): void {
     this.#cancelUpdate()
     if (this.#stopped.signal.aborted) return

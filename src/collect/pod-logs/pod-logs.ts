@@ -1,6 +1,6 @@
 /**
- * Makes the pod of each server an origin of logs. It has a watch of its own, because may-stop refuses while the watch
- * in kubernetes/pods.ts fails.
+ * Follows the log of each server's pod, and adds it to the merged logs as an origin. It does not share the pod watch in
+ * kubernetes/pods.ts, because may-stop refuses every stop while that watch fails.
  */
 import { podsOrigin } from '../../model/facts/logs.ts'
 import { namespaceIn } from '../../model/facts/pod-hosts.ts'
@@ -28,7 +28,7 @@ interface Options {
 
 interface Namespace {
   readonly stop: AbortController
-  /** Kept during a failure. undefined until the first list. */
+  /** The namespace's pods. They are kept while the watch fails. Undefined until the first list. */
   table?: PodTable<DetailedPod>
   failure?: string | undefined
   /** Unix ms. */
@@ -64,7 +64,8 @@ export class PodLogs {
     const basis = JSON.stringify([namespaces, servers])
     if (!this.#client.ok || basis === this.#basis) return
     this.#basis = basis
-    // In a fleet, each cluster is given the namespaces of all.
+    // Watch only the namespaces in which this cluster's servers may run. In a fleet, each cluster is given the
+    // namespaces of all clusters.
     const needed = namespaces.filter((name) =>
       servers.some(({ address }) => address && (namespaceIn(address.host) ?? name) === name),
     )
@@ -117,7 +118,8 @@ export class PodLogs {
         this.#basis = undefined
         const followed = this.#followed.get(podText(pod))
         if (followed === undefined) return
-        // An evicted pod is replaced at once, so its state cannot wait for the next update.
+        // Report the state now, because an evicted pod is replaced at once, and its state would be gone by the next
+        // update.
         this.#reportState(followed)
         this.#options.trigger()
       },
@@ -151,7 +153,8 @@ export class PodLogs {
     const gap = (): void => merged.describe(logs, { gaps: (logs.origin?.gaps ?? 0) + 1 })
     const takeUpdate = (update: LogsUpdate): void => {
       take(logs, update)
-      // A container's last lines can arrive after the report of its exit, or after the watch has failed.
+      // Report the pod's state again, because the new lines may explain an exit. A container's last lines can arrive
+      // after the report of its exit, or after the watch has failed.
       this.#reportState(followed)
     }
     const follower = new PodFollower(client, home, { take: takeUpdate, fail, gap })
@@ -163,17 +166,19 @@ export class PodLogs {
   #reportState({ home, logs, follower, servers }: Followed): void {
     const { table, failure, failedAt = Infinity } = this.#namespaces.get(home.namespace) ?? {}
     const container = table?.get(home.name)?.containers.find(({ name }) => name === home.container)
-    // Without the watch, a request could skip the end of a container that has been restarted meanwhile.
+    // Pause the follower while the watch fails. Its next request could otherwise skip the last lines of a container
+    // that has been restarted meanwhile.
     follower.update(failure === undefined ? container : undefined)
     const before = logs.origin?.pod
     const state =
       container?.state ?? (before && { ...before, isRunning: false, isBackingOff: false, obstacle: undefined })
     if (state === undefined) return
-    // A pod's successor does not know why that pod ended.
+    // Carry over the previous termination, because a replacement pod's status does not show why its predecessor ended.
     const termination =
       state.termination ??
       (state.restarts === 0 || before?.restarts === state.restarts ? before?.termination : undefined)
-    // An obstacle that was new when the watch failed may be gone.
+    // Do not report an obstacle that was less than `obstacleGraceMs` old when the watch failed, because it may be gone
+    // by now.
     const obstacle = failedAt - (state.obstacle?.at ?? 0) < obstacleGraceMs ? undefined : state.obstacle
     this.#options.merged.describe(logs, {
       pod: { ...state, servers, termination: termination && follower.withException(termination), obstacle },

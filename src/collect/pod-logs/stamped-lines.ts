@@ -3,7 +3,7 @@
  * kubelet's `sinceTime` has whole seconds and is inclusive, so each response begins with such lines.
  */
 const maxLineLength = 64 * 1024
-/** The zone is the node's. */
+/** The kubelet's timestamp at the start of each line. It is in the node's time zone. */
 const stamp = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d) /
 
 export class StampedLines {
@@ -11,13 +11,16 @@ export class StampedLines {
   hasGap = false
   cutLines = 0
   readonly #onLine: (text: string, at: number) => void
-  /** The newest time, and how many lines have it. A number cannot hold both the date and the nanoseconds. */
+  /**
+   * The newest timestamp, and how many lines have it. It is split into second and fraction, because one number cannot
+   * hold both the date and the nanoseconds.
+   */
   #newest = { secondMs: 0, fraction: 0, lines: 0 }
-  /** How many lines of that time this response has yet to repeat. */
+  /** How many lines with the newest timestamp this response has yet to repeat. */
   #repeats = 0
   /**
-   * Standard output and standard error are stamped separately, so slightly older lines can follow the newest. These are
-   * their number, and how many of them this response may yet repeat.
+   * Slightly older lines can follow the newest one, because standard output and standard error are stamped separately.
+   * `lines` counts these older lines, and `repeats` is how many of them this response may yet repeat.
    */
   #stragglers = { lines: 0, repeats: 0 }
   #rest = ''
@@ -37,7 +40,10 @@ export class StampedLines {
     return lines === 0 ? {} : { sinceTime: new Date(secondMs).toISOString().replace('.000', '') }
   }
 
-  /** The kubelet sends the status 200 before it opens the log, so an error is text without a time at the end. */
+  /**
+   * The kubelet's error message, if the response ends with one. The kubelet sends the status 200 before it opens the
+   * log, so it reports an error as a last line without a timestamp.
+   */
   get error(): string | undefined {
     const last = this.#rest || this.#lastLine
     return /^\D/.test(last) ? last : undefined

@@ -143,7 +143,10 @@ async function sendTest(config: Config, write: (text: string) => void, wait: Wai
   return receivers.every(({ isUp }) => isUp)
 }
 
-/** Tries again only after a 429, because the alerts of a fleet can exceed a chat service's rate limit. */
+/**
+ * Sends the test alert. It retries only after a 429, because the alerts of a fleet can exceed a chat service's rate
+ * limit.
+ */
 async function deliver(
   receiver: Receiver,
   test: OutgoingAlert,
@@ -152,7 +155,8 @@ async function deliver(
 ): Promise<void> {
   let waitedMs = 0
   for (let attempt = 1; ; attempt++) {
-    // The receiver's own delay between attempts is for a running exporter, and longer than most services ask for.
+    // Pass a time at which the receiver's own retry delay is over. That delay is meant for a running exporter, and is
+    // longer than most services ask for.
     const now = { mono: Math.max(test.since, receiver.retryAt), wall: Date.now() }
     await receiver.notify([test], now, () => calmSummary)
     // If the first response revealed that the Alertmanager's clock is skewed, this call sends the alert again.

@@ -1,4 +1,7 @@
-/** Turns the followed logs into pages. It keeps nothing about its readers, so any number of exporters may ask. */
+/**
+ * Turns the followed logs into the responses (pages) that exporters poll. It keeps no state for each reader, so any
+ * number of exporters may poll it.
+ */
 import { randomUUID } from 'node:crypto'
 import { quotable, withEachText } from '../../collect/logs/parse/owned.ts'
 import { retained } from '../../collect/logs/parse/retained-events.ts'
@@ -9,7 +12,7 @@ import { maxHoldMs, pageLimits, sidecarVersion, type SidecarPage } from '../../m
 import { sources } from '../../model/sources.ts'
 import type { Clock } from '../../model/time/instant.ts'
 
-/** A backlog takes at most this long to keep the first page back. */
+/** The longest time for which the first page is delayed while a backlog of log lines is read. */
 const maxBacklogMs = 600_000
 
 export class Feed {
@@ -32,7 +35,8 @@ export class Feed {
 
   take(logs: Logs): void {
     const [before, now] = [this.#logs, this.#clock().mono]
-    // The middle of a backlog would show an exit that a later start has made obsolete.
+    // Serve no first page until the backlog has been read. Otherwise it could show an exit without the later start that
+    // has made it obsolete.
     const isInBacklog = before === undefined && logs.files.some(({ up, lagBytes }) => up && lagBytes > 0)
     if (isInBacklog && now - this.#startedAt < maxBacklogMs) return
     this.#logs = logs
@@ -59,7 +63,10 @@ export class Feed {
     return cancel
   }
 
-  /** undefined unless the files have been read recently. */
+  /**
+   * The page for a reader that has seen the run `run` up to the cursor `after`. Undefined unless the files have been
+   * read recently.
+   */
   page(run: string, after: number): SidecarPage | undefined {
     const { wall, mono } = this.#clock()
     if (this.#logs === undefined || mono - this.#readAt > sources.logs.pace.maxAgeMs) return undefined
@@ -86,7 +93,10 @@ export class Feed {
   }
 }
 
-/** The parser redacts only the lines that the exporter quotes. They are short already. */
+/**
+ * Removes secrets from an event before it leaves the host, because the parser redacts only the lines that the exporter
+ * quotes. The texts need no length limit here, because the parser has already shortened them.
+ */
 function redacted(event: LogEvent): LogEvent {
   const safe = (text: string): string => quotable(text, Infinity)
   return { ...event, text: safe(event.text), fields: withEachText(event.fields, safe) }

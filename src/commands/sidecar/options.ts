@@ -69,7 +69,7 @@ export async function loadSidecarOptions(argv: readonly string[], env: NodeJS.Pr
   const logs = logsConfig(validator, undefined)
   if (logs.kafka.length + logs.zookeeper.length + problems.length === 0)
     problems.push('There is no log to follow: set --logs.kafka or --logs.zookeeper.')
-  // The parsers for this file take memory on every host.
+  // Load the parsers for --web.config.file only if it is set, because they would take memory on every host.
   const web = settings['web.config.file'] === '' ? undefined : await import('../../config/security/web-server.ts')
   return {
     logs,

@@ -19,7 +19,10 @@ import { sidecarRoutes } from './routes.ts'
 
 const exitCodes = { ok: 0, failed: 1, badConfiguration: 2 } as const
 const renewEveryMs = 30_000
-/** If a host shuts down, the server's last lines need this long to reach the exporter. A stack trace is held for a second. */
+/**
+ * How long the sidecar keeps serving after a stop signal, so that the server's last lines reach the exporter when a
+ * host shuts down. This includes the second for which a stack trace is held back.
+ */
 const lingerMs = 3_000
 
 /** Resolves with the exit code. */
@@ -47,7 +50,10 @@ export async function runSidecar(argv: readonly string[], env: NodeJS.ProcessEnv
     onError: (what, error) => logger.error({ error: String(error) }, what),
   })
 
-  /** A half-written or emptied file must not open the port, so only a restart turns TLS or passwords off. */
+  /**
+   * Reloads the certificates and passwords. Only a restart turns TLS or passwords off, so that a half-written or
+   * emptied file cannot leave the port unprotected.
+   */
   async function renew(): Promise<void> {
     const next = await loadSidecarOptions(argv, env)
     if (isSame(next.access, access)) return

@@ -28,7 +28,7 @@ import { localPositions, PositionKeeper, type Place, type PositionDisk, type Pos
 import { isCompressed, isRotationOfAny } from './rotated-files.ts'
 import { StandardInput } from './standard-input.ts'
 
-/** Bounds metric cardinality: each path has a series in five metric families. */
+/** The most paths that are followed. This bounds metric cardinality: each path has a series in five metric families. */
 const maxPaths = 1_000
 /** The limit on remembered paths. It includes paths that are no longer followed, because they may reappear. */
 const maxKnown = 2 * maxPaths
@@ -51,7 +51,10 @@ export interface FollowerOverrides {
   readonly queue?: DiskQueue
 }
 
-/** All clusters share it, so that a dead mount blocks one of Node's four threads, and not one for each cluster. */
+/**
+ * The queue of disk operations. All clusters share it, so that a dead mount blocks only one of Node's four threads, and
+ * not one for each cluster.
+ */
 const processQueue = new DiskQueue()
 
 export function createFollower(

@@ -123,10 +123,16 @@ const localFileSystems: ReadonlyMap<number, string> = new Map([
   [0x01021994, 'tmpfs'],
 ])
 
-/** A second change within the resolution of a timestamp, which is at most a second, could leave the stamp the same. */
+/**
+ * A file has no stamp for this long after a change. A second change within the resolution of a timestamp, which is at
+ * most a second, could leave the stamp the same.
+ */
 const minStampAgeMs = 1_100
 
-/** A symbolic link does not qualify, because it can be pointed elsewhere without any change to the open file. */
+/**
+ * Whether the file can have a stamp: it is a regular file on a local file system. A symbolic link does not qualify,
+ * because it can be pointed elsewhere without any change to the open file.
+ */
 async function isPlainLocalFile(path: string, fd: number): Promise<boolean> {
   return (await isLocal(fd)) && (await fs.lstat(path)).isFile()
 }

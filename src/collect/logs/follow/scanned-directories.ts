@@ -1,8 +1,14 @@
-/** Keeps open the directories that a glob scan has listed, to tell without listing them whether a scan would differ. */
+/**
+ * Keeps open the directories that a glob scan has listed. Their stamps show, without listing them again, whether a new
+ * scan could give another result.
+ */
 import type { StampedDirectory } from './disk.ts'
 import type { TimeoutDisk } from './timeout-disk.ts'
 
-/** Bounds the file descriptors. A glob over more directories is scanned every time. */
+/**
+ * The most directories that are kept open, which bounds the file descriptors. A glob over more directories is scanned
+ * every time.
+ */
 const maxDirectories = 16
 
 export class ScannedDirectories {

@@ -24,7 +24,9 @@ export interface TimeoutFile {
   close(): void
 }
 
-/** The operations of all followers that share it, and the devices on which one of them hangs. */
+/**
+ * Runs the disk operations of one or more followers one at a time. `hung` has the devices on which an operation hangs.
+ */
 export class DiskQueue {
   readonly hung = new Set<string>()
   #last: Promise<unknown> = Promise.resolve()

@@ -1,21 +1,31 @@
 /** Finds the `Caused by` lines of a stack trace that is not written line by line, and bounds their number. */
 import { concernsSecret } from '../../../model/text/log-secrets.ts'
 
-/** The outer exceptions of a longer chain are wrappers. */
+/**
+ * The most `Caused by` lines that are kept. In a longer chain the outer ones are dropped, because they are only
+ * wrappers.
+ */
 export const maxCauses = 4
 const maxCauseLength = 8_192
 const maxDepth = 20
 
-/** The last cause always stays. An earlier one is left out if its wrapper repeats it. */
+/**
+ * Appends a cause to the chain, within `maxCauses`. The newest cause is always kept. The one before it is dropped if
+ * the exception that wraps it already ends with its text.
+ */
 export function withCause(causes: readonly string[], cause: string, exception = ''): readonly string[] {
   const isRepeated = (causes.at(-2) ?? exception).endsWith(causes.at(-1) ?? '')
   const all = [...(isRepeated ? causes.slice(0, -1) : causes), cause.slice(0, maxCauseLength)]
   if (all.length <= maxCauses) return all
-  // Without the exception that names a secret, its causes would show the value.
+  // Drop the outermost cause, unless it names a secret. Without that cause, the secret's value in the later causes
+  // would not be redacted.
   return all.toSpliced(concernsSecret(all[0] ?? '') ? 1 : 0, 1)
 }
 
-/** A log shipper that joins the lines escapes their ends. */
+/**
+ * The start of a `Caused by` line. A log shipper that joins a stack trace into one line writes the line breaks as
+ * escapes, such as `#012`.
+ */
 const causedBy = /(?:\n|\\n|#012)Caused by: /
 const lineEnd = /[\r\n]|\\[rn]|#01[25]/
 
@@ -24,7 +34,10 @@ export function causesInText(trace: string): readonly string[] {
   return causes.map((cause) => cause.split(lineEnd, 1)[0] ?? '')
 }
 
-/** Log4j's JsonLayout nests them: `{"name": "...", "message": "...", "cause": {...}}`. */
+/**
+ * The causes of an exception in Log4j's JsonLayout, which nests them: `{"name": "...", "message": "...", "cause":
+ * {...}}`.
+ */
 export function causesInObject(thrown: object, depth = 0): readonly string[] {
   const cause = 'cause' in thrown ? thrown.cause : undefined
   if (typeof cause !== 'object' || cause === null || depth >= maxDepth) return []

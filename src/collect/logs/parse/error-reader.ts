@@ -1,4 +1,4 @@
-/** Joins an error line with the exception and the causes in its stack trace, and finds the rule that knows it. */
+/** Joins an error line with the exception and the causes in its stack trace, and finds the rule that recognizes it. */
 import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
 import type { LogRule } from '../rules/rule.ts'
 import { withCause } from './causes.ts'
@@ -6,15 +6,20 @@ import { needsNextLine, writerIn, type Matcher, type LogMessage } from './matche
 import type { ErrorLine } from './parser.ts'
 import { isLostConnection } from '../../../model/facts/log-errors.ts'
 
-/** A line that is an error by its level, or may be one by its rule, or a warning. */
+/**
+ * A line that may be reported as an error: it has the level ERROR or FATAL, may match a fatal rule, or is a warning.
+ */
 export interface Candidate extends Pick<ErrorLine, 'at' | 'line' | 'source' | 'component'> {
   readonly level: LogLevel | undefined
-  /** It counts only with an exception. If that is fatal, it is reported on its own, as output of the JVM. */
+  /**
+   * The line is only a warning, so it is reported only if it has an exception. A fatal exception does not make the
+   * warning fatal: that exception is reported separately, as output of the JVM.
+   */
   readonly isOnlyWarning?: boolean
   readonly message: LogMessage
   /** The first line of the stack trace, if the line or its record includes it. */
   readonly trace: string | undefined
-  /** Likewise its `Caused by` lines. */
+  /** The `Caused by` lines of the stack trace, if the line or its record includes them. */
   readonly causes?: readonly string[] | undefined
 }
 
@@ -64,7 +69,7 @@ export class ErrorReader {
     if (this.#candidate === undefined) return false
     const line = text.trim()
     if (line.startsWith(causedBy)) {
-      // A tab marks the cause of a suppressed exception.
+      // Skip a `Caused by` line that is indented with a tab, because it belongs to a suppressed exception.
       if (!text.startsWith('\t')) this.#addCause(line.slice(causedBy.length))
       return true
     }
@@ -101,7 +106,10 @@ export class ErrorReader {
     }
   }
 
-  /** A fatal rule comes first, so an OutOfMemoryError is fatal whichever line reports it. */
+  /**
+   * The rule that matches the message, its exception or its root cause. A fatal rule is preferred, so an
+   * OutOfMemoryError is fatal whichever line reports it.
+   */
   #ruleOf({ message, component }: Candidate): LogRule | undefined {
     const thrown = [this.#exception, this.#causes.at(-1)].flatMap((text) =>
       text === undefined ? [] : thrownWith(message, component, text),

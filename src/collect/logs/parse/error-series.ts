@@ -7,7 +7,10 @@ import { isRoutine } from './routine-errors.ts'
 
 /** Lines this close together are one occasion, because one failure is often logged for each partition or request. */
 const occasionMs = 10_000
-/** An error keeps repeating after this many occasions without a pause: 30 s at least, and 2 minutes if it is routine. */
+/**
+ * The number of occasions without a pause after which an error counts as repeating. They take at least 30 s, or 2
+ * minutes for a routine error.
+ */
 const minOccasions = (error: LoggedError): number => (error.isRoutine ? 13 : 4)
 
 const maxKindLength = 120
@@ -23,7 +26,7 @@ export class ErrorSeries {
     this.#occasionAt = at
     this.#error = {
       ...quote,
-      // From the quote, so that it holds no secret either.
+      // Derive the kind from the redacted quote, so that it contains no secret either.
       kind: owned(kindOf({ ...first, ...quote })),
       file,
       line,
@@ -65,7 +68,7 @@ export class ErrorSeries {
     error.count++
     error.isRepeating ||= this.#occasions >= minOccasions(error)
     error.lastAt = Math.max(error.lastAt, at)
-    // Logs may have been concatenated in any order.
+    // Quote the earliest line, which may be read later, because logs may have been concatenated in any order.
     if (at < error.firstAt) Object.assign(error, quoteOf(line), { line: line.line, firstAt: at })
   }
 }
@@ -73,16 +76,20 @@ export class ErrorSeries {
 /** A word with a digit, such as an id, an address, a partition or a segment's path. */
 const variablePart = /(?<![\w./:-])[A-Za-z_./:-]*\d[\w./:-]*/g
 
-/** Equal for the lines of one series. */
+/**
+ * The key that groups error lines into a series. It leaves out the parts that vary between lines, such as ids and
+ * addresses.
+ */
 export function kindOf(line: ErrorLine): string {
   const words = line.message.slice(0, 2 * maxKindLength).replace(variablePart, '#')
-  // The texts of exceptions are left out, because they often have a client's names.
+  // Use only the exceptions' class names, because their messages often contain names that a client chose.
   const classes = [line.exception, line.rootCause].map((text) => /^[\w.$]{0,200}/.exec(text ?? '')?.[0])
   return [line.level, line.rule?.event, isRoutine(line), words.slice(0, maxKindLength), ...classes].join(' ')
 }
 
 function quoteOf({ message, exception, middleCauses = [], rootCause }: ErrorLine): ErrorQuote {
-  // The JVM's own output has the exception in its message.
+  // Without a separate exception, the chain begins with the message, because in the JVM's own output the message is the
+  // exception.
   const [first = '', ...causes] = quotableChain(message, [exception ?? message, ...middleCauses, rootCause ?? ''])
   return {
     message: quotable(

@@ -1,10 +1,16 @@
-/** Redacts events and passes them on in line order. One that may explain an exit waits for the causes in its stack trace. */
+/**
+ * Redacts events and passes them on in line order. An event that may explain an exit is held back until the causes in
+ * its stack trace have been read.
+ */
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { isException } from './error-reader.ts'
 import { printable, quotable, quotableChain, withEachText } from './owned.ts'
 import type { ParserSink } from './parser.ts'
 
-/** The lines of a stack trace can be events too. */
+/**
+ * The most events that are held back. The lines of a stack trace can be events too, and these queue behind the error's
+ * event.
+ */
 const maxHeld = 16
 
 interface RawEvent {
@@ -13,7 +19,10 @@ interface RawEvent {
   readonly inheritsTime: boolean | undefined
 }
 
-/** The status and the journal quote these lines, and a fatal one may include the setting that it rejects. */
+/**
+ * Whether the event must be redacted. The status and the journal quote fatal and disk lines, and a fatal line may
+ * include the setting that it rejects.
+ */
 const isQuoted = (event: LogEvent): boolean => event.class === 'fatal' || event.class === 'disk'
 
 export class EventQueue {
@@ -48,7 +57,7 @@ function safeCopy(event: LogEvent): LogEvent {
 function withChain(event: LogEvent, rawCauses: readonly string[]): LogEvent {
   const [reason = '', ...causes] = quotableChain(event.text, [event.fields.reason ?? '', ...rawCauses])
   const copy = safeCopy(event)
-  // The JVM's own output has the exception in its line.
+  // Redact the line together with its causes too, because in the JVM's own output the line itself is the exception.
   const [line = ''] = quotableChain('', [event.text, ...rawCauses])
   return { ...copy, text: quotable(line), fields: { ...copy.fields, reason }, ...(causes.length > 0 && { causes }) }
 }

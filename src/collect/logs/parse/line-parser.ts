@@ -336,7 +336,8 @@ class LineParser implements LogParser {
       const trace = head.trace ?? record.trace
       const causes = head.trace === undefined ? record.causes : causesInText(whole)
       this.#errors.begin({ component, level, at, line, source, message, trace, causes, isOnlyWarning: !mayBeError })
-      // An exception in the line or its record is an event, as it would be on a line of its own.
+      // Match an exception in the line or its record against the rules too, so that it gives the same event as on a
+      // line of its own.
       if (mayBeError && found === undefined && trace !== undefined)
         this.#settleIfKnown({ message: thrownWith(message, component, trace), level: undefined, at, line, source })
     }
@@ -537,7 +538,8 @@ class LineParser implements LogParser {
     if ((severity === 'noise' || isClientConnectionError(rule.event, message.text)) && this.#options.noise !== true)
       return
     this.#hasKafkaEvents ||= rule.component !== 'zookeeper'
-    // Attempts that log no time all inherit the same one.
+    // Failed launches log no timestamp, so all of them inherit the same one. Ignore that time, or separate attempts
+    // would be merged as repeats.
     const isUndated = inheritsTime === true && failedLaunch.test(message.text)
     if (!this.#repeats.isNew(rule, fields, isUndated ? undefined : at, line)) return
     const event = {

@@ -22,15 +22,17 @@ export function printable(text: string, length = defaultMaxLength): string {
   return owned(withoutControlCharacters(cutQuote(text, length)))
 }
 
-/** Also hides credentials, and keeps the words that show an exit cause. */
+/**
+ * Like `printable`, but also hides credentials, and keeps the words that show an exit cause when it shortens the text.
+ */
 export function quotable(text: string, length = defaultMaxLength): string {
   return printable(quoteOfLine(text, length), Infinity)
 }
 
-/** An exception's line is longer than a message, because of its class names. */
+/** The longest quote of an exception. It is longer than that of a message, because of the class names. */
 const maxExceptionLength = 400
 
-/** The same for the exceptions of a logged `message`, the outermost first. */
+/** Like `quotable`, for the chain of exceptions of a logged `message`, the outermost first. */
 export function quotableChain(message: string, chain: readonly string[]): readonly string[] {
   const lines = chain.map((text) => text.replaceAll('\t', ' ').trim())
   return quotesOfChain(message, lines, maxExceptionLength).map((quote) => printable(quote, Infinity))

@@ -33,8 +33,10 @@ export interface ErrorLine
 /** Receives the parser's output in line order. */
 export interface ParserSink {
   line(line: ReadLine): void
-  /** `source` is the container, host or file name in the line's prefix. Empty if there is none. */
-  /** `inheritsTime`: the JVM wrote the line outside a stack trace, so it has the time of an unrelated line. */
+  /**
+   * `source` is the container, host or file name in the line's prefix. Empty if there is none. `inheritsTime` means that
+   * the JVM wrote the line outside a stack trace, so the event has the timestamp of an unrelated line.
+   */
   event(event: LogEvent, source: string, inheritsTime?: boolean): void
   /** Called when the error's stack trace has ended, and so after its event. */
   error?(error: ErrorLine): void

@@ -60,7 +60,10 @@ const isGrepMark = (character: string | undefined): boolean => character === ':'
 const streamOrLevel = /^(?:std(?:out|err)|[FP]|info|warn(?:ing)?|error|debug|trace|fatal)$/i
 const monthOrWeekday = /^(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|mon|tue|wed|thu|fri|sat|sun)[a-z]{0,6}$/i
 
-/** A server that runs in the background writes behind the shell's prompt. */
+/**
+ * A prefix that is a shell prompt, and so names no source. In a terminal, the output of a server that runs in the
+ * background follows the prompt.
+ */
 const shellPrompt = /[$#%] $/
 
 /** The container, host and file names from a line's prefix. */

@@ -5,14 +5,17 @@ import type { ErrorLine } from './parser.ts'
 import { ErrorSeries, kindOf } from './error-series.ts'
 
 const maxKindsPerShelf = 20
-/** A glob over dated file names keeps matching new paths. */
+/** The most shelves that are kept. A limit is needed, because a glob over dated file names keeps matching new paths. */
 const maxShelves = 200
 
-/** The series by kind, the least recently logged first. */
+/** The error series of one file and level, by kind. The least recently logged comes first. */
 type Shelf = Map<string, ErrorSeries>
 
 export class RecentErrors {
-  /** One for each file and level, so that a flood pushes out neither a fatal line nor the errors of another server. */
+  /**
+   * One shelf for each file and level, so that a flood of errors pushes out neither a fatal line nor the errors of
+   * another server.
+   */
   readonly #shelves = new Map<string, Shelf>()
   /** The newest line of each series. Only a snapshot quotes it, because redacting every line of a flood is costly. */
   readonly #unquoted = new Map<ErrorSeries, ErrorLine>()
@@ -52,7 +55,10 @@ export class RecentErrors {
   }
 }
 
-/** The oldest kind. One that is repeating outlasts a flood of single lines, until it has stopped. */
+/**
+ * The kind to drop from a full shelf: the least recently logged one. A kind with several lines counts as logged until
+ * it would count as stopped, so that it outlasts a flood of single lines.
+ */
 function kindToEvict(shelf: Shelf): string {
   let least = { kind: '', until: Infinity }
   for (const [kind, { error }] of shelf) {

@@ -2,8 +2,9 @@
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 
 /**
- * The `newest` last events, and up to `older` before them, in their order. For each file, the older ones are the last of
- * each type that can explain an exit, and the last with each id of a writer.
+ * Keeps the last `newest` events and up to `older` earlier ones, in their original order. Of the earlier events, it
+ * keeps for each file and logging node the last one of each type that can explain an exit, and the last one of any
+ * other type.
  */
 export function retained(events: readonly LogEvent[], newest: number, older: number): readonly LogEvent[] {
   if (events.length <= newest) return events

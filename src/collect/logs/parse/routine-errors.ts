@@ -1,7 +1,7 @@
 /** Decides which errors a healthy cluster logs too. These are quoted only if they last longer than a restart. */
 import type { ErrorLine } from './parser.ts'
 
-/** Routine errors that are no event: a part of the message, and a part of the exception. */
+/** Routine errors that match no rule. Each entry has a part of the message and a part of the exception. */
 const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   // A broker asked a controller that is not active, as after each start and each election.
   ['Unexpected error handling request', 'NotControllerException'],
@@ -26,7 +26,10 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   ['to exist, but it was missing. Creating', ''],
 ]
 
-/** The rules of the classes other than `disk` and `fatal` describe failovers, and every restart causes one. */
+/**
+ * Whether a healthy cluster logs this error too. An error that matches a rule is routine unless it is fatal or about a
+ * disk: the other rules describe failovers, and every restart causes one.
+ */
 export function isRoutine({ level, rule, message, exception = '' }: ErrorLine): boolean {
   if (level === 'fatal') return false
   if (rule !== undefined) return rule.class !== 'disk'

@@ -15,7 +15,7 @@ const toleranceMs = 30_000
 const enoughLines = 5
 const enoughMs = 30_000
 
-/** No two time zones differ by more. */
+/** The largest difference between any two time zones. */
 export const maxZoneOffsetMs = 26 * 3_600_000
 
 /** By how much a wrong time zone has shifted a line that was written now. 0 if no zone explains its timestamp. */

@@ -1,7 +1,10 @@
 /** What the readers of remote logs have in common. */
 import type { Logs } from '../../../model/facts/logs.ts'
 
-/** News from one origin, dated by the exporter's clock. `newest` has only the events that were not passed on before. */
+/**
+ * New data from one origin, with times by the exporter's clock. `newest` has only the events that were not passed on
+ * before.
+ */
 export interface LogsUpdate extends Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'> {
   /** The counters start again when this changes. */
   readonly run: string

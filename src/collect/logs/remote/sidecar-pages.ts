@@ -1,4 +1,7 @@
-/** Turns one sidecar's pages into updates: dates them by the exporter's clock, and drops what a new run has read again. */
+/**
+ * Turns one sidecar's pages into updates. It converts their times to the exporter's clock, and drops the events that a
+ * restarted sidecar has read again.
+ */
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { SidecarPage } from '../../../model/facts/sidecar-page.ts'
 import type { Instant } from '../../../model/time/instant.ts'

@@ -18,7 +18,7 @@ function previousLeader({ body }: MatchedLine): EventFields {
   return id === undefined ? {} : { peer: Number(id) }
 }
 
-/** A background thread puts its name before each message. */
+/** Extracts the name of a background thread, which Kafka puts in brackets before each of the thread's messages. */
 function threadName({ message }: MatchedLine): EventFields {
   const name = /^\[([^\]]{1,200})\]/.exec(message)?.[1]
   return name === undefined ? {} : { name }
@@ -201,7 +201,7 @@ const background: RuleTable = {
   kafka_transactions_load_failed: failover.major('The transaction coordinator failed to load a partition.', [
     'Error loading transactions from transaction log <partition>\n…',
   ]),
-  // After the rules for particular threads, because the first match wins.
+  // This rule must come after the rules for particular threads, because the first match wins.
   kafka_thread_died: fatal.major('Another background thread died, and its work has stopped.', [
     { line: '[…] Error due to$\n…', more: threadName },
     { line: '[…] Exiting with exception.$\n…', more: threadName },

@@ -6,8 +6,8 @@ import type { LineSpec } from './line-pattern.ts'
 const timeless = (line: string): LineSpec => ({ line, isTimeless: true })
 
 /**
- * A start that ends before the server can log. Strimzi and the image apache/kafka run `kafka-storage.sh` first, so a
- * wrong setting or cluster id is an uncaught exception of that tool. Each line must match `failedLaunch`.
+ * The output of a start that fails before the server can log. Strimzi and the image apache/kafka run `kafka-storage.sh`
+ * first, so a wrong setting or cluster id is an uncaught exception of that tool. Each line must match `failedLaunch`.
  */
 export const failedLaunchLines: readonly LineSpec[] = [
   'Exception in thread "main" <reason:.{1,2000}>',
@@ -18,11 +18,14 @@ export const failedLaunchLines: readonly LineSpec[] = [
   'Error: Could not create the Java Virtual Machine',
 ].map(timeless)
 
-/** A server's storage, or a setting that no client has. */
+/** Words that only a server's error contains: its storage's meta.properties, or a setting that no client has. */
 const wordsOfServer =
   /meta\.properties|(?:ConfigException|requirement failed).{0,300}[ "'](?:listeners|(?:log|controller|broker|node|process|advertised|listener|replica|offsets|inter\.broker)\.[a-z])/
 
-/** Pasted text may include the output of a client or a command, whose JVM fails with the same lines as a server's. */
+/**
+ * Whether a failed launch may be that of another program. Pasted text may include the output of a client or a command,
+ * whose JVM fails with the same lines as a server's.
+ */
 export function mayBeOfOtherProgram({ event }: LogRule, jvmOutput: string): boolean {
   return !(event in jvmRules) && !wordsOfServer.test(jvmOutput)
 }
