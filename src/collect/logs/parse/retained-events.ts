@@ -3,8 +3,8 @@ import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 
 /**
  * Keeps the last `newest` events and up to `older` earlier ones, in their original order. Of the earlier events, it
- * keeps for each file and logging node the last one of each type that can explain an exit, and the last one of any
- * other type.
+ * keeps for each file and logging node the last one of each type that can explain an exit, and the last of all
+ * remaining events.
  */
 export function retained(events: readonly LogEvent[], newest: number, older: number): readonly LogEvent[] {
   if (events.length <= newest) return events

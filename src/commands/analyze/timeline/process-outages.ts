@@ -218,8 +218,8 @@ function isStartupNoise({ by, at, process, kind }: Observation, ownLogs: OwnLogs
 }
 
 /**
- * Builds the `ProcessOutage` for a downtime that the process's own log shows. If that log has only a gap and no exit message,
- * the exit time is taken from the peers' logs.
+ * Builds the `ProcessOutage` for a downtime that the process's own log shows. If that log has only a gap and no exit
+ * message, the exit time is taken from the peers' logs.
  */
 function outageOfDowntime(
   process: LoggedProcess,
@@ -420,8 +420,8 @@ function cutOffAt(failureLines: readonly Observation[], conclusive: Observation 
 }
 
 /**
- * Builds the `ProcessOutage` of a process that kept logging during the failure. Returns undefined if the logs show that its
- * network worked.
+ * Builds the `ProcessOutage` of a process that kept logging during the failure. Returns undefined if the logs show that
+ * its network worked.
  */
 function outageOfRunning(
   process: LoggedProcess,
@@ -499,8 +499,8 @@ function isElectionReconnect(list: readonly Observation[]): boolean {
 }
 
 /**
- * Builds the `ProcessOutage` for a failure during which the process's own log shows no exit or pause. `endsAt` is the latest
- * timestamp in any log.
+ * Builds the `ProcessOutage` for a failure during which the process's own log shows no exit or pause. `endsAt` is the
+ * latest timestamp in any log.
  */
 function outageSeenByPeers(
   process: LoggedProcess,
