@@ -69,6 +69,11 @@ it('no page links to one that has moved', () => {
   expect(pages.flatMap(linksOf).filter((link) => link.replace(/#.*/, '') in movedLinks)).toEqual([])
 })
 
+it('a page that only says that it has moved is one that a release prints', () => {
+  const forwarding = pages.filter((page) => textOf(page).startsWith('This page has moved'))
+  expect(forwarding.filter((page) => !(page in movedLinks))).toEqual([])
+})
+
 it('every page of the manual is in the index', () => {
   const index = 'docs/README.md'
   const listed = [index, ...linksOf(index), ...Object.keys(movedLinks)]

@@ -44,6 +44,7 @@ export const movedLinks: Readonly<Record<string, string>> = {
   'docs/analyze.md': '(topics/analyze.md)',
   'docs/api.md': '(reference/api.md)',
   'docs/canary.md': '(topics/canary.md)',
+  'docs/decisions/0017-absent-is-no-all-clear.md': '(0007-unknown-is-absent.md)',
   'docs/fleet.md': '(topics/fleet.md)',
   'docs/kubernetes.md': '(topics/kubernetes.md)',
   'docs/log-events.md': '(reference/log-events.md)',
@@ -81,10 +82,5 @@ export const printedLinks: Readonly<Record<string, string>> = {
   'docs/migration.md': 'kafka-lag-exporter',
   'docs/reference/options.md': 'KAFKA_HA_',
   'docs/runbooks.md': '## Next steps',
-  ...Object.fromEntries(
-    alertsOfOldRules.map((alert) => [
-      `docs/alerts.md#${alert.toLowerCase()}`,
-      `[${alert}](runbooks.md#${alert.toLowerCase()})`,
-    ]),
-  ),
+  ...Object.fromEntries(alertsOfOldRules.map((alert) => [`docs/alerts.md#${alert.toLowerCase()}`, '(runbooks.md)'])),
 }
