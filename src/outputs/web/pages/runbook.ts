@@ -3,7 +3,7 @@
  * outage.
  */
 import { joinHtml, markup, trustedHtml } from '../../../model/text/html.ts'
-import { Marked, type Tokens } from 'marked'
+import { Marked, type Token, type Tokens } from 'marked'
 import type { PageContent } from './layout.ts'
 
 const marked = new Marked({
@@ -32,20 +32,31 @@ const css = `
 .runbook h2 { font-size: min(1.1rem, 4vw) }
 .runbook pre { white-space: pre-wrap }
 .runbook nav a { display: inline-block; margin-right: 1rem; padding: .1rem 0 }
+.runbook nav strong { display: block; margin-top: .6rem }
+.runbook nav ~ h1 { font-size: 1.3rem; margin-top: 2.5rem }
 `
 
 export function runbookView(markdown: string): PageContent {
   const tokens = marked.lexer(markdown)
-  const isSection = (token: (typeof tokens)[number]): token is Tokens.Heading =>
-    token.type === 'heading' && (token as Tokens.Heading).depth === 2
-  const start = Math.max(0, tokens.findIndex(isSection))
-  const links = tokens.filter(isSection).map(({ text }) => markup`<a href="#${anchorOf(text)}">${text}</a>`)
+  // The title and the introduction precede the index.
+  const start = Math.max(
+    0,
+    tokens.findIndex((token) => isHeading(token) && token.depth === 2),
+  )
   const body = markup`<article class="card runbook">
 ${trustedHtml(marked.parser(tokens.slice(0, start)))}
-<nav aria-label="Contents">${joinHtml(links, ' ')}</nav>
+<nav aria-label="Contents">${joinHtml(tokens.slice(start).filter(isHeading).flatMap(indexEntryOf), ' ')}</nav>
 ${trustedHtml(marked.parser(tokens.slice(start)))}
 </article>`
   return { title: 'Runbook', body, css, isFinal: true }
+}
+
+const isHeading = (token: Token): token is Tokens.Heading => token.type === 'heading'
+
+/** A heading of level 1 names a symptom, and the headings of level 2 below it are its alerts. */
+function indexEntryOf({ depth, text }: Tokens.Heading) {
+  if (depth === 1) return [markup`<strong>${text}</strong>`]
+  return depth === 2 ? [markup`<a href="#${anchorOf(text)}">${text}</a>`] : []
 }
 
 /** Builds the same anchor as GitHub, so that an alert's link works on both. */

@@ -155,6 +155,15 @@ describe('the status as JSON', () => {
 })
 
 describe('the runbook', () => {
+  it('has an index that lists the alerts under their symptoms', async () => {
+    const runbook = ['# Runbook', '## Next steps', '# No writes', '## KafkaA', '### Detail', '# Lag', '## KafkaB']
+    const { text } = await request(routes(depsWith({ runbook: runbook.join('\n') }))).get('/runbook')
+    expect(/<nav aria-label="Contents">(.*?)<\/nav>/.exec(text)?.[1]).toBe(
+      '<a href="#next-steps">Next steps</a> <strong>No writes</strong> <a href="#kafkaa">KafkaA</a> ' +
+        '<strong>Lag</strong> <a href="#kafkab">KafkaB</a>',
+    )
+  })
+
   it('is served as HTML, with an anchor for each alert', async () => {
     const runbook = [
       '# Alerts',
