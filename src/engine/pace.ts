@@ -77,8 +77,8 @@ function isAnyBrokerBack(before: History, after: History): boolean {
 }
 
 /**
- * Whether a broker has offline replicas that had none before. Only brokers that stay listed count, because the replicas
- * of a broker that has left the cluster are offline too.
+ * Whether some broker has offline replicas now, and had none before. Only brokers that stay listed count, because the
+ * replicas of a broker that has left the cluster are offline too.
  */
 export function hasNewOfflineReplicas(before: Topology | undefined, after: Topology | undefined): boolean {
   if (before === undefined || after === undefined || before.partitions === after.partitions) return false

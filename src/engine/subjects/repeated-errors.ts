@@ -38,8 +38,8 @@ export interface ServerFaultPeriod {
   /** The other servers that are down, by node id, address or host. */
   readonly downPeers: readonly (number | string)[]
   /**
-   * The kind of line that was quoted for an earlier fault. It may be chosen although it is not new, because its earlier
-   * lines were logged during that fault.
+   * The kind of line that was last quoted for this server, in this fault or an earlier one. A line of this kind may be
+   * chosen even if it was also logged before `from`, because a fault explains those earlier lines.
    */
   readonly quotedKind?: string | undefined
   /**

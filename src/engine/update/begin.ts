@@ -115,8 +115,8 @@ function withRebuildLoss(
 }
 
 /**
- * Drops znodes that were read from a ZooKeeper server that runs standalone beside its ensemble, because such a server
- * has znodes and sessions of its own.
+ * Drops the znodes if they were read from a ZooKeeper server that runs standalone beside its ensemble, because that
+ * server's data is not the ensemble's.
  */
 function withoutStrayData({ znodes }: View, { quorums }: History): Partial<View> {
   const isOfStray = znodes !== undefined && quorums.zookeeper?.voters.standalone.strays.includes(znodes.value.server)

@@ -29,8 +29,8 @@ export interface GateSetup {
   /** See `GateState.isMetadataPending`. */
   readonly isMetadataPending: () => boolean
   /**
-   * Whether the exporter has only just started. It may then be in a crash loop, in which each process would leave
-   * another blocked thread behind.
+   * Whether the exporter has only just started, or is a single run. It may then be one of many processes in a row, as
+   * in a crash loop, each of which would leave another blocked thread behind.
    */
   readonly isNewProcess: () => boolean
   /**

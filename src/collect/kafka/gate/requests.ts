@@ -171,8 +171,8 @@ export function routeOf(call: Call<unknown>, versions: ApiVersions): Choice {
 }
 
 /**
- * Whether the broker asks the partition leaders to answer this request. To compute a share group's lag, it sends
- * ListOffsets to other brokers, and repeats those that time out.
+ * Whether the broker has to query partition leaders before it can answer this request. To compute a share group's lag,
+ * it sends ListOffsets to other brokers, and repeats those that time out.
  */
 export function asksLeaders({ api, version }: Call<unknown>): boolean {
   return api === 'DescribeShareGroupOffsets' && version >= 1

@@ -7,6 +7,10 @@
  * | none               | 10 s after the request, later for a slow broker    |
  * | one                | after 5 minutes, or as soon as a symptom has ended |
  * | more               | after a day                                        |
+ *
+ * After the first repeat, an event that may have lost the request or freed its thread allows one more, ahead of this
+ * table: a reboot or restart of the broker, a pause of the exporter, or ZooKeeper's return (for the `zookeeper` lane).
+ * `decideRepeat` in decision.ts has the exact conditions and limits.
  */
 import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 

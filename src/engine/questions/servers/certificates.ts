@@ -30,8 +30,8 @@ export interface CertificateVerdict extends CertificateHolder, Pick<ChainReading
 
 const dayMs = 86_400_000
 /**
- * The earliest that a renewal counts as overdue, as the time before expiry. Strimzi renews 30 days before expiry, and
- * may then wait a week for a maintenance window.
+ * A renewal counts as overdue at most this long before the certificate expires. Strimzi renews 30 days before expiry,
+ * and may then wait a week for a maintenance window.
  */
 const maxNoticeMs = 21 * dayMs
 /**

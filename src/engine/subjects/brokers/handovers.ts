@@ -16,8 +16,9 @@ export interface Handovers {
 export const noHandovers: Handovers = { sharing: new Set(), leftAt: new Map() }
 
 /**
- * The longest time between a broker's handover and the closing of its port, as seen by polls at the calm pace. It
- * excludes a crash, because leaders need 30 s to remove a dead follower from the ISR.
+ * A broker counts as having handed over its partitions if it left its ISRs within this time of its last response. That
+ * allows for polls at the calm pace. It is well below the 30 s that leaders need to remove a dead follower, so such a
+ * removal is not mistaken for a handover.
  */
 const maxHandoverGapMs = 10_000
 

@@ -197,9 +197,9 @@ function hasEverResponded({ liveness }: Facts, id: number): boolean {
 }
 
 /**
- * Whether the probe failure may affect only the exporter, so that the broker's heartbeats can refute it. An invalid
- * certificate affects clients too. So does a request that hangs, because a broker with deadlocked request threads still
- * sends heartbeats.
+ * Whether the probe failure may affect only the exporter, so that the broker's heartbeats can refute it. Heartbeats do
+ * not refute an invalid certificate, which affects clients too. Nor do they refute a request that hangs, because a
+ * broker with deadlocked request threads still sends them.
  */
 function mayBeOnlyOurs(failure: Failure, verdict: BrokerVerdict): boolean {
   if (failure.reason !== 'hung')

@@ -14,8 +14,8 @@ const noticeAfterMs = 5_000
  */
 const returnGraceMs = 10_000
 /**
- * How long an unconfirmed Fetch sets `blocksStops`. Within this time it may still turn out to be blocked in the broker.
- * Afterwards the gate allows another Fetch.
+ * How long an unconfirmed Fetch sets `blocksStops`, because it may still turn out to be blocked in the broker. After
+ * this time the gate normally abandons it, and the next Fetch shows whether it was only lost.
  */
 const fetchUncertaintyMs = 300_000
 
@@ -38,8 +38,8 @@ export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'>
   /** Whether the broker must not be relied on to take over partitions or replicas. */
   readonly blocksStops: boolean
   /**
-   * `mono` ms from which the alert's delay counts. It does not wait for `isStuck`, so that the time for the retry does
-   * not delay the alert.
+   * When the request became `isNoticed` (`mono` ms). Undefined before that, and for a Fetch. Once the request is stuck,
+   * the wait of `broker_degraded` counts from this time, so that the repeat that confirms it does not delay the alert.
    */
   readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */

@@ -33,8 +33,9 @@ export type UndecidedBrokers = ReadonlyMap<number, Wait>
 const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
 
 /**
- * Metadata decides only if it was requested at least this long after the port closed. With ZooKeeper, the port closes
- * before the other brokers have applied the handover. On a busy host, the gap was 140 ms.
+ * Metadata that still shows the broker in a shared ISR decides only if it was requested at least this long after the
+ * port closed. With ZooKeeper, the port closes before the other brokers have applied the handover. On a busy host, a
+ * gap of 140 ms was seen.
  */
 export const handoverDelayMs = 250
 

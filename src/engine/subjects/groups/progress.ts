@@ -81,8 +81,9 @@ export const noProgress: TopicProgress = {
 }
 /**
  * The share of the usual pause that remains after a shorter pause. Example: a sink commits every 300 s, and once after
- * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. At 0.4 or less, 300
- * s would be late. Nearer to 1, a consumer that has become faster would keep its long interval for more commits.
+ * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. With a share of 0.4
+ * or less, that pause would be late. Nearer to 1, a consumer that has become faster would keep its long interval for
+ * more commits.
  */
 const decay = 0.8
 const yearMs = 365 * 86_400_000

@@ -116,8 +116,9 @@ function hasStopped(
   { groupIntervalMs, graceMs, maxLagMs }: SkipFacts,
 ): boolean {
   const expectedMs = commitHistory.expectedIntervalMs(groupIntervalMs)
-  // Without a known commit interval, only the limit (2 h by default) says which pause is too long. But a retention of 1
-  // h deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains that age.
+  // Without a known commit interval, only the limit (2 h by default) says which pause is too long. But a retention of
+  // one hour deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains
+  // that age.
   const isTooOld =
     Number.isNaN(expectedMs) &&
     commitHistory.ageMs > brieflyMs &&

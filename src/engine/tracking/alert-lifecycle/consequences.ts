@@ -14,7 +14,7 @@ function firedAlerts({ alerts }: Decisions): readonly Alert[] {
   return [...alerts.any, ...alerts.all].filter((alert) => isFiring(alert) && !isAboutGroup(alert.name))
 }
 
-/** Only warnings are aligned with each other, so that a critical alert never waits for a warning. */
+/** Only a warning's end is moved, so that a critical alert never waits for a warning. */
 const isWarning = ({ name }: Alert): boolean => alertRules[name].severity === 'warning'
 
 /**

@@ -1,7 +1,7 @@
 /**
- * Makes the pages of one outage end together in Prometheus. They share an incident, and Alertmanager sends its firing
- * alerts again whenever one of them ends. Prometheus refreshes their texts only once a minute, so such an update would
- * order the repair that has just been done.
+ * Makes the pages (critical alerts) of one outage resolve together in Prometheus. They share one incident, and whenever
+ * one of them resolves, Alertmanager sends the incident's firing alerts again. Prometheus refreshes an alert's text
+ * only once a minute, so that notification would ask for the repair that has just been done.
  */
 import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
@@ -42,10 +42,11 @@ function pagesOf({ alerts }: Decisions): readonly Page[] {
 const sharesIncident = ({ name }: Page): boolean => alertRules[name].isUrgent !== true
 
 /**
- * Changes only the decision on a page that shares the incident, and whose fault is known to be over:
- * 1. If the page has ended, it stays so.
- * 2. It keeps firing while the fault of another such page holds or is unknown.
- * 3. It does not linger if the fault of another alert of the outage has just ended too.
+ * Aligns the ends of the pages in the shared incident. Only a page whose fault is known to be over is changed, by the
+ * first rule that applies:
+ * 1. A page that has already resolved (it is not in `openPages`) stays resolved.
+ * 2. The page keeps firing while the fault of another open page holds or is unknown.
+ * 3. The page resolves at once, without lingering, if the fault of another alert of the outage has just ended too.
  */
 export function withPagesEndingTogether(next: Decisions): Decisions {
   const pages = pagesOf(next)

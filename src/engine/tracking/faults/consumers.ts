@@ -78,7 +78,8 @@ const defaultMaxTimeoutMs = 15 * 60_000
 
 /**
  * Whether a hanging transaction is ruled out. It is not enough that none is recognized, because recognizing one needs
- * the configs and the coordinators. So no partition may be blocked, or only recently after a long watch.
+ * the configs and the coordinators. It is ruled out if no partition is blocked. After `hangingKnownAfterMs` of
+ * watching, it is also ruled out if each blocked partition has been so for less than `defaultMaxTimeoutMs`.
  */
 export function isNoTransactionHanging(situation: Situation): boolean {
   const { at, view, history } = situation

@@ -67,8 +67,8 @@ export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Fa
 }
 
 /**
- * Whether the lag behind an alert is over. After a reload, no entry of `group.limits` may have the alert's labels any
- * more, which proves nothing about the lag. So the whole group must be within its limits, or have another alert.
+ * Whether the lag behind an alert is over. A reload can leave `group.limits` without an entry that has the alert's
+ * labels, which proves nothing about the lag. So the whole group must be within its limits, or have another alert.
  */
 export function hasGroupCaughtUp(situation: Situation, subject: FaultSubject): boolean {
   const { consumergroup: id = '' } = subject

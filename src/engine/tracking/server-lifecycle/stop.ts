@@ -99,8 +99,8 @@ const expiredSession: CleanStopProof = (failure, broker) => {
 }
 
 /**
- * The share of the session timeout that passes at least between a crash and the session's expiry. The last heartbeat
- * before a crash is at most a third of the timeout old.
+ * At least this share of the session timeout passes between a crash and the session's expiry, because the last
+ * heartbeat before a crash is at most a third of the timeout old.
  */
 const minSessionShare = 0.6
 
