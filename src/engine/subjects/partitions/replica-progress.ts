@@ -336,8 +336,8 @@ class LinkTally {
     return drafts
       .filter(({ follower, leader }) => isMember(follower) && isMember(leader))
       .map(({ follower, leader, copiedAfter, caughtUpAfter, stuck, waits, keepingUp }) => {
-        const unresponsiveWaits = waits.filter((since) => since > copiedAfter)
-        const failingSince = unresponsiveWaits.length === 0 ? undefined : earliest(unresponsiveWaits)
+        const waitsSinceLastCopy = waits.filter((since) => since > copiedAfter)
+        const failingSince = waitsSinceLastCopy.length === 0 ? undefined : earliest(waitsSinceLastCopy)
         const notAdmitted =
           keepingUp.length === 0 ? undefined : { partitions: keepingUp.length, since: earliest(keepingUp) }
         return {

@@ -27,7 +27,7 @@ export const noUnresponsiveFollowers: UnresponsiveFollowers = new Map()
  * How long a proof lasts while stalls cannot be seen or sessions cannot expire. Otherwise it needs no limit, because a
  * follower that stops fetching again shows as a stall, or on idle partitions by its expired session.
  */
-const firstResponseMs = 3_000
+const maxProofAgeMs = 3_000
 
 interface Reading {
   readonly topology: Topology | undefined
@@ -60,7 +60,7 @@ export function nextUnresponsiveFollowers(before: UnresponsiveFollowers, inputs:
     if (blocking.has(id)) return last.stage === 'fetching' ? { stage: 'silent' } : last
     if (resumed.has(id)) return { stage: 'fetching', provenAt: now }
     const wouldNoticeFailure = current.stalls !== undefined && inputs.failsOver
-    const hasExpired = last.stage === 'fetching' && !wouldNoticeFailure && now - last.provenAt >= firstResponseMs
+    const hasExpired = last.stage === 'fetching' && !wouldNoticeFailure && now - last.provenAt >= maxProofAgeMs
     return hasExpired ? { stage: 'silent' } : last
   }
   return new Map([...down].map((id) => [id, next(id, before.get(id))]))

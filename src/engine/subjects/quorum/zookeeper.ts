@@ -191,8 +191,8 @@ function isAvailable(tally: VoterTally, memory: ZookeeperMemory, ensemble: Ensem
   if (hasLasted(leaderlessSince, stretchedFor(ensemble, maxElectionMs), now)) return false
   // A server can serve only as part of a majority. So if a server is serving, assume that the voters missing from
   // `--zookeeper.server` make up the rest of that majority.
-  const hasRunningUnreachable = tally.voters.some(({ address }) => address === undefined)
-  return isServing && !tooFewFollow && hasRunningUnreachable ? true : undefined
+  const hasUnlistedVoter = tally.voters.some(({ address }) => address === undefined)
+  return isServing && !tooFewFollow && hasUnlistedVoter ? true : undefined
 }
 
 /**
