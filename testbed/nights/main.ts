@@ -87,7 +87,7 @@ function parseCommandLine(argv: readonly string[]) {
       'session-ms': text,
       compare: flag,
       logs: flag,
-      // Names the default.
+      // `--oracle` only names the default mode.
       oracle: flag,
       workloads: flag,
       impair: flag,

@@ -4,39 +4,62 @@
  */
 
 export const bounds = {
-  /** A broker has exited. Its port refuses the next probe, so no deadline has to pass. */
+  /** Time to detect a broker's exit. Its port refuses the next probe, so no deadline has to pass. */
   exitMs: 1_000,
-  /** A broker responds again. No socket announces that, and a broker is probed once a second at calm pace. */
+  /**
+   * Time to detect that a broker responds again. No socket event announces this, and a broker is probed once a second
+   * at calm pace.
+   */
   returnMs: 1_500,
-  /** A logged line shows: one poll of the logs, and one of the broker that wrote it. */
+  /** Time until a log line shows in the outputs: one poll of the logs, and one of the broker that wrote the line. */
   logLineMs: 2_000,
-  /** A process may respond for this long after its own fatal line. Only a later response shows that another one wrote it. */
+  /**
+   * How long a process may still respond after its own fatal log line. Only a later response shows that a second
+   * process wrote the line.
+   */
   shutdownMs: 10_000,
-  /** Kafka has elected a leader after a broker's loss, or has found none. The loss has started the alert pace. */
+  /**
+   * Time to detect that Kafka has elected a leader after a broker failure, or has found none. The failure has already
+   * started the alert pace.
+   */
   leaderMs: 1_000,
-  /** A ZooKeeper server has exited, with or without the quorum. Its closed socket triggers a poll. */
+  /**
+   * Time to detect a ZooKeeper server's exit, whether or not the quorum survives. The closed socket triggers a poll.
+   */
   voterMs: 2_000,
-  /** A broker is paused or cut off: up to 1 s until its next probe, and then two deadlines of 1.5 s. */
+  /** Time to detect a paused or cut-off broker: up to 1 s until its next probe, and then two deadlines of 1.5 s. */
   silenceMs: 5_000,
-  /** The quorum is back: one calm poll and a second for the election. No other recovery may take longer to show. */
+  /**
+   * Time to detect that the quorum is back: one calm poll and a second for the election. No other recovery may take
+   * longer to show.
+   */
   recoveryMs: 6_000,
-  /** A KRaft quorum is lost, or any quorum by silence: one calm poll, and then two missed deadlines. */
+  /**
+   * Time to detect the loss of a KRaft quorum, or of any quorum whose servers become unresponsive: one calm poll, and
+   * then two missed deadlines.
+   */
   quorumMs: 8_000,
   /**
-   * A KRaft quorum is lost, and the exporter can ask only brokers: one calm poll, and then 30 s without a response,
-   * because a broker also holds the request during an election.
+   * Time to detect the loss of a KRaft quorum if the exporter can ask only brokers: one calm poll, and then 30 s
+   * without a response, because a broker also holds the request during an election.
    */
   forwardedQuorumMs: 36_000,
   /**
-   * src/engine/questions/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just
-   * too early.
+   * Time to detect the loss of a ZooKeeper quorum whose addresses the exporter lacks. ZooKeeper is then tested every 15
+   * s (src/engine/questions/quorum/proof.ts), and a poll may come just too early.
    */
   unwatchedQuorumMs: 30_000,
-  /** Writes fail at a leader that still appends: one calm poll of the offsets, and the polls that confirm the stall. */
+  /**
+   * Time to detect failing writes at a leader that still appends: one calm poll of the offsets, and the polls that
+   * confirm the stall.
+   */
   stallMs: 10_000,
-  /** Writes fail at a leader through which the canary writes: a write every second, with a deadline of up to 3 s. */
+  /** Time for the canary to detect failing writes at a leader: it writes every second, with a deadline of up to 3 s. */
   canaryMs: 5_000,
-  /** The cause of failing writes is named. Some causes differ only after an ISR shrink, which takes Kafka up to 45 s. */
+  /**
+   * Time to name the cause of failing writes. Some causes differ only after an ISR shrink, which takes Kafka up to 45
+   * s.
+   */
   causeMs: 55_000,
   /** After an unclean exit, clients recover within the session timeout plus this: an election, and their own retries. */
   afterSessionMs: 9_000,
@@ -47,7 +70,10 @@ export const bounds = {
   durationShare: 0.05,
   /** A stall is first seen up to one calm poll of the offsets after it began. */
   stallStartMs: 5_000,
-  /** A restart justifies one second of `critical`: the broker's socket closes before the new leaders have been read. */
+  /**
+   * How long a restart may cause the level `critical`: the broker's socket closes before the new leaders have been
+   * read.
+   */
   stopMs: 1_000,
   /** A change that closes no socket, such as a preferred election, shows at the next calm poll. */
   calmPollMs: 5_000,

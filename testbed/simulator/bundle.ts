@@ -16,7 +16,7 @@ const here = dirname(fileURLToPath(import.meta.url))
 
 const adapters = /simulator[/\\](consumers[/\\])?exporter\.ts$/
 
-/** Each checkout has the adapters that fit its own layout. */
+/** An esbuild plugin that loads the adapters of another checkout, because only those fit that checkout's layout. */
 const otherSource = (src: string | undefined, copy: string | undefined): Plugin => ({
   name: 'other-source',
   setup(bundler) {

@@ -61,7 +61,10 @@ export class Checker {
     if (isThorough) this.#earlier = { at: now, series: outputs.series }
   }
 
-  /** The counters of a new process begin at 0, and its objections get a new grace period. */
+  /**
+   * Resets the checks after an exporter restart: the new process's counters begin at 0, and objections get a new grace
+   * period.
+   */
   noteRestart(): void {
     this.#earlier = undefined
     this.#digest = ''

@@ -1,4 +1,7 @@
-/** Keeps the faults of a story and each partition's failures. It reads the cluster, because an act may have no effect. */
+/**
+ * Records the faults of a story and each partition's failures. They are read from the cluster's state and not from the
+ * acts, because an act may have no effect.
+ */
 import type { Period } from '../nights/oracle/periods.ts'
 import type { Injection } from '../story/truth.ts'
 import { bounds } from './bounds.ts'
@@ -31,7 +34,10 @@ export class Chronicle {
   readonly #turns = new Set<string>()
   #active = new Map<string, Mutable<Injection>>()
   #hasForgotten = false
-  /** The brokers whose port was closed in the last second, and the kills of such brokers. Those change no fact. */
+  /**
+   * The brokers whose port was closed in the last second, and the kills of such brokers, which the exporter cannot
+   * observe.
+   */
   #closed = new Set<string>()
   readonly #unseenKills = new Set<Injection>()
 
@@ -45,12 +51,15 @@ export class Chronicle {
     return this.#suspectedUntil.get(broker) ?? -Infinity
   }
 
-  /** The last second in which the broker had responded for so long that a running exporter must have seen it. */
+  /**
+   * The last second at which the broker had been responding for long enough that a running exporter must have seen it
+   * up.
+   */
   seenUpAt(broker: number): number {
     return this.#seenUpAt.get(broker) ?? -Infinity
   }
 
-  /** Since when the exporter can ask this partition's current leader. Only its offsets show a stall. */
+  /** Since when the exporter can query this partition's current leader. Only the leader's offsets show a stall. */
   leaderSeenSince(partition: Partition): number {
     return this.#leaders.get(partition)?.since ?? 0
   }
@@ -67,12 +76,15 @@ export class Chronicle {
     return [...this.#active.values()].find(isMeant)?.from ?? Infinity
   }
 
-  /** The next stop of this broker has a turn. */
+  /** Records that the next stop of this broker is covered by a turn. */
   noteTurn(broker: number): void {
     this.#turns.add(`broker ${broker}`)
   }
 
-  /** A new process cannot know in which order the faults that it finds began. It knows those that had shown by `knownUntil`. */
+  /**
+   * Records an exporter restart. The new process knows only the faults that had shown by `knownUntil`, and cannot know
+   * in which order the others began.
+   */
   noteRestart(knownUntil: number): void {
     this.#seenUpAt.clear()
     this.#hasForgotten = knownUntil === -Infinity

@@ -27,8 +27,8 @@ const readEveryMs = 100
 const maxWaitMs = 120_000
 
 /**
- * Returns the ms until each sign shows, or Infinity if it never does. `phase` delays the fault by that many seconds,
- * and seeds when in a second each source polls.
+ * Returns the ms until each series of `shows` has its value, or Infinity if it never does. `phase` delays the fault by
+ * that many seconds, and seeds when in a second each source polls.
  */
 export async function detectionTimes(setup: Setup, detection: Detection, phase: number): Promise<readonly number[]> {
   const { before = [], fault, shows } = detection

@@ -1,6 +1,7 @@
 /**
- * Draws a story in which the exporter restarts with its state file, at any moment. It may then know less, but every
- * invariant still holds. Some outages and absences outlast the minute after which a failover is overdue.
+ * Draws a story in which the exporter restarts with its state file, at any moment. It may know less afterwards, but
+ * every invariant still holds. Some outages and some exporter downtimes outlast the minute after which a failover is
+ * overdue.
  */
 import { Prng } from '../helpers/prng.ts'
 import { drawStarts } from './draw-starts.ts'

@@ -10,7 +10,7 @@ const exit: Episode = (random, broker) => [
   { after: 2, do: random.pick(['stop', 'stop', 'kill'] as const), broker },
 ]
 
-/** The longest loop outlasts the wait of KafkaBrokerDown. */
+/** A loop of failed starts. The longest one outlasts the wait of KafkaBrokerDown. */
 const failedStarts: Episode = (random, broker) => [
   ...exit(random, broker),
   {
@@ -29,7 +29,10 @@ const repairedStart: Episode = (random, broker) => [
   { after: 0, do: 'start', broker },
 ]
 
-/** The gap begins before or after the line "starting", and always covers "started". */
+/**
+ * A restart whose log lines the exporter misses. The gap begins before or after the line "starting", and always covers
+ * "started".
+ */
 const missedStart: Episode = (random, broker) => {
   const start: TimedAct = { after: 1, do: 'start', broker }
   const gap: TimedAct = { after: 1, do: 'miss-lines', broker, seconds: 8 }

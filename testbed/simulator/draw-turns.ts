@@ -30,7 +30,10 @@ const lossOfBrokers: Episode = (random, ids) =>
     .slice(0, 2 + random.below(2))
     .map((broker) => ({ after: random.below(4), do: pick(random, ['stop', 'stop', 'kill'] as const), broker }))
 
-/** The last metadata still has the broker in the ISR, while the throttle keeps it out. */
+/**
+ * A restart between two metadata polls. The last metadata still has the broker in the ISR, while a throttle keeps it
+ * out.
+ */
 const restartBetweenPolls: Episode = (random, [broker = 1]) => [
   { after: 0, do: 'throttle', topic: 'orders' },
   { after: 0, do: 'delay-metadata', seconds: 8 + random.below(4) },
@@ -45,7 +48,10 @@ const lostAccess: Episode = (random, [broker = 1]) => [
   { after: pick(random, [5, 20]), do: 'wait' },
 ]
 
-/** Open connections outlive the old password, so the login fails only after a restart. */
+/**
+ * A rotated password. Open connections stay authenticated, so the exporter's authentication fails only after the broker
+ * restarts.
+ */
 const rotatedPassword: Episode = (random, [broker = 1]) => [
   { after: 0, do: 'stop', broker },
   { after: 3, do: 'refuse-login', broker },

@@ -139,7 +139,7 @@ export class Exporter {
     this.#store.accept(name, { startedAt, tookMs, fact, failure: undefined })
   }
 
-  /** The real sources number their rows by this object. After a restart it is the one from the state file. */
+  /** The partition layout by which the real sources number their rows. After a restart it comes from the state file. */
   get layout(): Layout | undefined {
     return this.#store.state.history.topology?.partitions.layout
   }
@@ -202,7 +202,7 @@ export class Exporter {
     return line === undefined ? undefined : Number(line.slice(series.length))
   }
 
-  /** Whether a `check --timeout=1m` that began with this process would end now. Ask once a second. */
+  /** Whether a `check --timeout=1m` that began with this process would end now. Call this once a second. */
   isCheckOver(): boolean {
     const { state } = this.#store
     this.#baseline ??= areBrokersProbed(state) ? state : undefined

@@ -1,4 +1,7 @@
-/** Stories in which the exporter was wrong. `npm run trial -- simulate --trace NAME` shows one second by second. */
+/**
+ * Regression stories. A comment in the past tense says what the exporter once got wrong in that story. `npm run trial
+ * -- simulate --trace NAME` shows one second by second.
+ */
 import { stopStories } from './stop-stories.ts'
 import type { Story } from './story.ts'
 import { reportStories } from './report-stories.ts'
@@ -8,7 +11,7 @@ import { variedStories } from './varied-stories.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const fixedStories: Readonly<Record<string, Story>> = {
-  /** The worst moment was a few seconds without a leader, and not the minute without any write. */
+  /** The report gave a few seconds without a leader as the worst moment, instead of the minute without any write. */
   'second-crash-stops-all-writes': {
     setup: { mode: 'kraft', brokers: 3, topics: orders('123 231 312', 2) },
     acts: [
@@ -46,7 +49,7 @@ export const fixedStories: Readonly<Record<string, Story>> = {
       { after: 25, do: 'wait' },
     ],
   },
-  /** The counter had the pause, and no incident did. */
+  /** The downtime counter included the pause, but no incident did. */
   'brief-pause': {
     setup: { mode: 'elr', brokers: 3, topics: orders('32 12 23', 2), timing: 448 },
     acts: [
@@ -244,7 +247,7 @@ export const fixedStories: Readonly<Record<string, Story>> = {
       { after: 7, do: 'wait' },
     ],
   },
-  /** The loss of a voter opens the record before the broker that causes the stall joins it. */
+  /** A voter's failure opens the failover record. The broker that causes the stall joins the record later. */
   'stall-before-two-losses': {
     setup: { mode: 'kraft', brokers: 3, topics: orders('231', 2) },
     acts: [

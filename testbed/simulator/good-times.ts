@@ -15,7 +15,10 @@ export type GoodFact =
   | 'no write fails visibly'
   | 'every partition has a leader'
 
-/** Unless the exporter finds its port closed, a controller's loss shows only once the leader misses its fetches. */
+/**
+ * Whether the voter runs, or may still seem to. Unless the exporter finds its port closed, a controller's failure shows
+ * only once the quorum leader misses its fetches.
+ */
 function seemsToVote({ setup, brokers, now }: Cluster, { id, isUp, since }: Voter): boolean {
   const node = setup.combined === true ? brokers[id - 1] : undefined
   const isSilent = node !== undefined && (node.process !== 'down' || node.hiddenSince !== undefined)

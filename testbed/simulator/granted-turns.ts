@@ -9,7 +9,10 @@ export class GrantedTurns {
   /** Broker id -> when its restart was last seen to be unfinished. */
   readonly #restarts = new Map<number, number>()
 
-  /** docs/may-stop.md, "Turns": a turn for a server that is already down allows no stop after its return. */
+  /**
+   * Records a granted turn. A turn for a server that is already down allows no stop after its return (docs/may-stop.md,
+   * "Turns").
+   */
   grant(cluster: Cluster, { brokers, voters }: Servers): void {
     const granted = { brokers: [...this.held.brokers, ...brokers], voters: [...this.held.voters, ...voters] }
     this.held = withoutExited(cluster, granted)

@@ -60,7 +60,7 @@ function firstStart(random: Prng, { firstBrokers = [], topics, canary }: Setup):
   ]
 }
 
-/** The longer wait outlasts that of KafkaPartitionsUnderReplicated. */
+/** A throttled reassignment. The longest one outlasts the wait of KafkaPartitionsUnderReplicated. */
 function reassignment(random: Prng): TimedAct[] {
   const topic = 'orders'
   return [
@@ -70,7 +70,7 @@ function reassignment(random: Prng): TimedAct[] {
   ]
 }
 
-/** Each change comes in the order that keeps the topic writable. */
+/** Raises and lowers the replication factor and min ISR, in the order that keeps the topic writable. */
 function replicationFactor(random: Prng): TimedAct[] {
   const topic = 'payments'
   const acts: TimedAct[] = [
@@ -92,7 +92,7 @@ function restarts(random: Prng): TimedAct[] {
   ]
 }
 
-/** The wait before `unregister` outlasts that of KafkaBrokerDown. */
+/** Decommissions a broker. The wait before `unregister` outlasts that of KafkaBrokerDown. */
 function shrinking(random: Prng, { combined }: Setup): TimedAct[] {
   // A combined node cannot leave a static quorum.
   const broker = combined === true ? added : pick(random, [...founders, added, added])

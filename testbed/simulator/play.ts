@@ -14,7 +14,7 @@ import { Watch } from './watch.ts'
 export interface PlayOptions {
   /** Skips polls and checks while nothing changes. A violation that this finds must be confirmed by an exact run. */
   readonly isCoarse?: boolean
-  /** For a caller that only samples. */
+  /** Skips the invariants, for a caller that only takes samples. */
   readonly skipsInvariants?: boolean
   /** Ends the story at the first violation with this signature. */
   readonly until?: string

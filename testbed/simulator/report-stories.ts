@@ -2,7 +2,7 @@
 import type { Story } from './story.ts'
 
 export const reportStories: Readonly<Record<string, Story>> = {
-  /** The disk explained a link that had stalled writes well before it failed. */
+  /** The report blamed the disk, although a blocked link had stalled writes well before the disk failed. */
   'disk-fails-at-the-leader-of-a-blocked-link': {
     setup: {
       mode: 'kraft',
@@ -61,7 +61,7 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 25, do: 'wait' },
     ],
   },
-  /** The counter had this time, but no incident did. */
+  /** The downtime counter included these two seconds, but no incident did. */
   'writes-rejected-for-two-seconds': {
     setup: {
       mode: 'elr',

@@ -17,7 +17,10 @@ export interface Finding {
   stories: number
 }
 
-/** A coarse run skips polls, which can itself mislead the exporter. So only an exact run's violations count. */
+/**
+ * Plays random stories and collects their violations. A coarse run skips polls, which can itself mislead the exporter,
+ * so only an exact run's violations count.
+ */
 export async function search(
   firstSeed: number,
   stories: number,

@@ -72,7 +72,10 @@ function afterOtherRepairs(cluster: Cluster): Cluster {
   return healed
 }
 
-/** The caller may replace the disks, also those of a broker that is already down. */
+/**
+ * Whether the brokers `ids` have the partition's only complete copy. The caller may replace their disks, so a broker
+ * that is already down counts too.
+ */
 function isOnlyCopy(cluster: Cluster, partition: Partition, ids: readonly number[]): boolean {
   const { replicas, isr, elr, lastLeader, logEnds, highWatermark } = partition
   const complete = replicas

@@ -24,7 +24,7 @@ export const stopStories: Readonly<Record<string, Story>> = {
       { after: 12, do: 'wait' },
     ],
   },
-  /** The stuck member counted towards min ISR. */
+  /** The stuck ISR member counted towards min ISR. */
   'replica-catches-up-beside-a-stuck-one': {
     setup: {
       mode: 'zookeeper',
@@ -70,7 +70,7 @@ export const stopStories: Readonly<Record<string, Story>> = {
       { after: 3, do: 'wait' },
     ],
   },
-  /** A yes rested on the margin from before the silence. */
+  /** A yes relied on the margin from before the broker became unresponsive. */
   'voter-fails-while-no-broker-responds': {
     setup: {
       mode: 'elr',
@@ -258,7 +258,7 @@ export const stopStories: Readonly<Record<string, Story>> = {
       { after: 0, do: 'try-turns' },
     ],
   },
-  /** One known stall hid the first signs of a second. */
+  /** One known stall hid the first symptoms of a second. */
   'second-stall-begins': {
     setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'orders', replicas: '312 123', minIsr: 2 }] },
     acts: [

@@ -85,7 +85,10 @@ export type Operation =
   | { readonly do: 'move'; readonly topic: string; readonly from: number; readonly broker: number }
   | { readonly do: 'set-replication-factor'; readonly topic: string; readonly factor: number }
 
-/** The exporter has a rule for the first of these fatal errors. The second stands for all others. */
+/**
+ * Fatal errors that a failed start logs. The exporter has a rule for `out-of-memory`. `stray-directory` stands for all
+ * others.
+ */
 export type LoggedStartError = 'out-of-memory' | 'stray-directory'
 /** `unlogged`: the JVM exits before Kafka runs, as with a wrong option. It logs nothing and starts no controller. */
 export type StartError = LoggedStartError | 'unlogged'

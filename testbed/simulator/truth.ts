@@ -43,7 +43,10 @@ const noticeMs: Readonly<Partial<Record<Act['do'], number>>> = {
 /** A request for a turn reads the facts again. A question is answered from the last polls. */
 export type Request = 'question' | 'turn'
 
-/** A turn may miss only a fault that shows as silence, which is in no fact until a deadline has passed. */
+/**
+ * How long each kind of request may miss this act. A turn reads the facts again, so it may miss only a fault that makes
+ * a server unresponsive, which shows only after a deadline.
+ */
 function noticeOf(action: Act['do'], { mode, withoutQuorumAddresses }: Setup): Readonly<Record<Request, number>> {
   const question = noticeMs[action] ?? 0
   if (action === 'kill-voter' && withoutQuorumAddresses === true)
@@ -51,7 +54,9 @@ function noticeOf(action: Act['do'], { mode, withoutQuorumAddresses }: Setup): R
   return { question, turn: action === 'pause' ? question : 0 }
 }
 
-/** The end of a failed start takes a combined node's controller away, as a kill does. */
+/**
+ * Whether a combined node is in the last second of a failed start. Its exit takes the controller away, as a kill does.
+ */
 function isVoterAboutToFail({ setup, voters, now }: Cluster, { id, process, since, startError }: Broker): boolean {
   const isLastSecond = process === 'starting' && startError !== undefined && now + stepMs - since >= startMs
   return isLastSecond && startError !== 'unlogged' && setup.combined === true && id <= voters.length
@@ -84,9 +89,12 @@ export class Truth {
   noFailoverUntil = -Infinity
   /** The end of the last second in which the exporter could not reach a broker that clients could reach. */
   hiddenUntil = -Infinity
-  /** The end of the last second in which such a broker could not be distinguished from a dead one. */
+  /**
+   * The end of the last second in which a broker that was hidden from the exporter could not be distinguished from a
+   * dead one.
+   */
   seemedDownUntil = -Infinity
-  /** For how long that, or outdated configs, may have shown an outage that did not exist. */
+  /** For how long a hidden broker or outdated configs may have shown an outage that did not exist. */
   misleadingMs = 0
   /** When the canary was last turned on or off. */
   canarySince = 0
@@ -100,7 +108,10 @@ export class Truth {
   hadHiddenFailure = false
   /** The blocked links (`3<1`) and hung disks (`3`) that have made writes fail visibly for the stated bound. */
   readonly #exposed = new Set<string>()
-  /** docs/reference/verdicts.md: "the topic configs may be five minutes old". */
+  /**
+   * Topic -> the outdated min ISR that the exporter last read. docs/reference/verdicts.md: "the topic configs may be
+   * five minutes old".
+   */
   #staleMinIsr: ReadonlyMap<string, number> = new Map()
   /** The cluster before each recent act, and until when each kind of request may miss that act. */
   #beforeActs: readonly ({ readonly cluster: Cluster } & Readonly<Record<Request, number>>)[] = []
@@ -109,7 +120,7 @@ export class Truth {
     this.cluster = cluster
   }
 
-  /** Call before the act changes the cluster. */
+  /** Records for how long the exporter may miss this act. Call this before the act changes the cluster. */
   noteAct(action: Act['do']): void {
     const { cluster } = this
     const { question, turn } = noticeOf(action, cluster.setup)
@@ -123,7 +134,10 @@ export class Truth {
       this.#beforeActs = [...this.#beforeActs, { ...before, cluster: fork(cluster) }]
   }
 
-  /** A new process needs the usual time to notice each fault. Turns and incidents outlive the old one only in a state file. */
+  /**
+   * Records an exporter restart. The new process needs the usual time to notice each fault. Turns and incidents outlive
+   * the old process only in a state file.
+   */
   noteRestart(stoppedAt: number, keepsState: boolean): void {
     const { now } = this.cluster
     const from = keepsState ? stoppedAt : -Infinity
@@ -231,7 +245,10 @@ export class Truth {
     )
   }
 
-  /** The model elects the next leader in the same step, but no real cluster does that without a failed write. */
+  /**
+   * Whether a leader's disk has just failed. The model elects the next leader in the same step, but no real cluster
+   * does that without a failed write.
+   */
   #hasLeaderLostItsDisk(): boolean {
     const { brokers, partitions } = this.cluster
     return brokers.some((broker) =>
@@ -246,8 +263,9 @@ export class Truth {
   }
 
   /**
-   * A refused login proves that the broker runs. Behind a cut link, only visibly replicating beyond a session does. That
-   * time begins again whenever the other brokers do not show this one working (`suspectsOf` in chronicle.ts).
+   * Whether the exporter may take this hidden broker for dead. Rejected authentication proves that the broker runs.
+   * Behind a cut link, the only proof is that it visibly replicates for longer than a session timeout. This time starts
+   * again whenever the other brokers do not show it working (`suspectsOf` in chronicle.ts).
    */
   #seemsDown({ id, hiddenSince, hiddenBy, since }: Broker): boolean {
     if (hiddenSince === undefined || hiddenBy === 'login') return false

@@ -182,7 +182,7 @@ export const variedStories: Readonly<Record<string, Story>> = {
       { after: 15, do: 'wait' },
     ],
   },
-  /** Its session expired soon after its last sign of life, which was taken for a clean stop. */
+  /** The broker's session expired soon after the last evidence that it ran, which was taken for a clean stop. */
   'hidden-broker-crashes': {
     setup: {
       mode: 'zookeeper',

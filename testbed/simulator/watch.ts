@@ -28,7 +28,10 @@ export class Watch {
     this.pollers = this.#newPollers()
   }
 
-  /** The twin has the settings of after the reload from its start, and gets the same facts. A restart ends it. */
+  /**
+   * Starts the exporter and, with `hasTwin`, a twin that gets the same facts but starts with the settings that the
+   * reload will bring. A restart ends the twin.
+   */
   start(hasTwin: boolean): void {
     const { isCanaryWriting } = this.#truth.cluster
     this.#hasCanary = isCanaryWriting
@@ -103,7 +106,10 @@ export class Watch {
     rmSync(this.#directory, { recursive: true })
   }
 
-  /** The clock of the stopped exporter has not advanced, so it writes the file as it would have at its exit. */
+  /**
+   * Passes the state file from the stopped exporter to the new one. The stopped exporter's clock has not advanced, so
+   * it writes the file as it would have at its exit.
+   */
   async #handOver(stopped: Exporter, started: Exporter): Promise<Restart> {
     const path = this.#newFile()
     await stopped.saveState(path)

@@ -7,7 +7,7 @@ import type { Truth } from './truth.ts'
 export class YesShare {
   #safe = 0
   #allowed = 0
-  /** By the premises that did not hold. */
+  /** The refusals of safe stops, keyed by the premises that did not hold. */
   readonly #refusals = new Map<string, { count: number; readonly example: string }>()
 
   sample(truth: Truth, exporter: Exporter, seed: number): void {

@@ -33,7 +33,7 @@ export interface Overrides {
   readonly episodes?: number | undefined
   /** The episodes impair brokers instead of stopping them. */
   readonly impairs?: boolean | undefined
-  /** The episodes are the planned work of a cluster's life. */
+  /** Whether the episodes are planned operations on the cluster. */
   readonly operates?: boolean | undefined
   readonly hasCanary?: boolean | undefined
   /** The pause between episodes. Without it, several episodes may rightly be one incident. */

@@ -6,7 +6,10 @@ import { overlaps, widened } from './periods.ts'
 import { brokersAffectedBy, isBroker, nodeOf, TURN_SECONDS, votersOf, type Process } from './plan.ts'
 import type { EventOf, NightRecord } from './record.ts'
 
-/** docs/reference/bench.md, "Failover and detection times", plus the 2 s within which the product tells faults as simultaneous. */
+/**
+ * How soon the exporter must show each kind of fault: the bounds of docs/reference/bench.md, "Failover and detection
+ * times", plus the 2 s within which the product treats faults as simultaneous.
+ */
 const SHOWN_MS = { exit: 4_000, silence: 7_000, stall: 12_000 }
 
 export function injectionsOf(record: NightRecord): Injection[] {
@@ -20,7 +23,10 @@ export function injectionsOf(record: NightRecord): Injection[] {
   return all.map((each) => afterAbsence(record, each)).sort((a, b) => a.from - b.from)
 }
 
-/** A restarted exporter cannot put in order what happened while it was away. */
+/**
+ * Postpones `shownBy` of a fault that overlaps exporter downtime, because a restarted exporter cannot order what
+ * happened while it was down.
+ */
 function afterAbsence(record: NightRecord, injection: Injection): Injection {
   const { from, shownBy } = injection
   const absence = absencesOf(record).find((away) => overlaps(widened(away, SHOWN_MS.exit), { from, until: shownBy }))

@@ -52,7 +52,7 @@ export class Brokers {
     this.#disturbance = disturbance
   }
 
-  /** When a story is over, its groups are deleted. */
+  /** The stories that are still running. The groups of a finished story count as deleted. */
   get running(): readonly World[] {
     return this.#worlds.filter(({ story }) => this.now <= story.seconds)
   }
@@ -101,7 +101,7 @@ export class Brokers {
     }
   }
 
-  /** undefined if the broker does not respond. */
+  /** Returns the encoded response, or undefined if the broker does not respond. */
   respond(host: string, request: Request): Buffer | undefined {
     const { api, version } = request
     if (api === 'ListOffsets') return this.#listOffsets(request)

@@ -31,7 +31,7 @@ const deployment = (random: Prng): Script => ['stop', random.integer(2, maxDeplo
 const toolExits = ({ untilAlert }: Stage): Script => ['stop', 60, 'purge', untilAlert]
 const retention = (random: Prng): Act => ({ do: 'set_retention', seconds: random.pick([60, 120, 300]) })
 
-/** One of these endings, or none. */
+/** Picks one of these endings, or none. */
 function ending({ random, cycle }: Stage, ...endings: readonly Script[]): Script {
   return random.chance(0.3) ? [] : [...random.pick(endings), cycle + 180]
 }
@@ -114,7 +114,7 @@ type PlotName = keyof typeof plots
 const usualPlots = (Object.keys(plots) as PlotName[]).filter((name) => name !== 'expiry')
 const plotsWithExpiry: readonly PlotName[] = ['expiry', 'expiry', 'expiry', 'crash', 'dropped_topic', 'generated_ids']
 
-/** With the number of polls that each one costs. */
+/** The kinds of disturbance, each with the number of polls that the exporter misses. */
 const disturbances = [
   ['restart', 0],
   ['failover', 2],
@@ -132,13 +132,13 @@ const storiesPerCluster = 25
 export function drawCluster(seed: number): Cluster {
   const index = Math.ceil(seed / storiesPerCluster)
   const random = new Prng(index)
-  // In rotation, so that a few clusters cover every kind.
+  // Offset expiry and the disturbance rotate with the cluster's index, so that a few clusters cover every kind.
   const expires = index % 7 === 2
   const [kind, polls] = disturbances.at(index % disturbances.length) ?? disturbances[0]
   const setup = {
     offsetsRetentionMinutes: expires ? expiryMinutes : 7 * 24 * 60,
     offsetsAge: random.below(5),
-    // Just after a poll, so that the gap is a whole number of polls.
+    // The disturbance begins just after a poll, so that the gap is a whole number of polls.
     disturbance: { kind, at: pollSeconds * random.integer(30, 60) + 1, seconds: pollSeconds * polls },
   }
   let names = expires ? plotsWithExpiry : usualPlots
@@ -169,7 +169,7 @@ function drawStory(random: Prng, seed: number, name: PlotName, cluster: ClusterS
   }
   const hasTwoTopics = plot.hasTwoTopics ?? random.chance(0.3)
   const partitions = [random.integer(1, 4), ...(hasTwoTopics ? [random.integer(1, 2)] : [])]
-  // Above what the three partitions receive between two commits.
+  // The limit in records is above what three partitions receive between two commits.
   const maxRecords = 3 * traffic.records * Math.ceil(cycle / traffic.every)
   return {
     ...cluster,

@@ -1,7 +1,7 @@
 /**
- * Holds an exporter's answers against the truth: a healthy application is left alone, and a broken one alerts in time
- * and resolves only on a fact. Every bound comes from the story. "From outside" marks each rule for two truths that
- * Kafka shows alike.
+ * Checks an exporter's answers against the truth: a healthy application raises no alert, and a broken one alerts in
+ * time and resolves only on evidence. Every bound comes from the story. "From outside" marks each rule that allows for
+ * two situations which look the same through Kafka's APIs.
  */
 import type { Poll } from './play.ts'
 import { pollSeconds, type Disturbance, type Story } from './story.ts'
@@ -46,19 +46,23 @@ function* leavesAlone(moment: Moment): Iterable<string> {
   if (offersSkip(moment)) yield 'healthy: is offered a command that skips records'
 }
 
-/** From outside, a first pause looks like a hang. After two commits of steady traffic, the rhythm has shown. */
+/**
+ * Checks the diagnosis of a healthy group with steady traffic. From outside, a first pause looks like a hang, so the
+ * check begins after two commits, when the commit interval is known.
+ */
 function* seesRhythm({ story, second, truth, answer, isBlind, gapSeconds }: Moment): Iterable<string> {
   if (isBlind || story.traffic.every > 1 || truth.condition !== 'working' || truth.unassignedTopic !== undefined) return
   const changes = story.acts.filter(({ at }) => at <= second)
   const steadySince = Math.max(0, ...changes.map((act) => act.at + (act.do === 'pause_traffic' ? act.seconds : 0)))
-  // Commits within a gap show nothing.
+  // The exporter does not see commits within a gap, so the gap does not count.
   if (second - steadySince - gapSeconds < 2 * (story.application.commitEvery + pollSeconds)) return
   if (!['keeping_up', 'periodic', 'unknown'].includes(answer.diagnosis)) yield `healthy: is ${answer.diagnosis}`
 }
 
 function* alertsOnLag(moment: Moment): Iterable<string> {
   const { story, past } = moment
-  // From outside, a partition without an offset may hold records from before the group's time. Its next ones count.
+  // From outside, a partition without a committed offset may hold records that predate the group. So its lag counts
+  // only from its next records.
   const untilSeen = story.traffic.every + 2 * pollSeconds + moment.gapSeconds
   const unseen = story.acts.some((act) => act.do === 'new_partition') ? untilSeen : 0
   const { maxLag, maxRecords = Infinity } = story.limit
@@ -72,7 +76,8 @@ function* alertsOnLag(moment: Moment): Iterable<string> {
 
 function* alertsOnLoss(moment: Moment): Iterable<string> {
   const { story, past, truth, answer } = moment
-  // From outside, deleted records may have been read, and a commit may fail. Three missing commits leave no doubt.
+  // From outside, deleted records may have been read, and a commit may fail. So the data loss is certain only after
+  // three missed commits.
   const overdueAfter = 3 * story.application.commitEvery + 2 * (story.traffic.every + pollSeconds)
   // From outside, a last commit that fell into a gap may be as late as the gap's end.
   const unseen = ({ second, truth }: Poll): number =>
@@ -90,14 +95,17 @@ function* alertsOnLoss(moment: Moment): Iterable<string> {
   if (!mayHaveLost && (fires(lossAlert, moment) || answer.skipped > 0)) yield 'broken: a loss is reported without one'
 }
 
-/** From outside, a consumer that reads the whole log again before a poll sees its commit has started at the log end. */
+/**
+ * Whether the consumer may have skipped records at its start. From outside, one that reads the whole log again before a
+ * poll sees its commit looks as if it had started at the log end.
+ */
 function mayHaveSkippedAtStart({ truth, past }: Moment): boolean {
   if (truth.skippedAtStart > 0) return true
   const [first] = past.filter((poll) => poll.truth.hasOutlivedOffsets && poll.truth.hasCommits && !poll.isBlind)
   return first !== undefined && !first.truth.hasOldCommit
 }
 
-/** A start at the log end after the offsets have expired is no recovery. */
+/** Checks that a start at the log end, after the offsets have expired, is not reported as a recovery. */
 function* seesSkipAtStart(moment: Moment): Iterable<string> {
   const { truth, answer, isBlind, past } = moment
   if (truth.skippedAtStart === 0 || isBlind) return
@@ -115,7 +123,7 @@ function* mustFire(name: string, since: number, moment: Moment): Iterable<string
 
 function* seesRecovery(moment: Moment): Iterable<string> {
   const { story, second, truth, answer, isBlind } = moment
-  // A group that an entry names is expected, so its deletion is no recovery.
+  // A group that a `group.limits` entry names is expected to exist, so its deletion is not a recovery.
   if (isBlind || (truth.condition === 'retired' && story.limit.selects === 'name')) return
   const seen = moment.past.filter((poll) => !poll.isBlind)
   const hasHeld = (holds: (truth: Truth) => boolean): boolean =>
@@ -136,11 +144,14 @@ function* seesRecovery(moment: Moment): Iterable<string> {
   if (offersSkip(moment, commands) && hasHeld(keepsUp)) yield 'repaired: is offered a command that skips records'
 }
 
-/** Deleting the offsets of a topic that the application has given up skips nothing that it would read. */
+/**
+ * Whether a command would skip records. Deleting the offsets of a topic that the application has abandoned does not
+ * count, because it would not read that topic.
+ */
 function offersSkip({ answer, truth }: Poll, commands = answer.commands): boolean {
   const isCleanup = (command: string): boolean =>
     command.includes('--delete-offsets') && command.includes(`--topic=${truth.unassignedTopic}`)
-  // A reset to the offsets that have expired, which come from a file, goes back.
+  // A reset with `--from-file` restores the expired offsets, so it moves back and skips nothing.
   return commands.some(
     (command) => /--reset-offsets(?! --from-file)|--delete-offsets/.test(command) && !isCleanup(command),
   )

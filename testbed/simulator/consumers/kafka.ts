@@ -22,7 +22,7 @@ export class Log {
     this.start = Math.max(this.start, this.#batches.findLast(({ at }) => at < time)?.end ?? 0)
   }
 
-  /** Infinity for a record that has not been written yet. */
+  /** When the record at this offset was written, or Infinity if it has not been written yet. */
   writtenAt(offset: number): number {
     const before = this.#batches.findLastIndex(({ end }) => end <= offset)
     return this.#batches[before + 1]?.at ?? Infinity
@@ -32,8 +32,8 @@ export class Log {
 export interface Commit {
   readonly offset: number
   /**
-   * What Kafka reports. A share group's stored start offset trails by the last acknowledged batch, and the coordinator
-   * corrects only the lag for that: end offset - start offset - deliveryCompleteCount.
+   * The offset that Kafka reports. A share group's stored start offset is behind by the last acknowledged batch, and
+   * the coordinator corrects only the lag for this: end offset - start offset - deliveryCompleteCount.
    */
   readonly stored: number
   readonly at: number

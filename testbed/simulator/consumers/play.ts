@@ -15,7 +15,7 @@ export interface Poll {
   readonly isBlind: boolean
 }
 
-/** An exporter that is down leaves no polls. */
+/** Returns each story's polls. There are none for the time in which the exporter is down. */
 export async function play(cluster: Cluster, disturbance?: Disturbance): Promise<ReadonlyMap<Story, readonly Poll[]>> {
   const directory = mkdtempSync(join(tmpdir(), 'simulator-state-'))
   try {

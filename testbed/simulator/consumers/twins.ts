@@ -1,6 +1,7 @@
 /**
- * Holds a disturbed exporter against its undisturbed twin: the same answer, or "unknown" until the next poll. "From
- * outside" marks each rule for what a gap really hides. None of them applies to a disturbance without a gap.
+ * Compares a disturbed exporter with its undisturbed twin: it must give the same answer, or "unknown" until the next
+ * poll. "From outside" marks each rule that allows for what a gap in the polls really hides. None of these rules
+ * applies to a disturbance without a gap.
  */
 import type { Violation } from './judge.ts'
 import type { Poll } from './play.ts'
@@ -25,8 +26,8 @@ export function* compareTwins(story: Story, calm: readonly Poll[], disturbed: re
 }
 
 /**
- * From outside, a consumer that resumed in a gap may have read what was deleted in the same gap. The disturbed exporter
- * is then held only against the truth.
+ * Whether the gap hides if records were deleted before or after a resumed consumer read them. The disturbed exporter is
+ * then checked only against the truth, and not against its twin.
  */
 function hidesOrderOfLoss({ disturbance: { at, seconds } }: Story, calm: readonly Poll[]): boolean {
   // The log's start may be one poll older than the commits.
@@ -59,7 +60,8 @@ function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth,
   const hidesRounds = hidesOnset && truth.condition === 'rebalance_loop'
   if (hidesRounds && isNew) yield 'not_committing'
   if (hidesRounds && expected === 'unknown') yield 'keeping_up'
-  // From outside, a first long pause shows the rhythm only by its end. If that was in the gap, the next one is a first.
+  // From outside, the commit interval shows only at the end of the first long pause. If the gap hid that end, the next
+  // pause looks like the first.
   const ofFirstPause = ['behind', 'not_committing']
   const inGap = diagnosesIn(calm, at - pollSeconds, until)
   const hidesFirstPause = at < firstSeenAt + cycle || inGap.some((earlier) => ofFirstPause.includes(earlier))

@@ -24,15 +24,21 @@ export interface Truth {
   readonly lost: number
   /** The records that are deleted ahead of the commits now, read or not. */
   readonly deletedAhead: number
-  /** The age of the unread records among them. One alone does not count: it looks like a transaction marker. */
+  /**
+   * The age of the unread records among `deletedAhead`. A single record does not count, because it looks like a
+   * transaction marker.
+   */
   readonly lostAge: number
   readonly unassignedTopic: string | undefined
   readonly hasCommits: boolean
-  /** A committed offset is before a record of over a minute and a poll. */
+  /** Whether a committed offset is before a record that is older than one minute plus one poll. */
   readonly hasOldCommit: boolean
   /** The application has started again after its offsets had expired. */
   readonly hasOutlivedOffsets: boolean
-  /** The records that it has passed over at that start, although they were still in the log. */
+  /**
+   * The records that the application skipped when it started after its offsets had expired, although they were still in
+   * the log.
+   */
   readonly skippedAtStart: number
 }
 

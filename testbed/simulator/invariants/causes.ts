@@ -1,6 +1,6 @@
 /**
- * Invariant 9, the faults in a report: the first one came first, each one happened, and no evident one is missing. No
- * check asks which fault led to which.
+ * Invariant 9, the faults in a report: the first cause began first, each listed fault happened, and no evident fault is
+ * missing. No check asks which fault led to which.
  */
 import type { Cause, Incident } from '../../../src/model/records/incident.ts'
 import { overlaps, type Period } from '../../nights/oracle/periods.ts'
@@ -30,7 +30,10 @@ const namesOf: Readonly<Record<Injection['type'], readonly string[]>> = {
   'min ISR': ['min_isr_raised'],
 }
 
-/** What a server may show of any fault of its own. That is true, but does not name the fault. */
+/**
+ * The kinds of cause that any fault of a server can produce. Claiming one is true, but does not count as naming the
+ * fault.
+ */
 const symptoms = [...notReplicating, 'not_writing', 'session_expired']
 
 /** The kinds of cause that are about the whole cluster, and the fact that each one denies. */
@@ -40,7 +43,10 @@ const deniedBy: Readonly<Partial<Record<string, GoodFact>>> = {
   throttled: 'no throttle is set',
 }
 
-/** What a report must call the loss of a broker, if the exporter had a clear view of it. */
+/**
+ * The kind of cause that a report must give for a broker failure, if the exporter had a clear view of it
+ * (`wasInClearView`).
+ */
 const exactKindOf: Readonly<Partial<Record<Injection['type'], string>>> = {
   kill: 'crash',
   stop: 'clean_stop',
@@ -60,7 +66,7 @@ function claimsOf({ kind, text, ...cause }: Cause): readonly Claim[] {
   return servers.map((server) => ({ kind, servers: [server], text }))
 }
 
-/** A link also breaks with a fault of one of its ends. */
+/** Whether the claim concerns the fault's servers. A claim about a link also matches a fault of one of its ends. */
 function isAbout({ servers }: Claim, fault: Injection): boolean {
   const isOfFault = (server: string): boolean => fault.servers.includes(server)
   if (servers.length === 0) return fault.servers.length === 0
@@ -82,11 +88,16 @@ function isTrue(truth: Truth, claim: Claim, period: Period): boolean {
   return faultsIn(truth, period).some((fault) => names(claim, fault) || isSymptomOf(fault))
 }
 
-/** The fault had a symptom for as long as the exporter may take to see one: its detection time plus `togetherMs`. */
+/**
+ * Whether the exporter had to see the fault in this period: it had a symptom for its detection time plus `togetherMs`.
+ */
 const isEvidentIn = ({ from, until }: Period, fault: Injection): boolean =>
   fault.shownBy >= from && fault.shownBy < Math.min(fault.until, until)
 
-/** A restart that cost nothing, and overlapped no failure, shares an incident with one only by chance. */
+/**
+ * Whether the stop is a restart that cost nothing and overlapped no failure. It shares an incident with a failure only
+ * by chance.
+ */
 function isHarmlessRestart(truth: Truth, stop: Injection, faults: readonly Injection[]): boolean {
   const hadToShow = ({ shownBy, until }: Injection): boolean => shownBy < Math.min(until, stop.until)
   const failures = faults.filter((each) => each.type === 'kill' || (each.type !== 'stop' && hadToShow(each)))
@@ -94,7 +105,10 @@ function isHarmlessRestart(truth: Truth, stop: Injection, faults: readonly Injec
   return stop.type === 'stop' && isAlone && !truth.certainFailures.some((failure) => overlaps(failure, stop))
 }
 
-/** Polls cannot order the faults that began before the first evident one had to show, so each of them may come first. */
+/**
+ * Checks the report's first cause. Polls cannot order the faults that began before the first evident one had to show,
+ * so any of them is accepted.
+ */
 function* checkFirstCause(truth: Truth, { causes: [cause], title }: Incident, period: Period): Iterable<Objection> {
   const faults = faultsIn(truth, period)
   const evident = faults.filter((fault) => isEvidentIn(period, fault) && !isHarmlessRestart(truth, fault, faults))
@@ -114,8 +128,8 @@ function* checkNoneInvented(truth: Truth, { causes }: Incident, period: Period):
 }
 
 /**
- * Whether the exporter could watch Kafka react to this loss, and to nothing else of the same broker, until the session
- * had ended. That distinguishes a crash, a clean stop and a hang.
+ * Whether the exporter could watch Kafka react to this server failure, with no other fault of the same broker, until
+ * the session had ended. Only then can it distinguish a crash, a clean stop and a hang.
  */
 function wasInClearView({ cluster, chronicle, goodTimes, unwatched }: Truth, fault: Injection): boolean {
   const view = {
@@ -136,7 +150,10 @@ function wasInClearView({ cluster, chronicle, goodTimes, unwatched }: Truth, fau
 
 const isLoss = ({ type }: Injection): boolean => namesOf[type].includes('down')
 
-/** A server that has not recovered from one loss is not lost a second time: for example, a paused one that is killed. */
+/**
+ * Whether `fault` only continues an earlier failure from which the server has not recovered, as when a paused server is
+ * killed.
+ */
 const continuesLoss = (fault: Injection, earlier: Injection): boolean =>
   isLoss(fault) &&
   isLoss(earlier) &&
@@ -152,7 +169,7 @@ function* checkNoneMissing(truth: Truth, incident: Incident, period: Period): It
     text: episode.causeText,
   }))
   const faults = faultsIn(truth, period)
-  // The exporter may see a loss before it has to.
+  // The exporter may see a server failure before it has to, so the listed faults count as seen too.
   const seen = faults.filter((each) => isEvidentIn(period, each) || listed.some((claim) => names(claim, each)))
   for (const fault of faults.filter((each) => isEvidentIn(period, each))) {
     if (seen.some((earlier) => continuesLoss(fault, earlier))) continue
@@ -178,7 +195,9 @@ export function* reportsNameTheFaults({ truth, outputs }: Moment): Iterable<Obje
   for (const incident of outputs.exporter.incidents()) yield* checkFaults(truth, incident)
 }
 
-/** No typed field has a failed start, so this reads the titles. */
+/**
+ * Checks that each "could not start" really happened. No typed field reports a failed start, so this reads the titles.
+ */
 export function* failedStartsHappened({ truth, outputs: { exporter } }: Moment): Iterable<Objection> {
   const titles = [...exporter.incidents().map(({ title }) => title), ...exporter.failovers().map(({ text }) => text)]
   for (const title of titles)

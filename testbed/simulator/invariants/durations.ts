@@ -22,7 +22,10 @@ function counterMs({ series }: Outputs, topic: string): number | undefined {
   return value === undefined ? undefined : value * 1_000
 }
 
-/** A counter begins at 0 with each process. The state file keeps an incident, which bridges the gap until the first polls. */
+/**
+ * The part of an incident's impact that the counter lacks after an exporter restart. A counter begins at 0 with each
+ * process, while the state file keeps an incident, which also bridges the gap until the first polls.
+ */
 function impactBeforeRestartMs({ from, gaps, impactPeriods }: Incident, { cluster }: Truth): number {
   const restartedAt = instantAt(cluster.watchedSince).wall
   if (from >= restartedAt) return 0
@@ -52,7 +55,10 @@ export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterabl
 
 const isOfProcess = ({ type }: Injection): boolean => ['kill', 'stop', 'unclean stop', 'pause'].includes(type)
 
-/** With another fault, writes can fail while all servers run. Only the incident must have that time. */
+/**
+ * How long the topic's writes failed outside server failures, because of other faults. The incident must include this
+ * time, but the failover need not.
+ */
 function otherFaultsMs({ chronicle: { injections }, outages }: Truth, topic: string): number {
   const losses = injections.filter(isOfProcess)
   if (losses.length === injections.length) return 0
@@ -94,7 +100,10 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
     yield ['the failover and the incident differ', `${seconds(unwritableMs)} and ${byTopic.map(seconds).join(', ')}`]
 }
 
-/** The time may fall short only if a failure could hide: behind old configs, a broker out of reach, or a hung leader. */
+/**
+ * Compares each topic's reported downtime with the client's. The reported time may be shorter only if a failure could
+ * stay hidden: by outdated configs, an unreachable broker or a hung leader.
+ */
 export function* incidentsAgreeWithClient({ truth, outputs }: Moment): Iterable<Objection> {
   if (!isOutageOver(truth)) return
   const sawAll = !truth.hadHiddenFailure && Math.max(truth.hiddenUntil, truth.staleConfigsUntil) < 0

@@ -15,11 +15,17 @@ const isIn = ({ from, until }: Period, at: number): boolean => from <= at && at 
 const faultsOf = ({ chronicle }: Truth, server: Name) =>
   chronicle.injections.filter(({ servers }) => servers.includes(server))
 
-/** A fault that still lasts reaches into the next second. */
+/**
+ * Whether the fault ended in the period. The `until` of an ongoing fault is in the next second, so such a fault does
+ * not count.
+ */
 const endsIn = ({ cluster }: Truth, period: Period, { until }: Period): boolean =>
   until <= cluster.now && isIn(period, until)
 
-/** The controller of a combined node is back before the fault of its process is over. */
+/**
+ * Whether the server came back in the period. The controller of a combined node is back before the fault of its process
+ * is over, so either counts.
+ */
 const cameBack = (truth: Truth, period: Period, server: Name): boolean =>
   truth.goodTimes.began(`${server} runs`, period.from, period.until) ||
   faultsOf(truth, server).some((fault) => endsIn(truth, period, fault))

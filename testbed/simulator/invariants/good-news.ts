@@ -13,7 +13,10 @@ const runs = (server: Server): GoodFact => `${nameOf(server)} runs`
 const hasRecovered = (server: Server): GoodFact =>
   server.kind === 'broker' ? `broker ${Number(server.id)} is in sync` : runs(server)
 
-/** News may be as late as the bound for a recovery. `wall` is the time that it states. */
+/**
+ * Checks that the facts were true at `wall`, the time that the news states. News may be late by the bound for a
+ * recovery.
+ */
 function* checkFacts(
   truth: Truth,
   where: string,
@@ -27,7 +30,7 @@ function* checkFacts(
       yield [`${where} wrongly says: ${fact.replace(/ \d+/, '')}`, `"${text}" at ${at / stepMs} s`]
 }
 
-/** A controller that is a process of its own never stops cleanly in a story. */
+/** Checks a claim that a server stopped cleanly. A dedicated controller never stops cleanly in a story. */
 function* checkCleanStops(
   truth: Truth,
   where: string,
@@ -87,7 +90,7 @@ export function* journalTellsTheTruth({ truth, outputs }: Moment): Iterable<Obje
   }
 }
 
-/** Reads the sentences and not the typed fields, because people read the sentences. */
+/** The facts that a sentence claims. This reads the text and not the typed fields, because people read the text. */
 function factsIn(text: string): readonly GoodFact[] {
   if (/quorum (?:is back|elected|has a new leader)|^recovered; /.test(text)) return ['the quorum has a leader']
   if (text.endsWith(' is in sync')) return serversIn(text).map(hasRecovered)
@@ -100,7 +103,10 @@ function* checkTitle(truth: Truth, where: string, text: string, from: number, un
       yield* checkCleanStops(truth, where, server, { times: Number(times), from, until, text })
 }
 
-/** A stall's end may be dated halfway between two polls, but only if the second poll took place. */
+/**
+ * Whether a long unobserved period begins at about this time. A stall's end may be estimated as halfway between two
+ * polls, but only if the second poll took place.
+ */
 const isBeforeLongGap = ({ unwatched }: Truth, at: number): boolean =>
   unwatched.some(({ from, until }) => until - from > bounds.togetherMs && from <= at + bounds.togetherMs && at <= until)
 

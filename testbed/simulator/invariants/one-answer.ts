@@ -17,7 +17,10 @@ function partitionReasonOf({ reasons }: StopAnswer): string | undefined {
   return reasons.find(({ reason }) => partitionReasons.includes(reason))?.reason
 }
 
-/** The story must have such a turn, so that a turn which the exporter never ends excuses nothing. */
+/**
+ * Whether a turn is held according to both the status and the story. The story must agree, so that a turn which the
+ * exporter never ends exempts nothing.
+ */
 function isTurnHeld(truth: Moment['truth'], { status: { turns = [] } }: Moment['outputs']): boolean {
   return truth.turns.isAnyOpen && turns.some(({ isHeld }) => isHeld)
 }

@@ -16,7 +16,8 @@ const parts: Readonly<Record<string, (outputs: Outputs) => unknown>> = {
 
 export function* reloadEqualsFreshStart({ truth, outputs, fresh }: Moment): Iterable<Objection> {
   if (fresh === undefined) return
-  // Unlike a real fresh start, the twin has had the old canary's facts, and keeps their effect until its next poll.
+  // Skip the second of the reload: unlike a real fresh start, the twin has had the old canary's facts, and keeps their
+  // effect until its next poll.
   if (!truth.cluster.isCanaryWriting && truth.cluster.now === truth.canarySince) return
   for (const [name, partOf] of Object.entries(parts)) {
     const [reloaded, started] = [JSON.stringify(partOf(outputs)), JSON.stringify(partOf(fresh))]

@@ -12,7 +12,7 @@ export interface Server {
   readonly id: string
 }
 
-/** As in the chronicle, where voters count from 1. */
+/** A server's name in the chronicle, where voters count from 1. */
 export const nameOf = ({ kind, id }: Server) =>
   `${kind === 'broker' ? 'broker' : 'voter'} ${voterNumberOf(id)}` as const
 
@@ -30,7 +30,10 @@ export function periodOf(truth: Truth, { from, until }: Pick<Incident, 'from' | 
   return { from: storyTimeOf(from), until: until === undefined ? truth.cluster.now : storyTimeOf(until) }
 }
 
-/** The earliest first. A repaired fault may still show until its server has recovered. */
+/**
+ * The faults that can show in the period, the earliest first. A repaired fault may still show until its server has
+ * recovered.
+ */
 export function faultsIn(truth: Truth, period: Period): readonly Injection[] {
   return truth.chronicle.injections.filter(
     (fault) => fault.from <= period.until && overlaps(widened(fault, bounds.recoveryMs), period),

@@ -25,7 +25,7 @@ function* differences(path: string, was: unknown, is: unknown): Iterable<string>
 export function* reportsSurviveRestart({ before, after }: Restart): Iterable<Objection> {
   for (const report of before.filter(({ until }) => until !== undefined)) {
     const restored = after.find(({ id }) => id === report.id)
-    // Whether more can be added to a report depends on the time, and is no part of what it says.
+    // `isProvisional` depends on the current time and is not part of the report's content, so it is not compared.
     const changes = [
       ...differences(report.id, report, restored && { ...restored, isProvisional: report.isProvisional }),
     ]

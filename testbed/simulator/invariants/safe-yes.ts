@@ -17,7 +17,10 @@ export function* yesIsSafe({ truth, outputs }: Moment): Iterable<Objection> {
   }
 }
 
-/** A cost counts only if the stop also has it in each state that the exporter may rightly take the cluster to be in. */
+/**
+ * Checks that a stop which got a yes has no cost. A cost counts only if it also arises in every state that the exporter
+ * may rightly assume the cluster to be in.
+ */
 export function* stopIsSafe(
   truth: Truth,
   question: Question,
@@ -36,7 +39,10 @@ export function* stopIsSafe(
     yield [`the stop ${request === 'turn' ? 'with a turn ' : ''}${kind}`, `${subject}, ${question.query}: ${text}`]
 }
 
-/** A broker may register a second before it opens its port. A question learns of that only at the next poll. */
+/**
+ * Whether the broker is starting without the exporter being able to know. A broker may register a second before it
+ * opens its port, and a request without a turn learns of that only at the next poll.
+ */
 function startsUnseen(cluster: Cluster, id: number, request: Request): boolean {
   const { process, servesFrom } = brokerOf(cluster, id)
   if (process !== 'running') return process === 'starting'

@@ -80,7 +80,10 @@ export function* responseEndsCause({ truth: { cluster, chronicle }, outputs }: M
   }
 }
 
-/** A kill after the handover, or of a process that was not seen to run, cannot be distinguished from the stop before it. */
+/**
+ * Checks that a killed broker is not reported as maintenance. A kill after the handover, or of a process that was not
+ * seen to run, is exempt: it cannot be distinguished from the stop before it.
+ */
 export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }: Moment): Iterable<Objection> {
   // A single broker hands nothing over, and a log without a signal may have lost that line, or omit INFO.
   if (cluster.brokers.length === 1) return
@@ -92,7 +95,7 @@ export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }:
 
 /** After a failed start the steps stay the same through a supervisor's attempts, and warn against a second process. */
 export function* noSecondProcess({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
-  // With ZooKeeper the line has no id, so a local file may be that of any silent broker.
+  // With ZooKeeper the log line has no broker id, so a local file may belong to any unresponsive broker.
   const isAmbiguous =
     cluster.setup.mode === 'zookeeper' && outputs.brokers.filter(({ state }) => state === 'down').length > 1
   if (cluster.setup.followsLogs !== true || isAmbiguous) return
@@ -113,7 +116,7 @@ export function* startEndsCrashLoop({ truth: { cluster, chronicle }, outputs }: 
   for (const { id } of cluster.brokers) {
     const failed = cluster.lifeEvents.filter((event) => event.broker === id && isFailedStart(event))
     if (chronicle.seenUpAt(id) < cluster.now || failed.length === 0) continue
-    // Too little memory can also end a running broker, so no start disproves it.
+    // A running broker can also run out of memory, so a successful start does not disprove that crash loop.
     if (failed.some(({ what }) => what === 'out-of-memory')) continue
     const faults = chronicle.injections.filter(({ servers }) => servers.includes(`broker ${id}`))
     if (faults.some(({ type }) => type !== 'stop' && type !== 'failed start')) continue

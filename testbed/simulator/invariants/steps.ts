@@ -67,7 +67,10 @@ export function* stepsStopNoNeededBroker({ truth: { cluster }, outputs }: Moment
   }
 }
 
-/** The invariant's grace period covers a watched quorum. An unwatched ZooKeeper has a longer bound. */
+/**
+ * Whether the quorum is lost and the exporter must know it. The invariant's grace period covers a watched quorum. An
+ * unwatched ZooKeeper has a longer bound.
+ */
 function isQuorumVisiblyLost({ quorumLeader, setup, voters, now }: Cluster): boolean {
   if (quorumLeader !== undefined) return false
   if (setup.mode !== 'zookeeper' || setup.withoutQuorumAddresses !== true) return true
@@ -75,7 +78,10 @@ function isQuorumVisiblyLost({ quorumLeader, setup, voters, now }: Cluster): boo
   return now - lastQuorumAt > bounds.unwatchedQuorumMs - bounds.quorumMs
 }
 
-/** A step that blames the network or the controller states a fact, which time alone does not prove. */
+/**
+ * Checks that a step blames the network or the controller only if it has failed. Elapsed time alone does not prove
+ * that.
+ */
 export function* stepsBlameOnlyWhatFailed({ truth, outputs }: Moment): Iterable<Objection> {
   const { cluster, hiddenUntil } = truth
   // An exporter that cannot see the quorum names it as the other possible cause.

@@ -1,4 +1,4 @@
-/** Invariant 9: an incident tells what the client suffered, and a message links to its incident. */
+/** Invariant 9: an incident reports the impact that the client saw, and a message links to its incident. */
 import { checkMaintenance } from '../../story/cause.ts'
 import { checkExtents, checkImpactSum, checkWorstMoment } from '../../story/cost.ts'
 import { checkLink } from '../../story/links.ts'

@@ -80,7 +80,7 @@ export interface Partition extends Leadership {
   /** By broker id. */
   readonly logEnds: number[]
   readonly caughtUpAt: number[]
-  /** While it lasts, `replicas` has the old and the new replicas. */
+  /** The ongoing reassignment. While it lasts, `replicas` has both the old and the new replicas. */
   reassignment: { readonly target: readonly number[]; readonly adding: readonly number[] } | undefined
   isThrottled: boolean
   /** The outcome of a write in this second. */
@@ -122,11 +122,11 @@ export interface Cluster {
   controller: number | undefined
   sessionCount: number
   isCanaryWriting: boolean
-  /** Until then, the exporter cannot read the partitions. */
+  /** The exporter cannot read the partitions until this time. */
   metadataDelayedUntil: number
   /** When the exporter's process started. */
   watchedSince: number
-  /** Kept only if the exporter follows the logs. */
+  /** What the brokers have logged about their processes. Kept only if the exporter follows the logs. */
   lifeEvents: readonly LifeEvent[]
   /** When a last known leader was elected although it was in neither the ISR nor the ELR. */
   uncleanElections: readonly number[]

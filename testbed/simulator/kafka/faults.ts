@@ -61,7 +61,7 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
   noteChange(cluster)
 }
 
-/** Replaces the attempt that a supervisor is making. */
+/** Starts the broker. If a supervisor is retrying a failed start, this start replaces its attempt. */
 export function start(cluster: Cluster, broker: Broker, error?: StartError, isRetried = false): void {
   if ((broker.process !== 'down' && !broker.isRetried) || broker.membership !== 'member') return
   broker.disk = 'ok'

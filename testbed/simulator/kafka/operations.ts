@@ -102,7 +102,7 @@ function reassign(
   }
 }
 
-/** The model loses no records, so a broker that Kafka still counts as a complete replica keeps its disk. */
+/** Empties a broker's disk. The model loses no records, so this does nothing while the broker is in an ISR or ELR. */
 export function emptyDisk(cluster: Cluster, id: number): void {
   if (cluster.partitions.some(({ isr, elr }) => isr.includes(id) || elr.includes(id))) return
   for (const { logEnds } of cluster.partitions) logEnds[id] = 0

@@ -25,7 +25,7 @@ const recoveryMs = 45_000
 const recordsPerStep = 10
 const catchUpPerStep = 150
 const throttledPerStep = 13
-/** An empty replica begins at the leader's log start offset. */
+/** How many records a leader retains. An empty replica begins to fetch at the leader's log start offset. */
 const retainedRecords = 600
 
 export function step(cluster: Cluster): void {

@@ -66,7 +66,10 @@ export class BrokerFacts {
     this.layout = layoutOf(this.listed)
   }
 
-  /** The state file has the known brokers, and where each last responded. */
+  /**
+   * Carries over what the state file keeps across a restart: the known brokers, and the address at which each last
+   * responded.
+   */
   rememberAddresses(earlier: BrokerFacts): void {
     for (const id of earlier.#discovered) this.#discovered.add(id)
     for (const [id, address] of earlier.#lastAddresses) this.#lastAddresses.set(id, address)
@@ -171,7 +174,7 @@ export class BrokerFacts {
     })
   }
 
-  /** A broker forwards this request to the controller. */
+  /** The ongoing reassignments. A broker forwards this request to the controller, so it needs the quorum. */
   reassignments(): Reassignments | undefined {
     if (this.#cluster.quorumLeader === undefined || this.responding().length === 0) return undefined
     const partitions = this.#cluster.partitions.flatMap(({ topic, index, reassignment }) =>
@@ -276,7 +279,8 @@ export class BrokerFacts {
     if (!hasRead && this.#configs !== undefined) return this.#configs
     for (const { id } of responding) {
       const [known, values] = [this.#brokerConfigs.get(id)?.values, this.#settings(id)]
-      // Only a throttle changes them, by adding keys.
+      // Only a throttle changes a broker's settings, by adding keys. So the same number of keys means the same
+      // settings.
       this.#brokerConfigs.set(id, { values: known?.size === values.size ? known : values, observedAt })
     }
     const [topics, brokers] = [new Map(this.#topicConfigs), new Map(this.#brokerConfigs)]

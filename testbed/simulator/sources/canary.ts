@@ -9,7 +9,7 @@ const replicationDeadlineMs = 2_000
 const writeDeadlineMs = 3_000
 /** The canary retries a write that an old leader rejects, and counts a failure only after this long. */
 const leaderChangeMs = 2_000
-/** The gate repeats a write after 10 s, and waits 3 s for the response. */
+/** How long it takes to confirm an unanswered write: the gate retries after 10 s, and waits 3 s for the response. */
 const confirmedAfterMs = 13_000
 const keptAttempts = 90
 

@@ -40,8 +40,8 @@ export class Pollers {
   /** All get the same facts. The first one sets the pace. */
   readonly exporters: Exporter[] = []
   /**
-   * A source notices a new pace only after its next poll, as the real ones do, so a missing trigger delays it. In
-   * stories the alert pace applies at once, which stands in for the triggers that the model lacks.
+   * If true, a source notices a new pace only after its next poll, as the real ones do, so a missing trigger delays it.
+   * In stories this is false: the alert pace applies at once, which stands in for the triggers that the model lacks.
    */
   keepsSchedule = false
   readonly #cluster: Cluster
@@ -79,7 +79,7 @@ export class Pollers {
     this.pollFirst()
   }
 
-  /** The state file restores only what a registered source can follow. */
+  /** Registers the sources. The state file restores only the facts of a registered source. */
   register(): void {
     const { mode, withoutQuorumAddresses = false } = this.#cluster.setup
     const ofEnsemble = withoutQuorumAddresses ? [] : (['zookeeper', 'sessions', 'znodes'] as const)
@@ -216,7 +216,10 @@ export class Pollers {
     if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.paceOf(name)
   }
 
-  /** A voter whose packets are lost keeps its state until the probes have timed out. */
+  /**
+   * Whether the voter responds to the exporter. `late`: its packets are lost, but it keeps its state until the probes
+   * have timed out.
+   */
   #isHeard({ isUp, hidden }: Voter): boolean | 'late' {
     return isUp && (hidden === undefined || (this.now - hidden.since < 2 * stepMs && 'late'))
   }

@@ -57,7 +57,10 @@ export function kraftQuorum(cluster: Cluster, at: number, last: KraftQuorum | un
   }
 }
 
-/** Without the controllers' addresses. A broker holds the request while there is no active controller. */
+/**
+ * The quorum as read through a broker, for an exporter without the controllers' addresses. A broker holds the request
+ * while there is no active controller.
+ */
 export function forwardedQuorum(cluster: Cluster, at: number, last: KraftQuorum | undefined): KraftQuorum | undefined {
   const { quorumLeader, brokers } = cluster
   if (!brokers.some((broker) => answersExporter(cluster, broker))) return undefined

@@ -19,7 +19,10 @@ function unfounded(record: NightRecord, statement: Statement, news: Period, subj
   return doubt === undefined ? violated(text) : undecided(`${text}; ${doubt}`)
 }
 
-/** One finding for each time that the level became `critical`. Every response in that time needs its ground. */
+/**
+ * One finding for each time that the level became `critical`. Every response in that time must be justified by a
+ * failing client or a lost quorum.
+ */
 export function judgeCriticals(record: NightRecord): Finding[] {
   const harm = harmOf(record)
   return criticalRuns(record).map((run) => {
@@ -42,7 +45,7 @@ function criticalRuns({ events }: NightRecord): EventOf<'critical'>[][] {
   return runs.filter(({ length }) => length > 0)
 }
 
-/** The length of an impact is judged in incidents.ts. */
+/** Checks that each reported impact really occurred. Its length is judged in incidents.ts. */
 export function judgeImpacts(record: NightRecord): Finding[] {
   const harm = harmOf(record)
   const incidents = latest(record, 'incidents', Number.MAX_SAFE_INTEGER)?.incidents ?? []
@@ -56,7 +59,10 @@ export function judgeImpacts(record: NightRecord): Finding[] {
     })
 }
 
-/** Only at the Alertmanager, because a webhook gets the same alerts up to 80 s later. */
+/**
+ * Checks that each fired alert was true. Only the Alertmanager's alerts are read, because a webhook gets the same ones
+ * up to 80 s later.
+ */
 export function judgeFiredAlerts(record: NightRecord): Finding[] {
   return eventsOf(record, 'alert')
     .filter(({ receiver, status }) => receiver === 'alertmanager' && status === 'firing')
@@ -64,8 +70,8 @@ export function judgeFiredAlerts(record: NightRecord): Finding[] {
 }
 
 /**
- * An alert about lost records needs a loss. Any other alert needs a client that failed or stalled, or a lost quorum. A
- * warning is also true if redundancy was lost outside planned work.
+ * An alert about lost records is true only after data loss. Any other alert needs a client that failed or stalled, or a
+ * lost quorum. A warning is also true if redundancy was lost outside planned work.
  */
 function judgeFired(record: NightRecord, { labels, at }: EventOf<'alert'>): Finding {
   const { held, violated, undecided } = about('alert is true', at)

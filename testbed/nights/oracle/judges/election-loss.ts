@@ -14,7 +14,10 @@ export function judgeElectionLoss(record: NightRecord): Finding[] {
 /** Time enough to find a broker that has started, and to read its log end offsets. */
 const READ_MS = 10_000
 
-/** The exporter has watched the whole episode, and the elected broker has run for long enough. */
+/**
+ * Whether the exporter could know an election's data loss: it has watched the whole episode, and the elected broker has
+ * run for `READ_MS`.
+ */
 function couldBeKnown(record: NightRecord, { elected, requestedAt }: EventOf<'election'>): boolean {
   const from = latest(record, 'episode', requestedAt)?.at ?? 0
   return (

@@ -23,7 +23,7 @@ export interface Alarm extends Signal, Period {}
 
 export const latencyOf = ({ sentAt, doneAt }: Attempt): number => doneAt - sentAt
 
-/** Earlier writes are slow because the producers are starting. */
+/** The writes from the start of the played period on. Earlier writes are slow because the producers are starting. */
 export function writesUnderLoad(record: NightRecord): Attempt[] {
   const { from } = playedPeriodOf(record)
   return record.attempts.filter(({ doneAt }) => doneAt >= from)
@@ -87,8 +87,8 @@ function delays(record: NightRecord, { kind }: Alarm): Period[] {
 const UNSETTLED_MS = 2_000
 
 /**
- * A restart justifies a warning, because redundancy is reduced, and a short `unknown` as the broker stops or starts. It
- * never justifies a stall or a degraded broker.
+ * The restarts that can justify this alarm. A restart justifies a warning, because redundancy is reduced, and a short
+ * `unknown` as the broker stops or starts. It never justifies a stall or a degraded broker.
  */
 function restarts(record: NightRecord, alarm: Alarm): EventOf<'restart'>[] {
   const { kind, name, broker } = alarm

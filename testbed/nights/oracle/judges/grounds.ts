@@ -24,10 +24,13 @@ import { handoverMs } from './yes.ts'
 export const STALLED_MS = 1_000
 /** docs/reference/bench.md, "Failover and detection times": the longest bound for seeing a recovery. */
 const RECOVERY_MS = 6_000
-/** The same table: the bound for seeing a stopped broker or a new leader. */
+/** The bound for seeing a stopped broker or a new leader, from the same table as `RECOVERY_MS`. */
 export const CHANGE_MS = 1_000
 
-/** The exporter may see a failure before the client's next request does, and sees its end later. */
+/**
+ * Widens a period to when the exporter may report it. The exporter may see a failure before the client's next request
+ * does, and sees its end later.
+ */
 const noticed = ({ from, until }: Period, afterMs = RECOVERY_MS): Period => ({
   from: from - CHANGE_MS,
   until: until + afterMs,
@@ -88,7 +91,10 @@ function isElecting(record: NightRecord, at: number): boolean {
   return leaders !== undefined && (leaders.length === 0 || leaders.some((each) => stateOf(record, each, at) !== 'up'))
 }
 
-/** A broker that stays in sync for longer than a session lasts, beside a quorum that is seen to work, is not down. */
+/**
+ * Whether the exporter must know that a cut-off broker runs: the broker has stayed in sync for longer than a session
+ * timeout, while the quorum was seen to work.
+ */
 function hasOutlivedSession(record: NightRecord, cut: Period, at: number): boolean {
   const { setup } = record.plan
   const from = at - handoverMs(setup) - RECOVERY_MS
@@ -96,7 +102,10 @@ function hasOutlivedSession(record: NightRecord, cut: Period, at: number): boole
   return hasWatched && holdsThroughout(record, from, at, (then) => isHealthy(record, then))
 }
 
-/** Kafka loses no committed record of a partition while one member of its ISR keeps running. */
+/**
+ * Whether some partition was ever without a leader or a running ISR member. Kafka loses no committed record while one
+ * member of the ISR keeps running.
+ */
 export function hasLostAnIsr(record: NightRecord, until: number): boolean {
   return !holdsThroughout(record, 0, until, (at) => {
     const view = latest(record, 'view', at)
@@ -106,7 +115,10 @@ export function hasLostAnIsr(record: NightRecord, until: number): boolean {
   })
 }
 
-/** True in a new cluster and on a new broker, where the oracle has no write that could confirm or refute the canary's. */
+/**
+ * Whether a running broker gets only the canary's writes, as in a new cluster or on a new broker. The oracle then has
+ * no write that could confirm or refute the canary's.
+ */
 export function isCanaryOnlyClient(record: NightRecord, at: number): boolean {
   const { partitions = {}, canary = {} } = latest(record, 'view', at) ?? {}
   const written = Object.entries(partitions).flatMap(([name, { isr }]) =>
@@ -121,7 +133,10 @@ function isUnderMinIsr(record: NightRecord, at: number): boolean {
   )
 }
 
-/** No client of the oracle keeps writing to the canary's topic or the transaction log. A fault can hit only those. */
+/**
+ * Whether a fault may affect only the canary's topic or the transaction log. No client of the oracle keeps writing to
+ * those, so it would not notice.
+ */
 export function mayFailUnseen(record: NightRecord, at: number): boolean {
   const view = latest(record, 'view', at)
   const unwritten = [...Object.values(view?.canary ?? {}), view?.partitions['__transaction_state-0'] ?? []].flat()
