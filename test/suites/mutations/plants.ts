@@ -139,8 +139,8 @@ export const stopPlants: readonly Plant[] = [
   {
     name: 'a broker may stop without failover',
     file: 'src/answers/may-stop/may-stop.ts',
-    find: 'forRunningBrokers(hasQuorum)',
-    replace: '() => holds',
+    find: 'objectToRestart(question) ?? hasQuorum(question)',
+    replace: 'objectToRestart(question) ?? holds',
   },
   {
     name: 'a broker that the exporter cannot reach counts as down',
@@ -179,8 +179,8 @@ export const reportPlants: readonly Plant[] = [
   {
     name: "a report never knows the cause of a broker's loss",
     file: 'src/engine/tracking/failovers/server-loss.ts',
-    find: 'if (cause !== undefined) return cause',
-    replace: "if (cause !== undefined) return 'unknown'",
+    find: 'cause: causeOf(updated, situation)',
+    replace: "cause: 'unknown'",
   },
   {
     name: 'a report ends by an unclean election that never happened',
