@@ -7,6 +7,7 @@ import { logEventsPage } from './log-events.ts'
 import { metricsPage } from './metrics.ts'
 import { optionsPage } from './options.ts'
 import { printedRules } from './printed-rules.ts'
+import { ruleTests } from './rule-tests.ts'
 import { chartSchema, exporterSchema } from './schema-files.ts'
 import { seriesPage } from './series.ts'
 
@@ -16,6 +17,7 @@ export const outputs: Readonly<Record<string, (current: string) => string>> = {
   'alerts/plain/kafka-ha.rules.yaml': () => printedRules('--plain'),
   'alerts/canary-slo.rules.yaml': () => printedRules('--canary-slo'),
   'alerts/alertmanager.yaml': () => printedRules('--format=alertmanager'),
+  ...ruleTests,
   'config.schema.json': exporterSchema,
   'deploy/helm/kafka-ha-exporter/files/rules.yaml': chartRules,
   'deploy/helm/kafka-ha-exporter/values.schema.json': chartSchema,

@@ -28,6 +28,8 @@ export interface AlertText {
 }
 
 interface Row {
+  /** Completes "The exporter fires this when", in the rules' comments. */
+  readonly when: string
   /** Returns the problem as a noun phrase. The arguments are the alert's label values, as words. */
   readonly title: (...subject: string[]) => string
   /** The cluster's next steps do not fix this problem. */
@@ -36,85 +38,204 @@ interface Row {
   readonly otherwise?: string
 }
 
-const alone = (title: Row['title'], otherwise: string): Row => ({ title, standsAlone: true, otherwise })
-
 const onStatusPage = "The exporter's status page shows the cause and the fix."
 const saveRecords =
   'If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
 
 const rows: Readonly<Record<AlertName, Row>> = {
-  KafkaCertificateExpired: { title: () => 'invalid TLS certificate' },
-  KafkaHaClusterUnreachable: { title: () => 'unreachable cluster' },
-  KafkaQuorumLost: { title: (kind) => `lost ${kind} quorum` },
-  KafkaBrokerDown: { title: (broker) => `${broker} down` },
-  KafkaBrokerUnregistered: { title: (broker) => `${broker} not registered` },
-  KafkaBrokerNotAcceptingConnections: { title: (broker) => `no new connections to ${broker}` },
-  KafkaHaCannotConnect: { title: (broker) => `no access of the exporter to ${broker}` },
+  KafkaCertificateExpired: {
+    when: 'a server presents a certificate that has expired or is not valid yet',
+    title: () => 'invalid TLS certificate',
+  },
+  KafkaHaClusterUnreachable: {
+    when: 'no broker responds',
+    title: () => 'unreachable cluster',
+  },
+  KafkaQuorumLost: {
+    when: 'ZooKeeper or the KRaft controllers have no quorum',
+    title: (kind) => `lost ${kind} quorum`,
+  },
+  KafkaBrokerDown: {
+    when: 'a broker does not respond, except in maintenance',
+    title: (broker) => `${broker} down`,
+  },
+  KafkaBrokerUnregistered: {
+    when: 'a broker responds, but the cluster does not list it',
+    title: (broker) => `${broker} not registered`,
+  },
+  KafkaBrokerNotAcceptingConnections: {
+    when: 'a broker is known to run, but new connections to it fail',
+    title: (broker) => `no new connections to ${broker}`,
+  },
+  KafkaHaCannotConnect: {
+    when: "a broker is known to run, but the exporter's connections to it fail",
+    title: (broker) => `no access of the exporter to ${broker}`,
+  },
   KafkaBrokerDegraded: {
+    when: 'a running broker responds slowly, makes replication fail, makes writes slow or fail, or leaves a request unanswered',
     title: (broker) => `${broker} degraded`,
   },
-  KafkaPartitionsUnderReplicated: { title: (broker) => `replicas out of sync on ${broker}` },
-  KafkaPartitionsLeaderless: { title: () => 'offline partitions' },
-  KafkaPartitionLeadersUnreachable: { title: () => 'unreachable partition leaders' },
-  KafkaAcksAllWritesStalled: { title: () => 'stalled writes' },
-  KafkaPartitionsUnderMinIsr: { title: () => 'partitions under min ISR' },
+  KafkaPartitionsUnderReplicated: {
+    when: 'a broker responds, but has replicas outside the ISR',
+    title: (broker) => `replicas out of sync on ${broker}`,
+  },
+  KafkaPartitionsLeaderless: {
+    when: 'the metadata lists partitions without a leader',
+    title: () => 'offline partitions',
+  },
+  KafkaPartitionLeadersUnreachable: {
+    when: 'the metadata lists a leader that does not respond',
+    title: () => 'unreachable partition leaders',
+  },
+  KafkaAcksAllWritesStalled: {
+    when: 'a high watermark does not follow its log end, or an in-sync replica does not respond',
+    title: () => 'stalled writes',
+  },
+  KafkaPartitionsUnderMinIsr: {
+    when: 'an ISR has fewer replicas than min.insync.replicas',
+    title: () => 'partitions under min ISR',
+  },
   KafkaConsumerGroupsStalled: {
+    when: "a group's coordinator cannot take commits",
     title: () => 'stalled consumer groups',
   },
   KafkaControllerUnableToAct: {
+    when: 'there is no controller, or it is down or lacks its quorum',
     title: () => 'no working controller',
     otherwise: "Check the controller's log and the quorum.",
   },
   KafkaNoBrokerFailureMargin: {
+    when: 'redundancy has been lost, and one more broker failure would stop reads or writes',
     title: () => 'no broker redundancy',
     otherwise: 'Find the replicas that are out of sync.',
   },
   KafkaQuorumNoFailureMargin: {
+    when: 'voters are missing, and the quorum is not known to tolerate another failure',
     title: (kind) => `no redundancy in the ${kind} quorum`,
   },
-  KafkaMigrationUnsafe: { title: (problem) => `unsafe migration (${problem})` },
-  KafkaMigrationStuck: { title: (problem) => `stuck migration (${problem})` },
-  KafkaControllerDisputed: { title: () => 'disputed controller', otherwise: "Check the brokers' controller.log." },
-  KafkaLogDirOffline: { title: (broker, path) => `offline log directory ${path} on ${broker}` },
-  KafkaDiskFullSoon: { title: (broker, path) => `low disk space for ${path} on ${broker}` },
-  KafkaBrokerCrashLooping: alone(
-    (broker) => `repeated failures of ${broker}`,
-    'Look for the cause in the logs of the broker and its host.',
-  ),
-  KafkaControllerUnstable: alone(
-    () => 'frequent changes of the controller',
-    'Check the controllers for long pauses, slow disks and packet loss.',
-  ),
-  KafkaRecordsTruncated: alone((topic) => `data loss in ${topic}`, saveRecords),
-  KafkaCanaryRecordsLost: alone(() => 'loss of canary records', saveRecords),
-  KafkaUncleanLeaderElection: alone((topic) => `unclean leader election in ${topic}`, saveRecords),
-  KafkaAddressWrong: alone((address) => `wrong address ${address}`, onStatusPage),
-  KafkaInternalTopicUnusable: alone((topic) => `unusable ${topic}`, onStatusPage),
-  KafkaCertificateExpiresSoon: alone(
-    () => 'overdue renewal of a TLS certificate',
-    "The exporter's status page says which certificates to renew.",
-  ),
-  KafkaTransactionHanging: alone(
-    () => 'hanging transaction',
-    'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
-  ),
-  KafkaConsumerGroupBehind: alone((group) => `high lag of ${group}`, "The group's page shows its diagnosis."),
-  KafkaRecordsLost: alone(
-    (group) => `possible loss of unread records of ${group}`,
-    'Check what deleted the records, and why the group had not read them.',
-  ),
-  KafkaRecordsAboutToBeLost: alone((group) => `lag of ${group} close to the retention`, hazardAdvice.near_retention),
-  KafkaCommitsBeyondEnd: alone(
-    (group, topic) => `offsets of ${group} beyond the end of ${topic}`,
-    hazardAdvice.beyond_end,
-  ),
-  KafkaPartitionNeverCommitted: alone(
-    (group, topic) => `partitions of ${topic} without a commit of ${group}`,
-    hazardAdvice.never_committed,
-  ),
-  KafkaHaBlind: alone(() => 'unreadable cluster state', "Check the exporter's log and its ACLs."),
-  KafkaHaCanaryNotWorking: alone(() => 'faulty canary setup', onStatusPage),
-  KafkaHaRemoteLogsNotRead: alone((address) => `missing logs of ${address}`, onStatusPage),
+  KafkaMigrationUnsafe: {
+    when: 'a migration to KRaft has a dangerous fault, which the label "problem" names',
+    title: (problem) => `unsafe migration (${problem})`,
+  },
+  KafkaMigrationStuck: {
+    when: 'a migration to KRaft is held up by a fault, which the label "problem" names',
+    title: (problem) => `stuck migration (${problem})`,
+  },
+  KafkaControllerDisputed: {
+    when: 'the znode /controller and the metadata name different controllers',
+    title: () => 'disputed controller',
+    otherwise: "Check the brokers' controller.log.",
+  },
+  KafkaLogDirOffline: {
+    when: 'a broker reports a log directory as offline',
+    title: (broker, path) => `offline log directory ${path} on ${broker}`,
+  },
+  KafkaDiskFullSoon: {
+    when: 'a volume will fill within 45 minutes, or its free space is below both 1 GiB and 5 %',
+    title: (broker, path) => `low disk space for ${path} on ${broker}`,
+  },
+  KafkaBrokerCrashLooping: {
+    when: 'a broker has failed three times, each time within 10 minutes of its return',
+    title: (broker) => `repeated failures of ${broker}`,
+    standsAlone: true,
+    otherwise: 'Look for the cause in the logs of the broker and its host.',
+  },
+  KafkaControllerUnstable: {
+    when: 'more leaders were elected in 5 minutes than restarts explain',
+    title: () => 'frequent changes of the controller',
+    standsAlone: true,
+    otherwise: 'Check the controllers for long pauses, slow disks and packet loss.',
+  },
+  KafkaRecordsTruncated: {
+    when: 'a partition has lost committed records within the last hour',
+    title: (topic) => `data loss in ${topic}`,
+    standsAlone: true,
+    otherwise: saveRecords,
+  },
+  KafkaCanaryRecordsLost: {
+    when: 'a new leader has lacked acknowledged canary records within the last hour',
+    title: () => 'loss of canary records',
+    standsAlone: true,
+    otherwise: saveRecords,
+  },
+  KafkaUncleanLeaderElection: {
+    when: 'a replica outside the ISR has become the leader within the last hour',
+    title: (topic) => `unclean leader election in ${topic}`,
+    standsAlone: true,
+    otherwise: saveRecords,
+  },
+  KafkaAddressWrong: {
+    when: 'a configured or advertised address leads to the wrong place',
+    title: (address) => `wrong address ${address}`,
+    standsAlone: true,
+    otherwise: onStatusPage,
+  },
+  KafkaInternalTopicUnusable: {
+    when: "an internal topic's settings ask for more replicas than it can have",
+    title: (topic) => `unusable ${topic}`,
+    standsAlone: true,
+    otherwise: onStatusPage,
+  },
+  KafkaCertificateExpiresSoon: {
+    when: 'a certificate is near its expiry, at most 21 days before it',
+    title: () => 'overdue renewal of a TLS certificate',
+    standsAlone: true,
+    otherwise: "The exporter's status page says which certificates to renew.",
+  },
+  KafkaTransactionHanging: {
+    when: 'a partition has an open transaction that its coordinator will not end',
+    title: () => 'hanging transaction',
+    standsAlone: true,
+    otherwise: 'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
+  },
+  KafkaConsumerGroupBehind: {
+    when: "a group's lag is over --group.max-lag (2 hours), or over its limit in group.limits",
+    title: (group) => `high lag of ${group}`,
+    standsAlone: true,
+    otherwise: "The group's page shows its diagnosis.",
+  },
+  KafkaRecordsLost: {
+    when: 'Kafka has deleted records that a group has not read, or its consumers have jumped past unread records',
+    title: (group) => `possible loss of unread records of ${group}`,
+    standsAlone: true,
+    otherwise: 'Check what deleted the records, and why the group had not read them.',
+  },
+  KafkaRecordsAboutToBeLost: {
+    when: 'a group is over 2 hours behind, and has yet to read over 80 % of a partition',
+    title: (group) => `lag of ${group} close to the retention`,
+    standsAlone: true,
+    otherwise: hazardAdvice.near_retention,
+  },
+  KafkaCommitsBeyondEnd: {
+    when: "a group's committed offset is higher than the log end offset",
+    title: (group, topic) => `offsets of ${group} beyond the end of ${topic}`,
+    standsAlone: true,
+    otherwise: hazardAdvice.beyond_end,
+  },
+  KafkaPartitionNeverCommitted: {
+    when: 'records have waited for at least an hour in a partition without a commit, while the group commits in others',
+    title: (group, topic) => `partitions of ${topic} without a commit of ${group}`,
+    standsAlone: true,
+    otherwise: hazardAdvice.never_committed,
+  },
+  KafkaHaBlind: {
+    when: 'brokers respond, but the exporter cannot read their state',
+    title: () => 'unreadable cluster state',
+    standsAlone: true,
+    otherwise: "Check the exporter's log and its ACLs.",
+  },
+  KafkaHaCanaryNotWorking: {
+    when: 'the canary cannot write because of its set-up',
+    title: () => 'faulty canary setup',
+    standsAlone: true,
+    otherwise: onStatusPage,
+  },
+  KafkaHaRemoteLogsNotRead: {
+    when: 'a server responds, and its logs on another host have been unreadable for a minute',
+    title: (address) => `missing logs of ${address}`,
+    standsAlone: true,
+    otherwise: onStatusPage,
+  },
 }
 
 /** Such as `lost KRaft quorum`. */
@@ -122,6 +243,8 @@ export function titleOf({ name, labels }: AlertSubject): string {
   const { by = [] } = alertRules[name]
   return rows[name].title(...labelWords(Object.fromEntries(by.map((label) => [label, labels[label] ?? '']))))
 }
+
+export const conditionOf = (name: AlertName): string => rows[name].when
 
 export function isFixedByNextSteps(name: AlertName): boolean {
   return rows[name].standsAlone !== true

@@ -1,9 +1,8 @@
 /** The rules for the alerts that the exporter decides. They are derived from the table of faults. */
 import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
-import { adviceWithoutSteps, isFixedByNextSteps } from '../alerts/alert-text.ts'
+import { adviceWithoutSteps, conditionOf, isFixedByNextSteps } from '../alerts/alert-text.ts'
 import {
   alertingKinds,
-  alertNames,
   alertRules,
   isAboutGroup,
   subjectLabels,
@@ -15,11 +14,7 @@ import { descriptionOf, lookups } from './lookups.ts'
 import { cluster, group, logDir } from './placeholders.ts'
 import { alertLabelsRule, firingWithLabels } from './routing.ts'
 import type { Alerting, PrometheusRule } from './rule.ts'
-import { whenFired } from './waits.ts'
-
-/** The alerts that are written in PromQL, because they need a longer history than the exporter has. */
-const needsHistory: readonly AlertName[] = ['KafkaDiskFullSoon']
-const decided = alertNames.filter((name) => !needsHistory.includes(name))
+import { waitOf } from './waits.ts'
 
 /** Alert -> the metric with the time of its last event. Each of these alerts fires for an hour after the event. */
 const eventTimes: Readonly<Partial<Record<AlertName, string>>> = {
@@ -133,7 +128,10 @@ export function fixedDescriptionOf(name: AlertName): string {
     .join(' ')
 }
 
-function ruleOf(name: AlertName): Alerting {
+export const whenFired = (name: AlertName): string =>
+  `The exporter fires this when ${conditionOf(name)}.\nDefault wait: ${waitOf(name)}.`
+
+export function decidedRule(name: AlertName): Alerting {
   const { by = [], severity, component, summary } = alertRules[name]
   const labels = [cluster, ...by].join(', ')
   const firing = isAboutGroup(name)
@@ -156,21 +154,4 @@ function ruleOf(name: AlertName): Alerting {
       ? { problem, ended, first_steps, ...(caution !== '' && { caution }), ...stepAnnotations }
       : { problem, ended, steps_at, [isAboutGroup(name) ? 'group_url' : 'status_url']: page_url },
   }
-}
-
-/**
- * The alerts that `group.limits` can make critical. They go into the section of the critical alerts, so that they do
- * not fire one evaluation later than those.
- */
-const mayBeCritical: readonly AlertName[] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
-
-type Section = Alerting['severity'] | 'consumers'
-
-function sectionOf(name: AlertName): Section {
-  if (mayBeCritical.includes(name)) return 'critical'
-  return isAboutGroup(name) ? 'consumers' : alertRules[name].severity
-}
-
-export function decidedRules(section: Section): readonly PrometheusRule[] {
-  return decided.filter((name) => sectionOf(name) === section).map(ruleOf)
 }

@@ -1,20 +1,14 @@
-/** The table of Prometheus rules, in the order of the file. Hosted rulers take at most 20 rules in a group. */
+/** The table of Prometheus rules, in the order of the file. */
 import { deferralRules } from './consumers.ts'
-import { decidedRules, sharedRules } from './decided.ts'
+import { decidedRule, sharedRules } from './decided.ts'
 import { deprecatedRules } from './deprecated.ts'
 import { exporterRules } from './exporter.ts'
 import { outageWorsened, stepsChanged } from './follow-ups.ts'
 import { interval } from './placeholders.ts'
-import type { Alerting, RuleGroup, PrometheusRule } from './rule.ts'
+import { furtherGroups, placed } from './placement.ts'
+import type { Alerting, RuleGroup } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
 import { canarySloRules, diskRules } from './trends.ts'
-
-/**
- * Whether a rule is an alert about a migration. Kafka still serves during these alerts, so they can be in another rule
- * group and wait for its evaluation.
- */
-const isOfMigration = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
-const isOfLogs = (rule: PrometheusRule): boolean => 'alert' in rule && rule.alert === 'KafkaHaRemoteLogsNotRead'
 
 export const mainGroups: readonly RuleGroup[] = [
   {
@@ -24,18 +18,13 @@ export const mainGroups: readonly RuleGroup[] = [
       decisions of a cluster's exporters. An alert about data loss in Kafka also outlasts the exporter, for an hour.
       The annotations look up the exporter's own texts. Without them, the description has a fixed text.`,
     interval,
-    rules: [...sharedRules, ...decidedRules('critical').filter((rule) => !isOfMigration(rule))],
+    rules: [...sharedRules, ...placed.outage.map(decidedRule)],
   },
   {
     name: 'kafka-ha-kafka',
     comment: 'The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.',
     interval,
-    rules: [
-      ...decidedRules('warning').filter((rule) => !isOfLogs(rule)),
-      ...decidedRules('critical').filter(isOfMigration),
-      stepsChanged,
-      outageWorsened,
-    ],
+    rules: [...placed.kafka.map(decidedRule), stepsChanged, outageWorsened],
   },
   {
     name: 'kafka-ha-consumers',
@@ -48,8 +37,9 @@ export const mainGroups: readonly RuleGroup[] = [
       The warnings about consumer groups and logs that the exporter decides. Many of them share one message, which would
       repeat if Prometheus resent them less often than Alertmanager's group_interval.`,
     interval,
-    rules: [...decidedRules('consumers'), ...decidedRules('warning').filter(isOfLogs)],
+    rules: placed.batched.map(decidedRule),
   },
+  ...furtherGroups(decidedRule),
   {
     name: 'kafka-ha-disks',
     comment: `

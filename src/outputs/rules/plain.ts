@@ -4,14 +4,14 @@
  */
 import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
 import { alertNames, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
-import { fixedDescriptionOf, undecidable } from './decided.ts'
+import { fixedDescriptionOf, undecidable, whenFired } from './decided.ts'
 import { allAlerts } from './groups.ts'
 import { descriptionOf, lookups, watchedClusters } from './lookups.ts'
 import { cluster, clusterName, exporter, interval, replica, target, withDefaultLabels } from './placeholders.ts'
+import { furtherGroups, isPlaced } from './placement.ts'
 import { withEntryLabels } from './routing.ts'
 import type { Alerting, RuleGroup } from './rule.ts'
 import { unindented } from './rule-file.ts'
-import { whenFired } from './waits.ts'
 
 function expressionOf(name: AlertName): string {
   const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
@@ -125,12 +125,14 @@ const exporterRules = allAlerts.flatMap(({ alert, severity, component, summary, 
   return [{ alert, severity, component, summary, ...(wait && { for: wait }), ...own, defaultRunbookUrl: '' }]
 })
 
+const placedAlerts = alertNames.filter(isPlaced)
 const aboutKafka = (severity: Alerting['severity']): readonly Alerting[] =>
-  alertNames.filter((name) => !isAboutGroup(name) && alertRules[name].severity === severity).map(decidedRule)
+  placedAlerts.filter((name) => !isAboutGroup(name) && alertRules[name].severity === severity).map(decidedRule)
 
 export const plainGroups: readonly RuleGroup[] = [
   { name: 'kafka-ha-outage', interval, rules: aboutKafka('critical') },
   { name: 'kafka-ha-kafka', interval, rules: aboutKafka('warning') },
-  { name: 'kafka-ha-consumers', interval, rules: alertNames.filter(isAboutGroup).map(decidedRule) },
+  { name: 'kafka-ha-consumers', interval, rules: placedAlerts.filter(isAboutGroup).map(decidedRule) },
+  ...furtherGroups(decidedRule),
   { name: 'kafka-ha-exporter', rules: exporterRules },
 ]

@@ -6,9 +6,10 @@ import { noDecisions, type AlertDecision } from '../../../src/engine/tracking/al
 import { HeldAlerts, type HeldAlert } from '../../../src/engine/tracking/alert-lifecycle/held.ts'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section.ts'
-import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
+import { alertNames, alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { unknownNames } from '../../support/names.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { plainRules, printedRules, queriesIn, rules, testFiles, withDefaultSeverity, type Rule } from './rules.ts'
 import { firingsOf } from './side-by-side.ts'
 import { find, type Found } from '../alerts/watched.ts'
@@ -61,9 +62,32 @@ describe('the file', () => {
     )
   })
 
-  it('has a promtool test for each rule', () => {
+  it("has a promtool test for each rule that is not one of the exporter's decisions", () => {
     const tests = JSON.stringify(testFiles.find(({ name }) => name === 'plain.test.yaml')?.tests)
-    expect(plainRules.map(({ alert }) => alert).filter((alert) => !tests.includes(`"${alert}\\"`))).toEqual([])
+    const handWritten = plainRules.map(({ alert }) => alert).filter((alert) => !(alert in alertRules))
+    expect(handWritten.filter((alert) => !tests.includes(`"${alert}\\"`))).toEqual([])
+  })
+
+  it("fires and resolves the alert of each of the exporter's decisions, with its subject and severity", () => {
+    const identities = alertNames.map((name) => {
+      const subject = (alertRules[name].by ?? []).map((label) => `,${label}="x"`).join('')
+      return { labels: `job="k",alertname="${name}"${subject}`, severity: alertRules[name].severity }
+    })
+    const expr = 'count without (component, alertstate) (ALERTS{alertstate="firing"})'
+    const firing = identities.map(({ labels, severity }) => ({
+      labels: `{${labels},severity="${severity}"}`,
+      value: 1,
+    }))
+    const test = {
+      interval: '30s',
+      input_series: identities.map(({ labels }) => ({ series: `kafka_ha_alert_firing{${labels}}`, values: '1 1 0' })),
+      promql_expr_test: [
+        { expr, eval_time: '30s', exp_samples: firing },
+        { expr, eval_time: '60s', exp_samples: [] },
+      ],
+    }
+    const result = promtoolTest({ evaluation_interval: '30s', tests: [test] }, plainRules)
+    expect(result.text).toContain('SUCCESS')
   })
 })
 
