@@ -12,7 +12,7 @@ const ofCluster = catalogue({
 })
 const ofProcess = [...reloadFamilies({ isSuccessful: true, succeededAt: 0 }), ...fleetFamilies(() => [])]
 export const families = new Map([...ofCluster, ...ofProcess].map((family) => [family.name, family]))
-/** The rows of each table of families. A new family needs no more than its name in the first column. */
+/** The rows of each table of families. */
 const tables = /(?<=^\| family .*\n\| ---.*\n)(?:\|.*\n)+/gm
 const namesIn = (rows: string): string[] => [...rows.matchAll(/^\| `?(\w+)/gm)].map(([, name = '']) => name)
 
@@ -87,20 +87,30 @@ function sourceRow(name: FactName): readonly string[] {
   return [`\`${name}\``, polls, interval, seconds(maxAgeMs) + stale]
 }
 
-/** The page chooses the section and the order of the families, and must list each exactly once. */
+/** The page chooses the section and the order of the families that it lists. */
 function checkListed(listed: readonly string[]): void {
   const problems = [
-    ...[...families.keys()].filter((name) => !listed.includes(name)).map((name) => `add a row for ${name}`),
     ...listed.filter((name) => !families.has(name)).map((name) => `${name} is not a metric family`),
     ...listed.filter((name, index) => listed.indexOf(name) !== index).map((name) => `${name} is listed twice`),
   ]
   if (problems.length > 0) throw new Error(problems.join('; '))
 }
 
+/** A listed family, and the families that follow it in the catalogue and are not on the page yet. */
+function withUnlisted(name: string, listed: readonly string[]): readonly string[] {
+  const names = [...families.keys()]
+  const firstListed = names.find((each) => listed.includes(each))
+  const neighbourOf = (index: number) => names.slice(0, index).findLast((each) => listed.includes(each)) ?? firstListed
+  return [name, ...names.filter((each, index) => !listed.includes(each) && neighbourOf(index) === name)]
+}
+
 export function metricsPage(current: string): string {
-  checkListed([...current.matchAll(tables)].flatMap(([rows]) => namesIn(rows)))
+  const listed = [...current.matchAll(tables)].flatMap(([rows]) => namesIn(rows))
+  if (listed.length === 0) throw new Error('the page has no table of families')
+  checkListed(listed)
   const written = current.replaceAll(tables, (rows) =>
     namesIn(rows)
+      .flatMap((name) => withUnlisted(name, listed))
       .flatMap((name) => families.get(name) ?? [])
       .map((family) => `${row(family)}\n`)
       .join(''),

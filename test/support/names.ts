@@ -1,6 +1,6 @@
 import { fleetFamilies, reloadFamilies } from '../../src/outputs/metrics/exporter.ts'
 import { replicaLabels } from '../../src/model/settings/alerts.ts'
-import { contract, labelsOf } from './contract.ts'
+import { labelsOf, typeOf } from './families.ts'
 import { namesUsedBy } from './promql.ts'
 
 /** The labels that a scrape configuration adds, and the constant label that the README recommends (--kafka.labels). */
@@ -33,7 +33,7 @@ const ofPrometheus: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['kafka_ha:runbooks:info', new Set(['url'])],
 ])
 
-/** The families of the process, which are not in a cluster's contract. */
+/** The families of the process, which are not in a cluster's catalogue. */
 const ofProcess: ReadonlyMap<string, ReadonlySet<string>> = new Map(
   [...reloadFamilies({ isSuccessful: true, succeededAt: 0 }), ...fleetFamilies(() => [])].map(({ name, labels }) => [
     name,
@@ -44,7 +44,7 @@ const ofProcess: ReadonlyMap<string, ReadonlySet<string>> = new Map(
 /** The labels of a histogram's `_bucket` series. undefined for any other metric. */
 export function bucketLabelsOf(metric: string): ReadonlySet<string> | undefined {
   const family = /^(\w+)_bucket$/.exec(metric)?.[1]
-  if (family === undefined || !contract.some((line) => line.startsWith(`${family} histogram`))) return undefined
+  if (family === undefined || typeOf(family) !== 'histogram') return undefined
   return new Set([...(labelsOf(family) ?? []), 'le'])
 }
 

@@ -22,7 +22,7 @@ describe('the metric and label names in a query', () => {
     },
   )
 
-  it('are compared with the contract', () => {
+  it('are compared with the catalogue', () => {
     expect(unknownNames('max by (broker) (kafka_ha_broker_up{job="x"})')).toEqual([])
     expect(unknownNames('kafka_ha_broker_upp')).toEqual(['no metric kafka_ha_broker_upp'])
     expect(unknownNames('kafka_ha_broker_up{id="1"}')).toEqual(['kafka_ha_broker_up has no label id'])

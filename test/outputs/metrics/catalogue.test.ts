@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { catalogue } from '../../../src/outputs/metrics/catalogue.ts'
 import type { Family } from '../../../src/outputs/metrics/family.ts'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
-import { contract } from '../../support/contract.ts'
-import { catalogueOptions, exposition } from '../../../testbed/scenes/exposition.ts'
+import { families } from '../../support/families.ts'
+import { exposition } from '../../../testbed/scenes/exposition.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 
-const families = catalogue(catalogueOptions)
 const line = ({ name, type, labels }: Pick<Family, 'name' | 'type' | 'labels'>): string =>
   [name, type, ...labels].join(' ')
+const declared = families.map(line)
 
 describe('the catalogue', () => {
-  it('matches the contract exactly, with no duplicate family', () => {
-    expect(families.map(line).sort()).toEqual([...contract].sort())
+  it('has each family once', () => {
+    const names = families.map(({ name }) => name)
+    expect(names).toEqual([...new Set(names)])
   })
 
   it.each(families.map((family) => [family.name, family] as const))(
@@ -59,7 +59,7 @@ const sinceTheFirstTopology = [
 describe.each(Object.entries(scenes))('the exposition of %s', (name, scene) => {
   const { types, series } = parseExposition(exposition(scene().state))
 
-  it('has the labels of the contract in every series', () => {
+  it('has the declared labels in every series', () => {
     const shown = [...series.values()].map(({ family, labels }) => {
       const type = types.get(family)
       const names = Object.keys(labels).filter((label) => type !== 'histogram' || label !== 'le')
@@ -67,7 +67,7 @@ describe.each(Object.entries(scenes))('the exposition of %s', (name, scene) => {
     })
     // A local file has no origin.
     expect(
-      [...new Set(shown)].filter((each) => !contract.includes(each) && !contract.includes(`${each} log_origin`)),
+      [...new Set(shown)].filter((each) => !declared.includes(each) && !declared.includes(`${each} log_origin`)),
     ).toEqual([])
   })
 

@@ -7,7 +7,7 @@ import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { targetLabels, unknownNames as unknown } from '../../support/names.ts'
 import { namesUsedBy } from '../../support/promql.ts'
-import { labelsOf } from '../../support/contract.ts'
+import { labelsOf } from '../../support/families.ts'
 import {
   canarySloFile,
   labelsIn,
@@ -28,7 +28,7 @@ const headings = new Set([...runbook.matchAll(/^## (\w+)$/gm)].map(([, title = '
 const runbookQueries = [...runbook.matchAll(/^```promql\n(.+?)^```/gms)].flatMap(([, block = '']) =>
   block.split('\n').filter((line) => line !== '' && !line.startsWith('#')),
 )
-/** Replaces each recorded series by a metric with the same labels, because only metrics are in the contract. */
+/** Replaces each recorded series by a metric with the same labels, because only metrics are in the catalogue. */
 const unknownNames = (query: string): readonly string[] =>
   unknown(
     query

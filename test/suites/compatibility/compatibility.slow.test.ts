@@ -1,6 +1,6 @@
 // Backward compatibility. The .txt lists in this folder contain everything that users can depend on, and only grow.
 //
-// - After adding a flag, metric or key: run `node --import tsx test/suites/compatibility/add.ts`, and commit unreleased.txt.
+// - After adding a flag, metric or key: run `npm run regenerate -- api`, and commit unreleased.txt.
 // - If an entry is reported missing: restore it. After a rename, the old name must keep working.
 // - For a release: rename unreleased.txt after the release, add its checksum below, and create an empty unreleased.txt.
 import { createHash } from 'node:crypto'

@@ -6,7 +6,7 @@ const folder = new URL('./', import.meta.url)
 /** The additions since the last release. Every other list is frozen. */
 export const unreleased = 'unreleased.txt'
 
-export const addCommand = 'node --import tsx test/suites/compatibility/add.ts'
+export const addCommand = 'npm run regenerate -- api'
 
 export function listNames(): readonly string[] {
   return readdirSync(folder).filter((name) => name.endsWith('.txt'))

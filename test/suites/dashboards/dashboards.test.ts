@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { dashboards, text } from '../../../dashboards/all.ts'
-import { contract } from '../../support/contract.ts'
+import { families } from '../../support/families.ts'
 import { bucketLabelsOf, targetLabels, unknownNames } from '../../support/names.ts'
 import { namesUsedBy, withoutVariables } from '../../support/promql.ts'
 
@@ -208,9 +208,7 @@ describe.each(files)('%s', (name) => {
   it('puts only labels into legends that the series have', () => {
     const wrong = queries.flatMap(({ id, expr, legendFormat = '' }) => {
       const { metrics, grouping } = namesUsedBy(withoutVariables(expr))
-      const labels = contract
-        .filter((line) => metrics.has(line.split(' ')[0] ?? ''))
-        .flatMap((line) => line.split(' ').slice(2))
+      const labels = families.filter(({ name }) => metrics.has(name)).flatMap((family) => family.labels)
       const kept = new Set([...targetLabels, ...(grouping.size > 0 ? grouping : labels)])
       const shown = [...legendFormat.matchAll(/\{\{(\w+)\}\}/g)].map(([, label = '']) => label)
       return shown.filter((label) => !kept.has(label)).map((label) => `panel ${id}: no label ${label} in ${expr}`)
@@ -251,7 +249,7 @@ describe.each(files)('%s', (name) => {
   })
 
   it('uses increase() for counters and deriv() for gauges, over Grafana’s intervals', () => {
-    const isCounter = new Set(contract.filter((line) => line.split(' ')[1] === 'counter').map((l) => l.split(' ')[0]))
+    const isCounter = new Set(families.filter(({ type }) => type === 'counter').map(({ name }) => name))
     const grown = expressions.flatMap((expr) => [
       ...expr.matchAll(/\b(\w+)\((\w+)\{[^}]*\}\[([^\]]+)\](?: @ end\(\))?\)/g),
     ])
