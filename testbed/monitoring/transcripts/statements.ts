@@ -26,6 +26,7 @@ interface Kind {
 }
 
 const PARTITIONS = String.raw`(?:(?<count>\d+) partitions?(?: of (?:\d+ topics?|\S+))?|partition (?<name>\S+-\d+))(?: and (?<internal>\d+) internal partitions?)?`
+const BROKERS = String.raw`brokers? \d+(?:(?:, | and )\d+)*`
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, min: 60_000, h: 3_600_000 }
 
 /** Whether one of the sets has the stated size, or the stated partition. Without a broker that answers, nothing refutes it. */
@@ -82,7 +83,7 @@ const KINDS: readonly Kind[] = [
       isOneOf(found, moment, leaderless(moment), [...leaderless(moment), ...withDeadLeader(moment)]),
   },
   {
-    pattern: String.raw`${PARTITIONS} ha(?:s|ve) an unreachable leader`,
+    pattern: String.raw`${PARTITIONS} (?:ha(?:s|ve) an unreachable leader|(?:is|are) led by ${BROKERS}, which do(?:es)? not answer)`,
     isTrue: (found, moment) => isOneOf(found, moment, withDeadLeader(moment)),
   },
   { pattern: String.raw`${PARTITIONS} (?:is|are) (?:still )?under min ISR`, isTrue: isUnderMinIsr },
