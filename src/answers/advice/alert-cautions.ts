@@ -26,8 +26,8 @@ interface Row {
 }
 
 /**
- * Whether any broker may be running that no step recovers. Only such a broker needs a caution: a step that resumes or
- * brings back a broker says itself when to restart it.
+ * Whether a broker may be running for which there is no step to start, resume or bring it back. Only such a broker
+ * needs a caution, because those steps already say when to restart their broker.
  */
 function hasBrokerToSpare(situation: Situation): boolean {
   const recovered = nextSteps(situation).filter(startsBrokers).flatMap(idsOf)

@@ -404,8 +404,8 @@ export class IncidentDraft {
   }
 
   /**
-   * Whether the draft is listed as an incident. What a healthy cluster does, such as electing the leaders of a new
-   * topic, is not. Partitions that are leaderless for 3 s are not listed, because an impact must last 5 s. With a
+   * Whether the draft is listed as an incident. The normal work of a healthy cluster is not listed, such as electing
+   * the leaders of a new topic. An impact must last 5 s, so partitions that are leaderless for 3 s do not count. With a
    * confirmed broker failure, or a leader that stalls or rejects writes, 1 s is enough. Under-replication alone must
    * last 30 s.
    */

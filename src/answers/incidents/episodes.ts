@@ -80,8 +80,8 @@ function withLateVerdict(failure: ServerFailure, member: FailedServer | undefine
 }
 
 /**
- * The server's host, if the host is unreachable and can have caused the failure. It cannot have if the server had
- * already exited, or became unresponsive long before.
+ * The server's host, if the host is unreachable and may have caused the failure. The host is not the cause if the
+ * server had already exited, or became unresponsive long before.
  */
 function hostFailedWith(failure: ServerFailure, state: ObservedSituation): string | undefined {
   const isRecent = !failure.isFoundLost && state.at.wall - failure.lostAt < hostFailedWithinMs

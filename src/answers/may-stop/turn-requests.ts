@@ -103,8 +103,8 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
   }
 
   /**
-   * The final answer. A yes stands only if the state can be trusted, the Lease is available, and no turn of another
-   * cluster conflicts.
+   * The final answer. Unless it is forced, a yes stands only if the state can be trusted, the Lease is available, and
+   * no turn of another cluster conflicts.
    */
   function answerTo(
     decision: StopDecision | undefined,

@@ -18,7 +18,10 @@ interface Copy {
   readonly progress: Map<string, TurnProgress>
 }
 
-/** How many completed turns stay in the Lease. A replica that lags would take their removal for a release. */
+/**
+ * The most completed turns that stay in the Lease. They are kept because a replica that lags would take their removal
+ * for a release.
+ */
 const maxCompleted = 20
 /**
  * How long an expired turn stays in the Lease, so that no replica takes its removal for a release. Two replicas'

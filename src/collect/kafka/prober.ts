@@ -412,7 +412,8 @@ export class Prober<V> {
     // hung process has exited.
     if (this.#isHung && failure.reason === 'timeout') return
     this.#wasReset = false
-    // The broker is alive: a rate-limit refusal is a response, and a withheld login is reported only after a response.
+    // A throttled broker is alive: a rate-limit refusal is a response, and a withheld login is reported only after a
+    // response.
     if (isThrottled(failure)) this.unansweredSince = undefined
     else this.#wasDown = true
     const previous = this.state

@@ -72,7 +72,7 @@ export class PodWatch implements PodReader {
     const pod = result.ok ? podOf(result.value) : undefined
     if (result.ok ? pod === undefined : result.status !== 404) return false
     // If a watch event has arrived during the request, it may be newer than the response and will not be repeated. So
-    // keep it, unless the response shows that the pod has been deleted or replaced, or is terminating.
+    // keep the event's pod, unless the response shows that this very pod is gone, replaced or terminating.
     const known = this.get(name)
     const isSuccessor = before !== undefined && pod?.uid !== before.uid && (known ?? before).uid === before.uid
     const isDeletion = pod?.isTerminating === true && pod.uid === known?.uid

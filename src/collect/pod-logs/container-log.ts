@@ -83,8 +83,8 @@ export class ContainerLog {
   }
 
   /**
-   * Returns what has been parsed since the last call. Each update has a new `run` and counts from 0, so no event has to
-   * be kept both here and by the receiver.
+   * Returns the events and counts since the last call, and all recent errors. Each update has a new `run` and counts
+   * from 0, so no event has to be kept both here and by the receiver.
    */
   takeUpdate(problem: string | undefined): Omit<LogsUpdate, 'isPast'> {
     const unreadable = this.#count > maxBannerLines ? this.#parser.unreadableReason(false) : undefined

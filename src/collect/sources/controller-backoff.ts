@@ -88,7 +88,8 @@ export class ControllerBackoff {
     const pauseMs = mayBeMisfit(failure) ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs
     this.#retryAt = clock().mono + pauseMs
     this.#wasListening = await isListening(failure.reason === 'closed' ? clock().mono - probedAt : 0)
-    // This looks like a proxy whose controller is down. Do not pause, so that the controller's return shows at once.
+    // If the peer closed the connection and is not listening, it is probably a proxy whose controller is down. Do not
+    // pause in that case, so that the controller's return shows at once.
     if (failure.reason === 'closed' && this.#wasListening === false) {
       this.#rejections--
       this.#retryAt = -Infinity

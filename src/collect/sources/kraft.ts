@@ -434,8 +434,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       isListening: async (closedAfterMs) => {
         if (!this.#counted.has(text)) return undefined
         const listens = await isListening(address, this.#waitMs, closedAfterMs)
-        // The controller is running. Reset `unansweredSince`, so that a later failure does not appear to have begun
-        // with the first rejection.
+        // A controller that listens is running. Reset its `unansweredSince`, so that a later failure does not appear to
+        // have begun with the first rejection.
         if (listens) prober.unansweredSince = undefined
         return listens
       },

@@ -127,8 +127,9 @@ export class Runner<Fact> {
   /** Whether a trigger has caused the poll that is running or due. */
   #followsChange = false
   /**
-   * Set if the next poll was moved forward to precede a scrape. `at` is its new start, and `from` is the start that its
-   * cost would have allowed.
+   * The planned start of a poll that may have been moved forward, usually to precede a scrape. `at` is when the poll
+   * will start. `from` is when it would have started without the move, as the cost of the last poll allows. See
+   * `#takeCountedStart`.
    */
   #move: { readonly at: number; readonly from: number } | undefined
   #stopped = true
@@ -307,8 +308,8 @@ export class Runner<Fact> {
     const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
     const usual = { lastStartedAt: this.#startedAt, intervalMs, cooledDownAt }
     const beforeScrapeAt = this.#deps.beforeScrapes?.next(usual, performance.now())
-    // The poll's cost has lengthened the interval, which leaves no time for an extra poll before a scrape. So move the
-    // regular poll to precede the scrape.
+    // If the poll's cost has lengthened the interval, there is no time for an extra poll before a scrape. In that case,
+    // move the regular poll forward to precede the scrape.
     if (this.#wasAlert && affordableMs > alertMs) {
       const from = countedFrom + Math.max(intervalMs, this.#cooldownMs)
       const latestAt = Math.max(this.#startedAt + calmMs, cooledDownAt)

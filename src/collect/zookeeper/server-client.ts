@@ -147,8 +147,8 @@ export class ServerClient {
     this.#used.now.add(this.#adminTime)
     const pending = this.#adminReplies.get(command) ?? this.#sendAdmin(server, command)
     const { adminMs } = limits()
-    // Wait longer if the AdminServer needs more than half of `adminMs`. That wait is shorter than `slowResponseMs`, so
-    // it could time out before the server counts as slow and its deadline stretches.
+    // Wait longer once the AdminServer needs more than half of `adminMs`. `adminMs` can be below `slowResponseMs`, so
+    // requests would otherwise time out before the server counts as slow and its deadline stretches.
     const usualMs = this.#adminTime.ms > adminMs / 2 ? Math.max(adminMs, 2 * slowResponseMs) : adminMs
     const waitMs = responseDeadlineMs(usualMs, this.#adminTime.ms)
     const inTime = await deadline(pending, waitMs)

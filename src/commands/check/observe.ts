@@ -51,8 +51,8 @@ const minFirstResponseWaitMs = 7_500
  */
 const confirmSlowMs = 4_000
 /**
- * With --timeout, the wait for a first response is the timeout divided by this number. A check needs more round trips
- * than this, so it could not finish over a slower link anyway.
+ * With --timeout, the wait for a first response grows to the timeout divided by this number. A check needs more round
+ * trips than this, so it could not finish over a slower link anyway.
  */
 const minRoundTrips = 5
 /** The time that must be left of --timeout after watching the replicas, to finish the check. */

@@ -5,8 +5,8 @@
 
 const concurrency = 10
 /**
- * How long a running check may delay the start of the next one. If it takes longer while the event loop is idle, it is
- * only waiting, and must not hold up the others.
+ * How long a running check may delay the start of the next one while the event loop is idle. A check that takes longer
+ * is only waiting, and must not hold up the others.
  */
 const maxHoldMs = 2_000
 const stepMs = 40

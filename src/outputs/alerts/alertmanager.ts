@@ -120,7 +120,7 @@ function isOursToPost({ labels, status, holds, rule }: OutgoingAlert, active: Ac
   // If the alert has a `for` duration, post its resolution only if the Alertmanager lists the alert as active. If that
   // list cannot be read, Prometheus may be sending the same alert, so post nothing and let the alert expire.
   if (status === 'resolved') return rule.forMs === 0 || isActive === true
-  // The condition has ended, but the alert still fires. If it is active, post it to replace its text. Otherwise the
+  // If the condition has ended but the alert is still active, post the alert to replace its text. Otherwise the
   // notifications of its group would repeat steps that are already done.
   if (holds === false) return isActive === true
   // If this exporter does not know whether the condition holds, do not post an alert that the Alertmanager no longer

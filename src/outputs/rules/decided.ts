@@ -36,8 +36,9 @@ and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachabl
 export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
 
 /**
- * The alerts that wait for minutes and need all exporters to agree. For these, an exporter's veto may be up to two
- * minutes old. That delays them little, but would be too long for an alert about an outage.
+ * The alerts that wait for minutes and need all exporters to agree. For these, the rules use each exporter's last state
+ * of the past two minutes, so an outdated "inactive" can hold the alert back for that long. That matters little here,
+ * but would be too long for an alert about an outage.
  */
 const slowWithVeto = alertingKinds
   .map((kind) => faultKinds[kind].alert)

@@ -12,8 +12,8 @@ const soonerIf: Readonly<Record<KindWith<{ readonly partOf: string }>, string>> 
 }
 
 /**
- * The waits of a fault kind, each with its condition. For some kinds the wait in `faultKinds` is not the whole truth:
- * their reading replaces that wait, or has already waited.
+ * The waits of a fault kind, each with its condition. They can differ from the wait in `faultKinds`: the code that
+ * detects a fault may use another wait, or may already have waited before it reports the fault.
  */
 function waitsOf(kind: ConditionName): readonly (readonly [seconds: number, condition?: string])[] {
   const { waitSeconds } = faultKinds[kind]

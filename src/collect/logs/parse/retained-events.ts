@@ -2,9 +2,9 @@
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 
 /**
- * Keeps the last `newest` events and up to `older` earlier ones, in their original order. Of the earlier events, it
- * keeps for each file and logging node the last one of each type that can explain an exit, and the last of all
- * remaining events.
+ * Keeps the last `newest` events and up to `older` earlier ones, in their original order. The earlier ones are chosen
+ * for each file and logging node: the last event of each type that can explain an exit, and the last event of any other
+ * type, which preserves the node's id.
  */
 export function retained(events: readonly LogEvent[], newest: number, older: number): readonly LogEvent[] {
   if (events.length <= newest) return events

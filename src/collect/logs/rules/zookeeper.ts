@@ -198,8 +198,8 @@ const processes: RuleTable = {
   zk_fatal: fatal.critical(
     'The server or one of its threads had a severe error. Counted once in five seconds.',
     [
-      // `state` keeps the line about the exit from being merged with an earlier error. A server survives the error of a
-      // thread, and may exit a moment later.
+      // Capturing `state` keeps the line about the exit from being dropped as a repeat of an earlier error. A server
+      // survives the error of a thread, and may exit a moment later.
       'Severe unrecoverable error, <state:exiting>\n…',
       'Severe unrecoverable error, \n…',
       'Unexpected exception, exiting abnormally\n…',

@@ -35,8 +35,8 @@ interface Failures {
 }
 
 /**
- * The most searches on one leader in `windowMs`. That is enough to find the age of one position in each of their
- * partitions.
+ * The most requests to one leader in `windowMs`. That is enough to find the age of one position in each partition that
+ * the requests list.
  */
 const maxRequests = 8
 const windowMs = 15_000

@@ -19,8 +19,8 @@ export interface Context {
   /** False if input was skipped or not understood. */
   readonly isInputComplete: boolean
   /**
-   * Whether the topic is one of Kafka's internal topics or the canary's. The impact on these topics is not reported as
-   * impact on clients.
+   * Whether the topic is one of Kafka's internal topics or the canary's. These topics count towards the impact on
+   * clients only if the logs show no affected user topic.
    */
   readonly isInternal: (topic: string) => boolean
   readonly cite: Cite

@@ -160,8 +160,8 @@ function hasAddedImpact(
     ({ how, from, nodes, scope }) =>
       how !== 'stop' && from < stop.from && scope === stop.scope && stop.nodes.every((id) => nodes.includes(id)),
   )
-  // A broker that never returned and handed nothing over was drained for decommissioning. It held no replica, so its
-  // stop had no impact.
+  // A broker that never returned and handed nothing over is assumed to have been drained for decommissioning. A drained
+  // broker holds no replica, so its stop has no impact.
   const isDrained =
     stop.until === undefined &&
     quorumGaps.length + totalOutages.length === 0 &&

@@ -18,8 +18,8 @@ export function quietFailureIn({ level, text, at, line, source, component }: Rea
 }
 
 /**
- * Whether the error came from `quietFailureIn`. Any other warning has an exception, because the parser reports none
- * without one.
+ * Whether this is a failure that Kafka logged at INFO. `quietFailureIn` records those as warnings without an exception.
+ * That identifies them, because the parser reports a real warning only if it has an exception.
  */
 export const isQuietFailure = ({ level, exception, rootCause }: LoggedError): boolean =>
   level === 'warn' && exception === undefined && rootCause === undefined

@@ -305,7 +305,7 @@ const followerStalled: Rule = (facts) =>
   )
 
 /**
- * The longest time for which a follower stays in the ISR after it has stopped fetching. The leader removes it within
+ * How long after a follower has stopped fetching its removal from the ISR is searched for. The leader removes it within
  * 1.5 times `replica.lag.time.max.ms`, which is 30 s by default.
  */
 const maxShrinkMs = 50_000

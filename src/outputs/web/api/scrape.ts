@@ -10,8 +10,8 @@ import { compressesAtOnce, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
 
 /**
- * A chunk up to this size is not full. An exposition that does not fill its first chunk is done in one slice, so it
- * needs no precedence over other work.
+ * A scrape gets precedence over other work only after a chunk larger than this. A smaller chunk is not full, so it is
+ * the last one. A small exposition is thus done in one slice, and needs no precedence.
  */
 const smallChunkBytes = 100 * 1024
 
