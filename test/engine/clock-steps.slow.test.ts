@@ -45,7 +45,7 @@ describe('a system clock that is wrong at boot, and is corrected', () => {
     return [periods, cluster.secondsOf('orders'), log.recorder.recordedSince]
   }
 
-  it.each([40, -400])('leaves the open incident with its true times: %i days', async (days) => {
+  it.each([40, -400])('does not change the times of the open incident: %i days', async (days) => {
     expect(await outage(days * day)).toEqual(await outage(0))
   })
 })

@@ -122,7 +122,7 @@ it.each<[why: string, before: number[], after: number[], expected: boolean]>([
   ['are new on a listed broker', [], [1], true],
   ['were known', [1], [1], false],
   ['belong to a broker that has left', [], [2], false],
-])('whether the disks are polled for offline replicas that %s', (_, before, after, expected) => {
+])('offline replicas that %s: decides whether they trigger a poll of the disks', (_, before, after, expected) => {
   const brokers = [{ id: 1, host: 'a', port: 1, rack: undefined }]
   const topology = topologyOf({ orders: [{ leader: -1, replicas: [1, 2] }] }, { brokers })
   const withOffline = (ids: number[]): History => ({

@@ -67,14 +67,14 @@ describe.each(['zookeeper', 'kraft'] as const)('a pod that is deleted without a 
     ['a partition needs all its replicas', { ...stopped, replicas: [[1, 2]] }],
     ['a second broker crashes', { ...stopped, silent: { 1: 'refused', 2: 'refused' } }],
     ['no broker responds', { ...stopped, silent: { 1: 'refused', 2: 'refused', 3: 'refused' } }],
-  ] as const)('excuses nothing if %s', (_, look) => {
+  ] as const)('exempts nothing from alerts if %s', (_, look) => {
     const play = (cluster: Restarts) => stay(cluster.poll(500, stopped), 45, look)
     const cluster = play(deleted())
     expect(cluster.maintenance).toEqual([])
     expect(cluster.state.conditions).toEqual(play(running(mode)).state.conditions)
   })
 
-  it.each([{}, stopped, { outOfSync: [1] }])('allows no second stop at %j', async (look) => {
+  it.each([{}, stopped, { outOfSync: [1] }])('does not allow a second broker to stop in the state %j', async (look) => {
     const cluster = deleted()
     if (Object.keys(look).length > 0) place(cluster.poll(500, stopped), successor)
     const requests = stay(cluster, 5, look).requests({ refresh: () => Promise.resolve(cluster.poll(1, look)) })

@@ -52,7 +52,7 @@ it('keeps the pod of a stopped broker whose address has gone to another pod', ()
   expect(place(store, [pod('web', at), pod('a', { uid: 'new', addresses: ['10.0.0.8'] })])).toEqual(['a'])
 })
 
-it('counts a terminating ZooKeeper server against its quorum only', () => {
+it('a terminating ZooKeeper server blocks the stop of another ZooKeeper server, but not of a broker', () => {
   const store = cluster().receives('zookeeper', ensemble(leads(2), follows(), follows()))
   place(store, [pod('zk2', { isTerminating: true })])
   const answers = ['zookeeper=zk3', 'zookeeper=zk2', 'broker=1'].map((query) => outcome(store, query))

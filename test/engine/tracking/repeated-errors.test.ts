@@ -35,7 +35,7 @@ const unknown = warning('a.b.OddException: no such key')
 const statusWith = (store: TestStore, log: string) =>
   statusOf(store.receives('logs', parsed(log)).tick(100).state, { version: '', changes: [] })
 
-describe('the complaint of a server whose fault began at 0 s, while broker 2 and zk2 are down', () => {
+describe('the repeated error of a server whose fault began at 0 s, while broker 2 and zk2 are down', () => {
   function quoteIn(log: string): string | undefined {
     const period = { from: startedAt.wall, until: startedAt.wall + 30_000, downPeers: [2, 'zk2'] }
     const line = repeatedErrorIn(linesOf(parsed(log)), period)
@@ -79,7 +79,7 @@ describe('while broker 3 is down', () => {
   const quoteOf = (store: TestStore, log: string) =>
     repeatedErrorOf(store.receives('logs', parsed(log)).tick(100).state, { kind: 'broker', id: '3' })
 
-  it.each([120_000, 3_600_000])('the mistake of %i ms ago is quoted again', (pauseMs) => {
+  it.each([120_000, 3_600_000])('an error last seen %i ms ago is quoted again if it returns', (pauseMs) => {
     const cluster = running()
     let log = ''
     for (let round = 0; round < 2; round++) {
@@ -90,7 +90,7 @@ describe('while broker 3 is down', () => {
     }
   })
 
-  it('its lines about a peer are not quoted when that peer returns', () => {
+  it('its errors about a peer that was down are not quoted even after that peer returns', () => {
     const cluster = running().poll(500, down(1, 3))
     const log = repeated(wrongPassword, secondOf(cluster) + 1, secondOf(cluster) + 19)
     expect(quoteOf(cluster.poll(20_000, down(1, 3)), log)).toBeUndefined()
@@ -140,7 +140,7 @@ it('does not quote the previous process for a broker that is starting', () => {
   expect(advice).not.toContain('password')
 })
 
-it('stands beside the check for a lost quorum, in steady words, while the line repeats', () => {
+it('quotes the error beside the step for a lost quorum, in unchanging words, while the line repeats', () => {
   const store = quorumLost()
   const adviceAfter = (seconds: number, lastLineAt: number): string => {
     const logs = parsed(repeated(slowSync, -20, lastLineAt))
@@ -157,7 +157,7 @@ it('stands beside the check for a lost quorum, in steady words, while the line r
   expect(adviceAfter(70, 20)).not.toContain('fsync-ing')
 })
 
-it("serves a sidecar's warnings where an older exporter ignores them", () => {
+it('a sidecar serves warnings in a separate field, which an older exporter ignores', () => {
   const feed = new Feed(() => startedAt, false)
   feed.take(parsed(repeated(unknown, 0) + repeated(wrongPassword, 0)))
   expect(parsePage(JSON.stringify(feed.page('', 0)))).toMatchObject({
@@ -182,7 +182,7 @@ describe('a broker that stays out of sync from 120 s on', () => {
   it.each([
     ['its own', 3, 'The log of broker 3 has: "Closing socket: Invalid version".'],
     ["its leader's", 1, 'The log of its leader, broker 1, has: "Closing socket: Invalid version".'],
-  ])('gets %s single error beside the check', (_, broker, quote) => {
+  ])('has %s single error quoted after the advice', (_, broker, quote) => {
     expect(adviceWith(repeated(error(broker), 135))).toBe(`${adviceWith('')} ${quote}`)
   })
 

@@ -232,7 +232,7 @@ describe('a separate controller with a turn', () => {
     expect(cluster.poll().phases).toEqual([])
   })
 
-  it('keeps a turn for a second restart that was taken just after it began to fetch again', () => {
+  it('keeps a second turn that was taken just after the controller began to fetch again', () => {
     const stop = [{ kind: 'controller', id: '3002' }] as const
     const cluster = reports(running('kraft'), 100).turn(stop)
     reports(reports(reports(cluster, 4_000), 7_000, 3_000), 10_000, 3_000)

@@ -21,14 +21,14 @@ describe('retention', () => {
       .stop()
       .run(2.5 * hour, 60)
 
-  it('alerts for the partition whose log start nears the offset, until the group catches up', () => {
+  it('alerts for the partition whose log start nears the committed offset, until the group catches up', () => {
     const story = stopped()
     expect(outcome(story.set({ start: 5_000 }).run(15))).toBe('silent')
     expect(outcome(story.set({ start: 9_000 }, 1).run(15))).toBe('alerts for 1')
     expect(outcome(story.resume().run(15))).toBe('silent')
   })
 
-  it('is silent for an hourly job, and for a log from which nothing was deleted', () => {
+  it('does not alert for an hourly job, or for a log from which nothing was deleted', () => {
     expect(outcome(new Story().run(60).stop().set({ start: 10_000 }).run(hour, 60))).toBe('silent')
     expect(outcome(new Story().set({ committed: 1, reads: 0 }).run(60))).toBe('silent')
   })
@@ -58,7 +58,7 @@ describe('retention', () => {
     expect(outcome(story)).toBe(expected)
   })
 
-  it('is silent for an abandoned topic', () => {
+  it('does not alert for an abandoned topic', () => {
     const partitions = [{ ...partition('old', 100), start: 50, reads: 0 }, partition(), partition()]
     expect(outcome(new Story().with({ partitions, group: assigned }).run(120))).toBe('silent')
   })
@@ -68,7 +68,7 @@ describe('a partition without a commit', () => {
   const outcome = (story: Story): string => outcomeOf(story, 'never_committed')
   const poisoned = (story = new Story()): Story => story.with({ group: assigned }).set({ committed: Number.NaN }, 1)
 
-  it('alerts after an hour, and is over only with a commit', () => {
+  it('alerts after an hour, and resolves only after a commit', () => {
     const story = poisoned()
     expect(outcome(story.run(hour - 60, 60))).toBe('lasts')
     expect(outcome(story.run(300))).toBe('alerts for 1')

@@ -290,24 +290,24 @@ describe('while the leader of the controllers is hidden', () => {
       ({ reason }) => reason === 'unchecked-migration',
     )
 
-  it.each([true, false])('a turn needs a write after its request: %s', (isWriting) => {
+  it.each([true, false])('a turn is granted only if a write is seen after its request: %s', (isWriting) => {
     const scene = hybrid(hidden())
     const takenAt = scene.store.now.mono
     expect(isUnchecked(scene.set({ isWriting }, 3), takenAt)).toBe(!isWriting)
   })
 
-  it('an election ends the yes at once', () => {
+  it('a stop is no longer allowed as soon as the controllers hold an election', () => {
     const scene = hybrid(hidden()).set({ brokers: ['kraft', 'migration', 'migration'] })
     expect(isUnchecked(scene)).toBe(false)
     expect(isUnchecked(scene.set({ leaderEpoch: 16 }, 3))).toBe(true)
   })
 
-  it("the followers' flags prove nothing", () => {
+  it('the migration flags of the followers are not enough to allow a stop', () => {
     expect(isUnchecked(hybrid(bare()).set({ flags: [undefined, true, true] }, 3))).toBe(true)
   })
 })
 
-it('controllers are formatted only after the brokers have left their metadata log', () => {
+it('advises starting the controllers again only after the brokers have restarted without the migration flag', () => {
   for (const scene of [secondAttempt(), lastToRoll().set({ flags: all(false) })])
     expect(headlineOf(scene.store.state).advice).toMatch(/Restart brokers 1 and 2 without .* Only then start/)
 })
@@ -338,7 +338,7 @@ it("ZooKeeper's lag is unknown until a new leader knows its high watermark", () 
   expect(migrationOf(store.state)).toMatchObject({ zookeeperLag: undefined })
 })
 
-it('wording', async () => {
+it('the wording of the status and of may-stop in every case', async () => {
   const texts = cases.map(([name, play, , answers]) => {
     const { store } = played(play)
     const { level, summary, advice } = headlineOf(store.state)
@@ -389,7 +389,7 @@ describe('readiness', () => {
   })
 })
 
-it('the restart that begins the migration says if important settings were not compared', () => {
+it('may-stop notes unread controller settings only for the restart that begins the migration', () => {
   const assumed = ({ store }: Scene, id: number) =>
     judgeStop(store.state, { ...noServers, brokers: new Set([id]) }).premises.find(({ name }) => name === 'migration')
       ?.assumption

@@ -59,7 +59,7 @@ it('counts a bootstrap server if no broker is known', () => {
   expect(hostsIn(store)).toEqual(['kafka1'])
 })
 
-it('concludes nothing from an address that all brokers share', () => {
+it('does not report a failed host from an address that all brokers share', () => {
   const brokers = all.map((id) => ({ id, host: 'proxy', port: 9_090 + id }))
   const store = new TestStore()
     .receives('topology', topology({ topics: { t: [rf3(1)] }, brokers }))

@@ -62,7 +62,7 @@ it.each([1, 2])('with a degraded member of the ISR and min ISR %i, no broker fai
   expect(marginSuffix(store.state)).toContain('No redundancy left')
 })
 
-it('a degraded broker may stop with consent if only an offline log directory keeps it needed', () => {
+it('a degraded broker that is needed only because of an offline log directory may stop with accept=offline-replicas', () => {
   const store = cluster({ orders: [{ ...everywhere(2, [2, 3]), offline: [1] }] })
   const state = withSymptoms(store, { degraded: { 3: 'not_replicating' }, stalled: [0], ageMs: 60_000 })
   expect(nextSteps(state).filter(({ action }) => action === 'stop')).toEqual([])

@@ -19,7 +19,7 @@ it('a leader must stay while one follower cannot fetch from the other', () => {
   expect(faultyPeer(withLink, new Set([2]))).toBeUndefined()
 })
 
-it('a ZooKeeper server waits for the turn of another that is still running', () => {
+it('a ZooKeeper server may not stop while another one holds a turn, even if that one is still running', () => {
   const store = cluster().receives('zookeeper', ensemble(follows(), leads(2), follows()))
   expect(outcome(store, 'zookeeper=zk3')).toBe('yes')
   store.store.setTurns([turnFor({ zookeepers: ['zk1:2181'] }, store.now)])

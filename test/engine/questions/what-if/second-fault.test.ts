@@ -35,7 +35,7 @@ function play(store: TestStore, seconds: number, { running = all, pairIsr = [1, 
 const actionsOf = (store: TestStore) => nextSteps(store.state).map(({ action }) => action)
 
 describe('the restart for an offline log directory', () => {
-  it('waits from the first sign of a stall, although no replica is known to cause it', () => {
+  it('is not advised or allowed from the first symptom of a stall, even if no replica is known to cause the stall', () => {
     const store = play(new TestStore(), 20, { pairIsr: [] }).receives('disks', offlineOn1)
     expect(actionsOf(store)).toContain('restart')
     expect(outcome(store, 'broker=1')).toMatch(/^yes/)
@@ -56,7 +56,7 @@ describe('the restart for an offline log directory', () => {
   })
 })
 
-it('a restart is not charged with the long outage of a partition on other brokers', () => {
+it('the impact of a restart does not include the long outage of a partition on other brokers', () => {
   const store = play(new TestStore(), 5)
   play(store, 100, { pairIsr: [1] })
   play(store, 10, { pairIsr: [1], running: [1, 2] })

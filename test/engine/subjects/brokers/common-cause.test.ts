@@ -33,7 +33,7 @@ it.each<[why: string, copiedAfter: number, named: readonly number[]]>([
 it.each([
   ['was idle', 0, 1_000],
   ['went on working', 20_000, 22_000],
-])('dates the fault of a broker whose second link %s after the first had failed', (_, copiedAfter, since) => {
+])('estimates when a broker became faulty if its second link %s after the first failed', (_, copiedAfter, since) => {
   const bad = [
     { follower: 3, leader: 2, since: 1_000, partitions: 1, copiedAfter: 0 },
     { follower: 2, leader: 1, since: 22_000, partitions: 1, copiedAfter },

@@ -150,7 +150,7 @@ it('forgets brokers that are no longer expected, and stale reports of running br
   expect(nextDisks(history, viewOf({ knownBrokers: new Map(), disks: next })).brokers.size).toBe(0)
 })
 
-it('takes a move to a smaller volume for no growth', () => {
+it('does not mistake a move to a smaller volume for growing disk usage', () => {
   const polls = [500 * gib, ...falling(10 * gib, mib, 6)]
   expect(after(polls, { total: 10 * gib, firstTotal: tib })).toEqual([])
 })

@@ -228,7 +228,7 @@ describe('a failed start', () => {
     ).toBe('Configuration Error:[hidden]')
   })
 
-  it('is not one that SIGTERM cancelled', () => {
+  it('is not reported if SIGTERM cancelled the start', () => {
     const signal =
       '09:59:59 INFO Terminating process due to signal SIGTERM (org.apache.kafka.common.utils.LoggingSignalHandler)'
     const exiting = '10:00:01 ERROR Exiting Kafka due to fatal exception during startup. (kafka.Kafka$)'
@@ -302,7 +302,7 @@ describe('a start that fails on a memory-mapped file', () => {
     })
   })
 
-  it('is only quoted otherwise', () => {
+  it('is reported as a failed start with its error if no full disk came before it', () => {
     expect(exitCausesOf(eventsOf(start('01')))).toMatchObject({
       2: { cause: 'start_failed', detail: `InternalError: ${sigbus}` },
     })

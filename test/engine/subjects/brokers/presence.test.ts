@@ -118,7 +118,7 @@ describe('a combined KRaft node', () => {
     expect(presenceOf(poll(healthy(), false, 4_000, all).state, 3)).toBe('down')
   })
 
-  it('keeps starting when the metadata lists it before the list of fenced brokers is read again', () => {
+  it('still counts as starting if the metadata lists it before the list of fenced brokers is read again', () => {
     const store = poll(healthy(), false, 4_000, [1, 2])
     const fetching = kraftQuorum([], described([replica(1, 9, 0), replica(2, 9, 100), replica(3, 9, 100)]))
     store.pass(500).receives('quorum', { ...fetching, fenced: new Set([3]) })

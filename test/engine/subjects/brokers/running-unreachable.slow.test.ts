@@ -149,7 +149,7 @@ describe('a broker that only the exporter cannot use', () => {
   it.each([
     ['commits prove that it runs', 10, 'unknown'],
     ['its registration proves nothing', 0, 'down'],
-  ])('without a view of the quorum, %s', (_, recordsPerSecond, state) => {
+  ])('if the quorum is not watched, %s', (_, recordsPerSecond, state) => {
     const scene = Object.assign(new Scene(), { watchesQuorum: false, recordsPerSecond }).pass(20)
     expect([scene.pass(6, down('timeout')).state, scene.pass(40, down('timeout')).state]).toEqual([state, state])
   })
@@ -198,7 +198,7 @@ describe('a broker that only the exporter cannot use', () => {
     expect([canary?.failing.size, counters.canary.totals.get(3)?.failed]).toEqual([0, {}])
   })
 
-  it('counts the restart of a single broker until it rejects the exporter', () => {
+  it("counts a single broker's restart as downtime only until the broker is back and rejects the exporter", () => {
     const scene = new Scene([3]).pass(20).pass(7, down('refused')).pass(200, down('auth'))
     expect([...scene.fired]).toEqual(['KafkaHaBlind'])
     expect(scene.store.state.failovers.records.map(({ from, until = 0 }) => until - from)).toEqual([7_000])
@@ -213,7 +213,7 @@ describe('new connections', () => {
     ['a broken key store', 'tls', 'critical no_new_connections KafkaBrokerNotAcceptingConnections'],
     ["the limit for the exporter's address", 'closed', 'warning cannot_connect KafkaHaCannotConnect'],
     ['a rotated password', 'auth', 'warning refused KafkaHaCannotConnect'],
-  ])('fail beside an open one: %s', (_, reason, outputs) => {
+  ])('fail while an open connection still works: %s', (_, reason, outputs) => {
     const scene = new Scene()
       .pass(20)
       .pass(35, { ...up({ kraft: true }), newConnectionFailure: { reason, detail: '' } })
@@ -243,7 +243,7 @@ describe('new connections', () => {
     expect(advice).toMatch(/^Check the identity provider of broker 3/)
   })
 
-  it('without an older connection, nothing is claimed about writes', () => {
+  it('claims nothing about writes if the exporter has no older connection that still works', () => {
     const scene = new Scene().pass(3, hungAtConnect)
     expect([scene.outputs, scene.store.state.judgement.health?.waiting]).toEqual(['critical no_new_connections', 0])
     scene.fetches = false

@@ -82,7 +82,7 @@ describe('a slow broker', () => {
     expect(nextSteps(state).map(({ action, targets }) => [action, targets.length])).toEqual([['check_broker', 3]])
   })
 
-  it('is found although it is prompt in between', () => {
+  it('is detected even if it responds promptly between slow periods', () => {
     const cluster = slowOn([])
     for (let i = 0; i < 5; i++) {
       cluster.slow.clear()
@@ -101,7 +101,7 @@ describe('a slow broker', () => {
     expect([cluster.run(2).named, alerts(cluster)]).toEqual([{ 2: 'slow' }, true])
   })
 
-  it('starts anew after its process has exited', () => {
+  it('is no longer called slow after its process has restarted', () => {
     const cluster = slowOn([2]).run(32)
     cluster.probes.set(2, down('refused'))
     cluster.run(2).probes.clear()
@@ -133,7 +133,7 @@ describe('a slow broker', () => {
   it.each([
     ['offsets', 40_000],
     ['configs', 5_000],
-  ] as const)('has as long for a request for %s as its responses to those need', (subject, noticedAt) => {
+  ] as const)('gets extra time for a request for %s only if its responses to those are slow', (subject, noticedAt) => {
     const address = textOf(2)
     const facts = {
       ...liveness({ 2: up() }),
@@ -170,7 +170,7 @@ describe('no broker is slow', () => {
     expect([cluster.everNamed, slowObjections(cluster, 1)]).toEqual([[], []])
   })
 
-  it('by the last offsets of a broker that leads nothing any more', () => {
+  it('because of old, slow offset responses from a broker that no longer leads a partition', () => {
     const cluster = new ReplicatingCluster('123 321')
     cluster.slow.set(2, { offsetsMs: 11_000 })
     expect(cluster.run(60).everNamed).toEqual([])

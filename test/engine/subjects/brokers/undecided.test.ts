@@ -18,7 +18,7 @@ describe.each([
 ])('the closed port of %s', (_, partition) => {
   const closed = () => probed(running([partition]), 3_000)
 
-  it('shows at once, but claims neither an outage nor its absence', () => {
+  it('shows the broker as down at once, but leaves open whether there is an outage', () => {
     const store = closed()
     expect(statusIn(store)).toMatchObject({ level: 'unknown', nextSteps: [] })
     expect(exposition(store.state)).toContain('kafka_ha_broker_up{broker="3"} 0')
@@ -26,13 +26,13 @@ describe.each([
     expect([...stoppableBrokers(store.state).values()]).not.toContain(true)
   })
 
-  it('costs nothing if the next metadata shows a handover', () => {
+  it('counts no downtime if the next metadata shows a leadership handover', () => {
     const store = listed(closed(), rf3(1, [1, 2]))
     expect(levelOf(store)).toBe('warning')
     expect(store.state.ledger.partitionSeconds).toEqual({ unwritable: 0, unavailable: 0 })
   })
 
-  it('is an outage if the metadata still names the broker once a handover would have arrived', () => {
+  it('is an outage if the metadata still names the broker as leader after the time for a handover', () => {
     const store = listed(closed(), partition)
     expect(levelOf(store)).toBe('unknown')
     expect(triggered(store.state.history, probed(store, 150).state.history)).toContain('topology')
@@ -58,7 +58,7 @@ describe.each([
   })
 })
 
-it('does not interrupt the outage that a partition already has', () => {
+it('does not reset the start time of an outage that a partition already has', () => {
   const store = running([rf3(3, [2, 3])], { minIsr: 3 })
   const since = store.state.judgement.health?.unwritableSince[0]
   expect(levelOf(probed(store, 3_000))).toBe('critical')

@@ -54,7 +54,7 @@ it.for<readonly [string, string, () => Story]>([
   expect(story().outcome).toContain(outcome)
 })
 
-it('has no doubt while the transaction is still open', () => {
+it('does not treat the lag as uncertain while the transaction is still open', () => {
   const commits = inDoubt().state.view.groups?.value.commits ?? expect.fail('no groups')
   const openIn = (number: number) => [{ topic: 'orders', partition: number } as BlockedPartition]
   expect([0, 1].map((number) => uncertainRows(commits, openIn(number)).size)).toEqual([0, 1])

@@ -59,12 +59,12 @@ describe('a retry topic with a steady delay', () => {
     return changesOf(story, 120, () => pass(15))
   }
 
-  it.each([1, 2, 3])('is behind, and stays so (seed %i)', (seed) => {
+  it.each([1, 2, 3])('is diagnosed as behind, and the diagnosis does not change (seed %i)', (seed) => {
     expect(changes(seed, 15, 1)).toEqual(['unknown', 'behind'])
     expect(changes(seed, 15, 200)).toEqual(['unknown', 'behind'])
   })
 
-  it.each([1, 2, 3])('is never blamed if its records are rare (seed %i)', (seed) => {
+  it.each([1, 2, 3])('is never diagnosed as faulty if its records are rare (seed %i)', (seed) => {
     expect(['unknown', 'behind', 'periodic', 'keeping_up']).toEqual(expect.arrayContaining([...changes(seed, 120, 1)]))
   })
 })
@@ -85,7 +85,7 @@ describe('a group without members', () => {
     expect(changesOf(story, 40, sync)).toEqual(['periodic'])
   })
 
-  it('keeps up between the records of a quiet topic, and has no consumers after a long silence', () => {
+  it('counts as keeping up between the records of a quiet topic, and as without consumers after a long idle period', () => {
     const story = new Story().with({ group: { members: 0, state: 'Empty' } }).run(60)
     expect(changesOf(story, 5, () => story.runQuietly(120).run(15).runQuietly(120))).toEqual(['keeping_up'])
     expect(story.runQuietly(900).outcome).toBe('no_consumers, silent')
@@ -109,14 +109,14 @@ describe('a restart after the offsets have expired', () => {
     expect(commandsOf(story.with({ exists: true }).resume().run(30))).toEqual(both)
   })
 
-  it('states the doubt in the alert and beside the command', () => {
+  it('says in the alert and beside the command that the skip is uncertain', () => {
     const { state, verdict } = skipped()
     const [alert] = dataLossBreaches(state).map(breachText)
     expect(alert?.text).toMatch(/probably skipped .*, unless it read them before that commit/)
     expect(verdict && commandsFor(verdict.diagnosis, verdict, state)[0]?.text).toMatch(/^If the application's output/)
   })
 
-  it('is no other fault until the first commit', () => {
+  it('keeps the diagnosis offsets_expired until the first commit', () => {
     const group = { assignment: new Map([['orders', [0, 1]]]) }
     const story = expiredGroup().with({ exists: true, group }).set({ committed: Number.NaN })
     expect(story.run(30).outcome).toBe('offsets_expired, alerts')
@@ -133,14 +133,14 @@ describe('a restart after the offsets have expired', () => {
     expect([story.verdict?.diagnosis.kind, alertOf(story)]).toEqual(['records_skipped', 'lasts'])
   })
 
-  it('at the log end is a skip, which keeps the alert for the lag firing', () => {
+  it('at the log end counts as skipped records, which keeps the lag alert firing', () => {
     const story = skipped().run(7_200, 600)
     expect(story.loss).toMatchObject({ records: 1_209_660, isInferred: true })
     expect([story.verdict?.diagnosis.kind, alertOf(story)]).toEqual(['records_skipped', 'lasts'])
     expect(commandsOf(story)).toEqual([expect.stringContaining(reset)])
   })
 
-  it('is no skip any more once the group is reset', () => {
+  it('no longer counts as skipped records once the group is reset', () => {
     const story = skipped().stop().set({ committed: 10_060 }).run(15).resume().run(30)
     expect([story.outcome, alertOf(story), story.loss]).toEqual(['keeping_up, silent', 'over', undefined])
   })
@@ -149,12 +149,12 @@ describe('a restart after the offsets have expired', () => {
     ['at the log start', 0],
     ['at the restored offsets', 10_060],
     ['at the log start, if the first commit is beyond the expired one', 20_000],
-  ])('is no skip %s', (_, committed) => {
+  ])('skips no records %s', (_, committed) => {
     const story = expiredGroup().with({ exists: true }).resume().set({ committed, reads: 5 }).run(15)
     expect(story.resume().run(30).loss).toBeUndefined()
   })
 
-  it('is no skip if the first commit is before the log end at the restart, however young the lag is', () => {
+  it('skips no records if the first commit is below the log end at the restart, however recent the lag is', () => {
     const story = expiredGroup().run(600)
     const committed = (story.partitions[0]?.end ?? 0) - 10
     expect(story.with({ exists: true, group: {} }).set({ committed }).run(15).resume().run(30).loss).toBeUndefined()
@@ -163,24 +163,24 @@ describe('a restart after the offsets have expired', () => {
   it.each([
     ['the coordinator was silent', (story: Story) => story.with({ hidden: true }).run(600).with({ hidden: false })],
     ['the exporter was down', (story: Story) => story.restart(true)],
-  ])('is no skip if the consumers had time to read everything while %s', (_, interrupt) => {
+  ])('skips no records if the consumers had time to read everything while %s', (_, interrupt) => {
     const story = interrupt(expiredGroup().with({ exists: true }).resume()).run(600, 600)
     expect([story.outcome, story.loss]).toEqual(['keeping_up, silent', undefined])
   })
 
-  it('is a skip long after the expiry, and after a short gap', () => {
+  it('counts as skipped records long after the expiry, even if the group was briefly not observed', () => {
     const story = expiredGroup().run(3_600, 600).with({ exists: true, hidden: true }).resume().run(30)
     expect(story.with({ hidden: false }).run(15).loss).toMatchObject({ isInferred: true })
   })
 
-  it('is not assumed of a running consumer whose offset has expired in a quiet partition', () => {
+  it('is not inferred for a running consumer whose offset has expired in a quiet partition', () => {
     const story = new Story().with({ group: { members: 0, state: 'Empty' } }).run(60)
     story.runQuietly(7 * 86_400, 86_400).set({ committed: Number.NaN }, 1)
     story.runQuietly(15).set({ committed: 10_060 }, 1).run(30)
     expect(story.loss).toBeUndefined()
   })
 
-  it('is no skip in a partition in which no record was waiting', () => {
+  it('skips no records in a partition in which no record was waiting', () => {
     const story = new Story().run(60).stop()
     const pass = (seconds: number): Story => story.runQuietly(seconds, Math.min(seconds, 86_400))
     story.set({ end: 10_500 }, 0)
@@ -194,7 +194,7 @@ describe('a restart after the offsets have expired', () => {
     expect([pass(15).loss, commandsOf(story)]).toEqual([undefined, []])
   })
 
-  it('is a skip in a partition whose records arrived after the consumers had left again', () => {
+  it('counts as skipped records in a partition whose records arrived after the consumers had left again', () => {
     const story = new Story().run(60).stop()
     const group = { assignment: new Map([['orders', [0, 1]]]) }
     story.set({ end: 10_500 }, 0)
@@ -211,7 +211,7 @@ describe('a restart after the offsets have expired', () => {
     expect([story.verdict?.losses, commandsOf(story)]).toEqual([[], []])
   })
 
-  it('is a skip if only one partition had lost its offset', () => {
+  it('counts as skipped records even if the offset of only one partition had expired', () => {
     const story = new Story().run(60).stop()
     story
       .run(7 * 86_400, 86_400)
@@ -237,7 +237,7 @@ describe('a consumer that keeps crashing before its first commit', () => {
     expect(story.outcome).toBe('rebalancing, alerts')
   })
 
-  it('is not assumed of an application that never commits', () => {
+  it('is not inferred for an application that never commits', () => {
     const story = new Story({ maxLagMs: 120_000 }).with({ group: joined }).set({ committed: Number.NaN })
     expect(story.run(600).outcome).toBe('unknown, silent')
   })

@@ -70,7 +70,7 @@ it.for<readonly [string, number, boolean]>([
   ['a minute before it', 60, false],
   ['1 s after it', -1, false],
   ['16 s after it', -16, false],
-])('a new coordinator %s', ([, leadSeconds, isMentioned]) => {
+])('decides whether to mention a coordinator change %s', ([, leadSeconds, isMentioned]) => {
   const story = single({ maxLagMs: 60_000 }).run(60).runQuietly(30)
   const writtenAt = story.nowMs + 1_000 * (15 + leadSeconds)
   const stick = () => story.set({ end: 10_070 }).with({ ageOf: () => (story.nowMs - writtenAt) / 1_000 })

@@ -10,7 +10,7 @@ const behind = (): Story =>
     .set({ reads: 0 }, 1)
     .run(10_800, 300)
 
-it('takes a revoked ACL for no recovery', () => {
+it('does not mistake a revoked ACL for a recovery', () => {
   const story = behind()
   expect(story.outcome).toMatch(/alerts$/)
   expect(story.deny('orders').run(30).outcome).toBe('unknown, not known')

@@ -11,11 +11,11 @@ const backBy = (story: Story, records: number) =>
 describe('a skip after expired offsets', () => {
   const skipped = () => expiredGroup().with({ exists: true }).resume().run(600)
 
-  it('outlasts a commit that goes back by one record', () => {
+  it('is still reported after a commit that goes back by one record', () => {
     expect(backBy(skipped(), 1).loss).toEqual(skipped().loss)
   })
 
-  it('outlasts such a commit in a partition without newer records', () => {
+  it('is still reported after a commit goes back by one record in a partition without newer records', () => {
     const story = skipped()
     expect(
       story

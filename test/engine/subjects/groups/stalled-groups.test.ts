@@ -50,7 +50,7 @@ describe('stalled groups', () => {
     expect(judgeStalledGroups({ knownIds: known }, healthOf(states))?.map(({ id }) => id)).toEqual(expected)
   })
 
-  it('are none on a cluster that has never had a group', () => {
+  it('are not reported on a cluster that has never had a group', () => {
     expect(judgeStalledGroups({ knownIds: [] }, healthOf([health.fine], 'other'))).toEqual([])
   })
 

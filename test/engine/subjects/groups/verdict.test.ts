@@ -434,7 +434,7 @@ describe('the verdict on a group', () => {
   })
 })
 
-describe('a pause that is no rhythm', () => {
+describe('a pause that is not part of a periodic schedule', () => {
   const hung = (story: Story): Story => story.set({ reads: 0 }).run(1_800)
   const repaired = (): Story => hung(new Story().run(300)).resume().run(30)
 
@@ -531,7 +531,7 @@ describe('skipped records', () => {
     expect(story.run(hour, 600).loss).toBeUndefined()
   })
 
-  it('ahead of the offsets are reported for a day after their number last grew', () => {
+  it('that were deleted ahead of the committed offsets are reported for a day after their number last grew', () => {
     const story = running().set({ reads: 0 }).run(300).set({ start: 10_200 }).run(15)
     expect(story.run(23 * hour, hour).loss).toMatchObject({ records: 280 })
     expect(story.run(2 * hour, hour).loss).toBeUndefined()

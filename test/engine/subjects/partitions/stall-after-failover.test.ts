@@ -14,13 +14,13 @@ function afterShrink(minIsr: number): TestStore {
   return onlyAnswering(store, [1, 2], [rf3(1, [1, 2])])
 }
 
-it('takes no stall from the older offsets', () => {
+it('does not infer a stall from offsets that were read before the ISR shrank', () => {
   const store = afterShrink(2)
   expect(statusIn(store).summary).not.toContain('are stalled')
   expect(stalledIn(store)).toBe(0)
 })
 
-it('finds the stall again if it goes on', () => {
+it('detects the stall again if it continues after the ISR has shrunk', () => {
   expect(stalledIn(stallOffsets(afterShrink(2), first, [0]))).toBe(1)
 })
 

@@ -316,7 +316,7 @@ describe('with a slow broker', () => {
     expect(cluster.poll(stuck).stalled).toEqual([0])
   })
 
-  it('keeps the verdict between two responses of a slow leader, but not for ever', () => {
+  it('keeps the verdict between two responses of a slow leader, but only for a limited time', () => {
     const cluster = slowOn(1, { probeMs: 2_000 })
     const readAt = cluster.store.now.mono
     expect(withoutNewResponse(cluster, readAt, 45).stalled).toEqual([])
@@ -330,7 +330,7 @@ describe('with a slow broker', () => {
     expect(withoutNewResponse(cluster, cluster.store.now.mono, 15).stalled).toEqual([0])
   })
 
-  it('does not wait longer for a prompt leader', () => {
+  it('does not keep the verdict longer for a prompt leader because another broker is slow', () => {
     const cluster = slowOn(2, { probeMs: 2_000 })
     expect(withoutNewResponse(cluster, cluster.store.now.mono, 5).stalled).toBeUndefined()
   })

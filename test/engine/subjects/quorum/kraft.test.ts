@@ -519,7 +519,7 @@ it.each([
 })
 
 describe('slow servers', () => {
-  it('have one description of too few fetches count once, however often it is reported', () => {
+  it('count one quorum description with too few fetches only once, however often it is reported', () => {
     const first = { ...through(justElected), describedAt: 900 }
     const watch = polled(first).sees(first, 20_000)
     expect(watch.verdict().available).toBeUndefined()

@@ -132,20 +132,20 @@ describe('KRaft: a leader that only times out may still send heartbeats', () => 
   it.each<[when: string, Round]>([
     ['it is the only failure', timesOut],
     ['another leader has crashed, and still has its session', { ...timesOut, up: [1] }],
-  ])('the controller is neither blamed nor vouched for if %s', (_, round) => {
+  ])('the state of the controller is unknown, and no step blames it, if %s', (_, round) => {
     const cluster = new Cluster(true).for(5, healthy).for(30, timesOut).for(5, round)
     expect(cluster.controllerUp).toBeUndefined()
     const steps = problemsOf(cluster.store.state).flatMap((problem) => problem.steps)
     expect(steps.map(({ reason }) => reason)).not.toContain('not_electing')
   })
 
-  it.each([20, 70])('after %i s it counts neither as running nor as down, and has no countdown', (seconds) => {
+  it.each([20, 70])('after %i s the broker counts neither as running nor as down, and has no countdown', (seconds) => {
     const broker = new Cluster(true).for(5, healthy).for(seconds, timesOut).store.state.judgement.brokers.get(3)
     expect([broker?.presence, broker?.session]).toEqual(['unknown', { isFencingOverdue: true }])
   })
 })
 
-it('KRaft: a controller that is stuck proves no heartbeats of the dead leader', () => {
+it('KRaft: a stuck controller is not taken as proof that the dead leader still sends heartbeats', () => {
   const { state } = new Cluster(true).for(5, healthy).for(70, { ...healthy, ...without3 }).store
   const reasons = problemsOf(state).flatMap(({ steps }) => steps.map(({ reason }) => reason))
   expect(state.judgement.brokers.get(3)?.presence).toBe('down')

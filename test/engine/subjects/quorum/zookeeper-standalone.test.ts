@@ -33,14 +33,14 @@ describe('a standalone server beside others', () => {
     ['two of three', healthy, (s) => [alone(s), alone(s), notServing]],
     ['all, with equal counts', healthy, (s) => [alone(s), alone(s), alone(s)]],
     ['all, for a new exporter', running, (s) => [alone(900 + s), alone(40 + s), alone(10 + s)]],
-  ])('loses the quorum: %s', (_, before, poll) => {
+  ])('means that the quorum is lost: %s', (_, before, poll) => {
     const cluster = play(before(), 4, poll)
     expect(quorumOf(cluster)).toMatchObject({ configuredVoters: 3, available: false })
     expect(statusIn(cluster).level).toBe('critical')
     expect(statusIn(cluster).advice).toMatch(/^Check the server list/)
   })
 
-  it('proves no quorum in the first poll', () => {
+  it('leaves the quorum unknown in the first poll', () => {
     expect(quorumOf(play(running(), 1, () => [alone(900), alone(40)]))?.available).toBeUndefined()
   })
 
@@ -51,7 +51,7 @@ describe('a standalone server beside others', () => {
     expect(from('zk2:2181')).toBeDefined()
   })
 
-  it('keeps its caution while it is stopped', () => {
+  it('keeps the caution about diverged data while the server is stopped', () => {
     const stray = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
     const cluster = play(stray, 20, () => [dead(), follows(), leads()])
     expect(stepsIn(cluster)[0]).toBe('repair zk1:2181 (standalone)')

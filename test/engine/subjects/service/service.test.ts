@@ -120,7 +120,7 @@ describe('recognition', () => {
     ['a cluster id', redpanda, 'redpanda'],
     ['a config', automq, 'automq'],
     ['the APIs alone', { probe: unnamed }, 'compatible'],
-  ])('%s, also through a long outage', (_, setup, name) => {
+  ])('recognizes %s, and keeps the result through a long outage', (_, setup, name) => {
     const cluster = new Cluster(setup)
     const { service } = cluster.judgement
     expect(service.name).toBe(name)
@@ -143,13 +143,13 @@ describe('recognition', () => {
     expect(second.receives('liveness', liveness({ 1: down() })).state.judgement.service.name).toBe('automq')
   })
 
-  it('starts anew for another cluster', () => {
+  it('starts again when the cluster id changes', () => {
     expect(new Cluster(automq).receives('topology', topology({ clusterId: 'other' })).judgement.service.name).toBe(
       'kafka',
     )
   })
 
-  it('knows no mode and no controller where the APIs show none', () => {
+  it('reports no metadata mode and no controller if the APIs show none', () => {
     const cluster = new Cluster({ probe: unnamed }).receives(
       'liveness',
       liveness({ 1: up({ ...unnamed, controllerId: 2 }) }),
@@ -180,7 +180,7 @@ describe('observers', () => {
     expect(new Cluster({ topic, partition: { ...partition, ...change } }).holding).toEqual(holding)
   })
 
-  it('keep their broker expected', () => {
+  it('make their broker count as expected, so that it is reported when it is down', () => {
     const offline = { ...partition, offline: [4] }
     const cluster = new Cluster({ topic, partition })
       .probes(4)
@@ -191,14 +191,14 @@ describe('observers', () => {
     expect(cluster.holding).toEqual(['broker_down 4'])
   })
 
-  it('cost no new verdicts in a calm poll', () => {
+  it('do not cause the partition verdicts to be recomputed in a calm poll', () => {
     const cluster = new Cluster({ topic, partition })
     const { partitions } = cluster.judgement
     expect(cluster.lists(partition).judgement.partitions).toBe(partitions)
   })
 
   it.each(['', '{', 'null', '{"observers":[{"count":1}]}', '{"replicas":[{"count":-1}]}', '{"replicas":[null]}'])(
-    'do not follow from %j',
+    'are not inferred from the replica placement %j',
     (text) => {
       expect(parsePlacement(text)).toBeUndefined()
     },
@@ -213,7 +213,7 @@ describe('shared storage', () => {
       'a diskless topic',
       { partition: { leader: 1, replicas: [2, 3], isr: [2] }, topic: { 'diskless.enable': 'true' } },
     ],
-  ])('%s needs only some broker', (_, setup) => {
+  ])('%s stays available as long as any one broker runs', (_, setup) => {
     const cluster = new Cluster(setup)
     expect([cluster.holding, cluster.costs(1), cluster.judgement.margins?.leader.all]).toEqual([[], [], undefined])
     expect(cluster.probes(2, 3, 4).costs(1)).toEqual(['leaderless'])
@@ -227,18 +227,18 @@ describe('shared storage', () => {
     expect(later(new Cluster(automq).lists(only(2), 1), 60_000)).toEqual([])
   })
 
-  it('is not believed of Kafka with several replicas', () => {
+  it('is not assumed for Kafka with several replicas, even if it is declared', () => {
     expect(new Cluster({ declared: 'automq', partition: { ...replicated, isr: [1] } }).holding).toContain(
       'under_min_isr',
     )
   })
 
-  it('is not assumed of KRaft behind a proxy', () => {
+  it('is not assumed for KRaft behind a proxy', () => {
     const setup = { probe: { ...unnamed, lacksReassignments: true }, broker: { 'process.roles': 'broker' } }
     expect(new Cluster({ ...setup, partition: only(1) }).costs(1)).toEqual(['single_replica'])
   })
 
-  it('judges no replicas where none are listed', () => {
+  it('reports no margins or under-replication if the metadata lists no replicas', () => {
     const { holding, judgement } = new Cluster({ probe: unnamed, partition: { leader: 1, replicas: [] } })
     expect([holding, judgement.margins, judgement.underReplicated]).toEqual([[], undefined, undefined])
   })
@@ -249,7 +249,7 @@ describe('stateless brokers', () => {
     new Cluster({ probe: { ...unnamed, lacksReassignments: true }, partition: only(1) }).lists(only(2))
   const leaderOf = ({ judgement }: Cluster) => judgement.partitions?.leader[0]
 
-  it('lead until they fail or refuse', () => {
+  it('count as leaders until they fail a probe or refuse a request', () => {
     expect([rotated(), rotated().probes(1), rotated().readsOffsets(0)].map(leaderOf)).toEqual([1, 2, 2])
   })
 
@@ -258,7 +258,7 @@ describe('stateless brokers', () => {
     expect([5_000, undefined].map((ms) => cluster.readsOffsets(ms).judgement.leaderless)).toEqual([1, 0])
   })
 
-  it('are down only while they are listed', () => {
+  it('count as down only while the metadata lists them', () => {
     expect(rotated().probes(1).holding).toEqual(['broker_down 1'])
     const { holding, judgement, state } = rotated().lists(only(2), 1).probes(1)
     expect([holding, [...judgement.brokers.keys()], state.failovers.records]).toEqual([[], [2, 3, 4], []])
@@ -266,7 +266,7 @@ describe('stateless brokers', () => {
 })
 
 describe('Raft replication', () => {
-  it('believes a leader that keeps serving without the followers that the exporter misses', () => {
+  it('trusts a leader that keeps serving although the exporter cannot reach its followers', () => {
     expect(new Cluster(redpanda).probes(2, 3).pass(5_000).readsOffsets().judgement.leaderless).toBe(0)
   })
 
@@ -275,7 +275,7 @@ describe('Raft replication', () => {
     expect([new Cluster(redpanda).costs(1), new Cluster(redpanda).probes(2).costs(1)]).toEqual([[], ['leaderless']])
   })
 
-  it('takes a lasting refusal of the named leader as an offline partition', () => {
+  it('counts a partition as offline if its listed leader keeps refusing requests', () => {
     const cluster = new Cluster(redpanda)
     expect(cluster.judgement.leaderless).toBeUndefined()
     expect([500, 5_000, undefined].map((ms) => cluster.readsOffsets(ms).judgement.leaderless)).toEqual([0, 1, 0])

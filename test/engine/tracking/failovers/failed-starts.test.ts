@@ -36,7 +36,7 @@ it.each([
   ])
 })
 
-it("a failed start has its own row, at the exporter's time", async () => {
+it("a failed start has its own entry in the incident, timestamped by the exporter's clock", async () => {
   const cluster = stopped().pass(30)
   const at = cluster.store.now.wall
   await logsError(cluster, lostAndFound, 3_600_000).restartExporter(() => undefined)
@@ -48,14 +48,14 @@ it("a failed start has its own row, at the exporter's time", async () => {
   expect(incident?.summary.cause).toContain('broker 3 stopped cleanly and later could not start')
 })
 
-it('a repair comes before the next start', () => {
+it('the steps advise a repair before the next start', () => {
   expect(nextSteps(logsError(stopped()).store.state)).toMatchObject([
     { action: 'repair', reason: 'start_failed' },
     { action: 'start' },
   ])
 })
 
-it('without the error, a look at the log comes first, until a start succeeds', () => {
+it('without a logged error, the first step is to check the broker, until a start succeeds', () => {
   const cluster = opensPortBriefly(stopped())
   const actions = () => nextSteps(cluster.store.state).map(({ action }) => action)
   expect(actions()).toEqual(['check_broker', 'start'])
@@ -68,7 +68,7 @@ it('a restart of the exporter does not count a failed start again', async () => 
   expect(cluster.pass(5).store.state.failovers.runs).toMatchObject([{ failures: 1 }])
 })
 
-it('NodeExists counts only once the old session has ended', () => {
+it('NodeExists counts as a failed start only once the old session has ended', () => {
   const cluster = watchedCluster().kill(3).pass(4)
   logsError(logsError(cluster, nodeExists), nodeExists).pass(10)
   expect(cluster.store.state.failovers.runs).toMatchObject([{ failures: 1 }])
@@ -105,7 +105,7 @@ it.each([0, 900])('the state file has no reason that 1.1.0 rejects, %d s after t
   expect(cluster.pass(1).incidents[0]?.servers[0]?.causeText).toContain('could not start')
 })
 
-it('the timeline calls a broker that could not start by that name', () => {
+it('the timeline labels the broker "could not start"', () => {
   const lane = logsError(stopped()).incidents[0]?.lanes.find(({ name }) => name === 'broker 3')
   expect(lane?.segments.at(-1)?.label).toBe('could not start')
 })
@@ -113,6 +113,6 @@ it('the timeline calls a broker that could not start by that name', () => {
 it.each([
   [10, 'maintenance'],
   [90, 'reduced_redundancy'],
-])('a clean stop of %d s without a turn is %s, by whether it alerts', (seconds, kind) => {
+])('a clean stop of %d s without a turn is %s, depending on whether it alerts', (seconds, kind) => {
   expect(stopped().pass(seconds).start(3).pass(120).incidents).toMatchObject([{ kind }])
 })

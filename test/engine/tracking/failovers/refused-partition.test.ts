@@ -9,7 +9,7 @@ import { configs, down, liveness, topology, up } from '../../../../testbed/scene
 import { offsetsWith } from '../../../support/stalls.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 
-it('ends neither the failover nor the incident until the restarted leader serves its partition', () => {
+it('keeps the failover and the incident open until the restarted leader serves its partition', () => {
   const store = new TestStore()
   const { recorder } = new IncidentLog(store.store)
   const pass = (seconds: number, leader: 'serves' | 'down' | 'refuses') => {

@@ -103,17 +103,17 @@ describe.each(setups)('%s', (setup) => {
     ['all brokers', () => ({})],
     ['the quorum', (epoch) => ({ brokers: [], epoch })],
     ['the quorum and one broker', (epoch) => ({ brokers: [1], epoch })],
-  ])('after a total silence, with a first response from %s', (_, first) => {
-    it('confirms the outage by a new epoch', () => {
+  ])('after all servers were unresponsive, with a first response from %s', (_, first) => {
+    it('confirms the outage if the epoch has changed', () => {
       expect(afterSilence().run(4, first(6)).run(10, { epoch: 6 }).verdicts).toEqual(outage)
     })
 
-    it('refutes the outage by the same epoch', () => {
+    it('rules out an outage if the epoch is unchanged', () => {
       expect(afterSilence().run(4, first(5)).run(10, { epoch: 5 }).verdicts).toEqual(noOutage)
     })
   })
 
-  it('counts nothing while the quorum does not respond', () => {
+  it('counts no outage until the quorum responds', () => {
     const scene = afterSilence().run(20, {})
     expect(scene.verdicts).toEqual({ ...noOutage, isOpen: true })
     scene.run(20, {})
@@ -122,7 +122,7 @@ describe.each(setups)('%s', (setup) => {
     expect(scene.run(10, { epoch: 6 }).verdicts).toEqual(outage)
   })
 
-  it('still counts a broker that Kafka has dropped, although the epoch is the same', () => {
+  it('still counts the failure of a broker that Kafka no longer lists, although the epoch is the same', () => {
     const scene = afterSilence()
       .run(10, { brokers: [1, 3], unlisted: [2], epoch: 5 })
       .run(10, { epoch: 5 })

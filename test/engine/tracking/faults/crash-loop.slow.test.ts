@@ -12,7 +12,7 @@ const looping = () => crash(crash(crash(watchedCluster())))
 const warning = ({ store }: WatchedCluster) =>
   findingsOf(store.state).find(({ kind }) => kind === 'broker_crash_loop')?.text
 
-it('the card of the broker is a warning between its crashes', () => {
+it("the broker's card shows a warning between its crashes", () => {
   expect(overviewNodes(looping().store.state).map(({ level }) => level)).toEqual(['ok', 'ok', 'warning'])
 })
 
@@ -27,7 +27,7 @@ it('the refusal of a stop says when it ends', () => {
   expect(answerText(state, judgeStop(state, { ...noServers, brokers: new Set([2]) }))).toContain('up for 10 minutes')
 })
 
-it('a restart plan begins with that broker, whose stop the fault does not block', () => {
+it('a restart plan begins with the crashing broker, whose own stop is not blocked by the crash loop', () => {
   const plan = planRestarts(looping().store.state)
   expect(plan?.rounds[0]?.brokers).toEqual([3])
   expect(plan?.now?.against.map(({ cause }) => cause)).not.toContain('open_fault')

@@ -43,7 +43,7 @@ it.each([
   expect(outcome(store, 'broker=2')).toBe(answer)
 })
 
-it('no fix restarts brokers while nothing shows that a silent ZooKeeper works', () => {
+it('blocks fixes that restart brokers while nothing shows that an unresponsive ZooKeeper works', () => {
   const store = new TestStore().receives('topology', topology({ topics: { orders: [everywhere(1)] } }))
   store.receives('liveness', liveness({ 1: up(), 2: up(), 3: up() })).receives('zookeeper', ensemble(dead('closed')))
   expect(changeBlocker(store.state)).toEqual({ kind: 'quorum_suspect' })
@@ -73,7 +73,7 @@ it.each([
   expect(headlineOf(store.state).advice.includes('election and quorum ports')).toBe(isNamed)
 })
 
-it('a quorum that was seen with a leader was not lost before the exporter started', () => {
+it('a quorum loss is not reported as older than the exporter if the quorum was seen with a leader', () => {
   const { state } = cluster()
   const lost = entry('quorum_lost', { kind: 'zookeeper' })
   const led = entry('quorum_leader', { kind: 'zookeeper', leader: '1' })
@@ -81,7 +81,7 @@ it('a quorum that was seen with a leader was not lost before the exporter starte
   expect(new StartupEntries().mark([led, lost], state, state)[1]).toEqual(lost)
 })
 
-it('partitions that were seen with leaders did not fail before the exporter started', () => {
+it('a partition failure is not reported as older than the exporter if the partition was seen with a leader', () => {
   const [healthy, unknown] = [cluster().state, new TestStore().state]
   const failed = entry('partitions_unavailable', { leaderless: 0, unreachable_leader: 1, topics: 'orders' })
   expect(new StartupEntries().mark([failed], unknown, unknown)[0]?.found).toBe('undated')

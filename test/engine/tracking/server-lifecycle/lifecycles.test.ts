@@ -63,7 +63,7 @@ function failsStarts(cluster: Restarts, line: string): Restarts {
 describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) => {
   const failing = (line = wrongSetting) => failsStarts(running(mode).turn([1]).poll(500, stopped), line)
 
-  it('holds through the next attempt, in every output', () => {
+  it('is still reported in every output during the next attempt', () => {
     const cluster = logs(failing().poll(1_000, attempting), [starting])
     expect(rowOf(cluster)).toBe('cannot start: No security protocol defined. Another start has begun')
     expect(actionsOf(cluster)).toEqual(['repair', 'start'])
@@ -71,13 +71,13 @@ describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) 
     expect(mayStopText(cluster)).toMatch(/^Not .*Broker 1 cannot start: No security protocol defined\./)
   })
 
-  it('is not interrupted by the advice if the next attempt lasts', () => {
+  it('the advice is to let the next attempt finish if that attempt lasts', () => {
     const cluster = logs(failing().poll(1_000, attempting), [starting])
     expect(statusIn(cluster).advice).not.toContain('let the current start finish')
     expect(statusIn(cluster.poll(60_000, attempting)).advice).toContain('let the current start finish')
   })
 
-  it('holds if its lines are gone, as when its pod is replaced', () => {
+  it('is still reported if its log lines are gone, as when its pod is replaced', () => {
     expect(rowOf(failing().receives('logs', logsOf()))).toMatch(/^cannot start: No security/)
   })
 
@@ -90,7 +90,7 @@ describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) 
     expect(failing(line).poll(5_000).poll().state.failovers.runs).toMatchObject(runs)
   })
 
-  it('that is not disproved stays in the advice after the next start', () => {
+  it('whose cause may persist stays in the advice after the next start', () => {
     const cluster = failing(failure('java.lang.OutOfMemoryError: Java heap space')).poll(5_000).poll()
     expect(JSON.stringify(statusIn(cluster).findings)).toContain(
       'the cause of its last failure is fixed: out of memory',
@@ -106,7 +106,7 @@ describe.each([undefined, 'kafka1'])('an old line from %s', (host) => {
   const after = (lines: readonly string[], cluster = running()) =>
     logs(cluster, [started, ...lines], { agoMs: week, host })
 
-  it('does not make a kill in a turn maintenance', () => {
+  it('does not turn a kill during a turn into maintenance', () => {
     expect(after([signal]).turn([1]).poll(500, killed).poll(20_000, stopped).maintenance).toEqual([])
   })
 
@@ -116,7 +116,7 @@ describe.each([undefined, 'kafka1'])('an old line from %s', (host) => {
     expect(outcome(logs(cluster, [signal], { host }).poll(100), 'broker=2')).toBe('unknown open-fault')
   })
 
-  it('gives no cause to a broker that was never seen to respond, unlike a recent one', () => {
+  it('is not taken as the exit cause of a broker that was never seen to respond, but a recent line is', () => {
     const cluster = after([locked], new Restarts()).poll(500, stopped).poll(500, stopped)
     expect(actionsOf(cluster)).toEqual(['start'])
     expect(actionsOf(logs(cluster, [locked], { agoMs: 300_000, host }))).toEqual(['repair', 'start'])
@@ -162,7 +162,7 @@ describe('a report of Kubernetes in a turn', () => {
     return cluster.receives('logs', logsOf({ origins: [{ name: 'p', host: 'p', isListed: false, up: true, pod }] }))
   }
 
-  it("ends a broker's maintenance, and holds through the next attempt", () => {
+  it("ends a broker's maintenance, and is still shown during the next start attempt", () => {
     const cluster = isOomKilled(running().turn([1]).poll(500, stopped).poll(30_000, stopped), '1')
     expect(cluster.maintenance).toEqual([])
     expect(rowOf(cluster.poll(5_000, attempting))).toBe('cannot start: OOMKilled (pod p-0). Another start has begun')
@@ -200,7 +200,7 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
     expect(happens(await stopsWith('&start-within=5m')).maintenance).toEqual(maintenance)
   })
 
-  it('the step after start-within says where to look, and a note how long the broker has been down', async () => {
+  it('after start-within, the step says where to look, and a note says how long the broker has been down', async () => {
     const { advice, findings } = statusIn((await stopsWith('&start-within=5m')).poll(360_000, stopped))
     expect(advice).toMatch(/^Start broker 1\. If broker 1 was started .* service's output/)
     expect(findings.map(({ text }) => text)).toContain('Broker 1 has been down for over 6 min.')
@@ -220,13 +220,13 @@ it.each(['hung', 'refused'] as const)('a signal still blocks other stops after a
   expect(outcome(cluster.poll(4_000).poll().poll(), 'broker=2')).toBe('unknown open-fault')
 })
 
-it('a start that succeeds does not disprove starts that died without a line', () => {
+it('starts that died without a log line still count as failures after a start succeeds', () => {
   const cluster = running().poll(500, stopped)
   for (let i = 0; i < 3; i++) cluster.poll(5_000, attempting).poll(500, stopped)
   expect(cluster.poll(5_000).poll().state.failovers.runs).toMatchObject([{ failures: 3 }])
 })
 
-it('a broker that responds for long after its handover has stopped cleanly', () => {
+it('a broker that keeps responding long after its leadership handover counts as stopped cleanly', () => {
   const handedOver = { outOfSync: [1] }
   const cluster = running().turn([1]).poll().poll(500, handedOver).poll(14_000, handedOver)
   expect(cluster.poll(500, { ...killed, ...handedOver }).poll(14_000, stopped).maintenance).toEqual([1])
@@ -288,7 +288,7 @@ describe.each(['zookeeper', 'kraft'] as const)('with %s', (mode) => {
     expect(cluster.maintenance).toEqual([1])
   })
 
-  it('a signal in each start points at probes, and does not explain the crash before them', () => {
+  it('a signal during each start suggests a liveness probe, and does not explain the earlier crash', () => {
     const cluster = interruptsStart(interruptsStart(crashes(running(mode))))
     expect(rowOf(cluster)).toBe('cannot start: a signal ended its start')
     expect(statusIn(cluster).advice).toContain('a liveness probe or a start timeout')
@@ -325,7 +325,7 @@ describe('in a turn', () => {
     },
   )
 
-  it('a kill after the handover is a crash, once the broker has left without its last line', () => {
+  it('a kill after the handover is a crash once the broker has left without logging a completed shutdown', () => {
     const closing = { ...killed, outOfSync: [1] }
     const cluster = signalled().poll(500, closing).poll(45_000, closing)
     expect(cluster.maintenance).toEqual([1])
@@ -333,7 +333,7 @@ describe('in a turn', () => {
     expect(lossOf(cluster)?.cause).toBe('crash')
   })
 
-  it('that also holds if a supervisor starts the broker again at once', () => {
+  it('a kill after the handover is a crash even if a supervisor starts the broker again at once', () => {
     const closing = { ...killed, outOfSync: [1] }
     const cluster = signalled().poll(500, closing).poll(45_000, closing).poll(500, stopped).poll(3_000, stopped)
     expect(logs(cluster, [starting]).poll(16_000, stopped).maintenance).toEqual([])
@@ -347,7 +347,7 @@ describe('in a turn', () => {
   })
 })
 
-it.each([undefined, 'kafka1'])('a start without an id, from %s, is that of the only silent broker', (host) => {
+it.each([undefined, 'kafka1'])('a start without an id, from %s, belongs to the only unresponsive broker', (host) => {
   expect(stateOf(logs(crashes(running()), ['INFO starting (kafka.server.KafkaServer)'], { host }))).toBe('starting')
 })
 
