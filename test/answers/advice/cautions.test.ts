@@ -39,15 +39,15 @@ it.each([
   expect(cautionFlaws(text)).toHaveLength(1)
 })
 
-it('replaces a narrower caution in either order, and merges the disks', () => {
+it('replaces a narrower caution with the broader one in either order, and merges the cautions about disks', () => {
   const [broad, narrow] = [caution('stop', 'A.', 'all_servers'), caution('stop', 'B.', 'other_stop_unasked')]
   expect(withEachCautionOnce([narrow, broad, narrow, broad])).toEqual([broad])
   expect(withEachCautionOnce([narrow], [broad])).toEqual([])
   expect(withEachCautionOnce([keepDisks([2]), keepDisks([1, 2])])).toEqual([keepDisks([1, 2])])
 })
 
-describe('the facts', () => {
-  it('rule out the caution for Kafka 4 only if they are known', () => {
+describe('what is known about the cluster', () => {
+  it('rules out the caution for Kafka 4, unless the metadata of a KRaft cluster is missing', () => {
     const name = 'KafkaPartitionsUnderMinIsr'
     const blind = (mode: 'kraft' | 'zookeeper') => withJudgement(oneDown, { mode, hasMetadata: false })
     expect(cautionsOfAlert(oneDown, name)).toEqual([])
@@ -55,14 +55,14 @@ describe('the facts', () => {
     expect(textOf(cautionsOfAlert(blind('kraft'), name))).toBe(fixedCautionOf(name))
   })
 
-  it('rule out cautions about restarts if no broker runs, or a provider runs them', () => {
+  it('rules out cautions about restarts if no broker runs, or a provider runs them', () => {
     const managed = withJudgement(oneDown, { service: { ...oneDown.judgement.service, isManaged: true } })
     expect(briefAdviceOf(oneDown)).toBe('Start broker 3. Run may-stop before you restart another broker.')
     expect(briefAdviceOf(noneUp)).not.toContain('restart')
     expect(cautionsOfAlert(managed, 'KafkaBrokerDown')).toEqual([])
   })
 
-  it('rule out the wait for a session that ended after the last response', () => {
+  it('rules out the wait for a session that ended after the last response', () => {
     const { state } = scenes['quorum-lost']()
     const lost = withJudgement(state, { brokers: oneDown.judgement.brokers })
     const waitIf = (knownFrom: number | undefined, answeredAt: number, sawEnd = true) => {
@@ -84,14 +84,14 @@ describe('the facts', () => {
     expect(waitIf(undefined, state.at.mono - 18_000)).toBe(25)
   })
 
-  it('rule out a start order if there is only one broker', () => {
+  it('rules out a start order if there is only one broker', () => {
     const alone = withJudgement(noneUp, { brokers: new Map([...noneUp.judgement.brokers].slice(0, 1)) })
     const step = brokerStep('start', [1], 'newest_records')
     expect(JSON.stringify(sentencesOf([step], noneUp))).toContain(reasons.newest_records.why)
     expect(JSON.stringify(sentencesOf([step], alone))).not.toContain('another broker first')
   })
 
-  it('name a single broker', () => {
+  it('lets a caution name a single broker', () => {
     expect(adviceOf([{ ...brokerStep('start', [3], 'all_down'), needsDisk: true }], oneDown)).toBe(
       "Start broker 3. Keep broker 3's disk: an empty one can lose acknowledged records.",
     )

@@ -86,7 +86,7 @@ describe('a broker that goes down', () => {
     expect(store.state.judgement.exitCauses.size).toBe(0)
   })
 
-  it("needs that room also if its container's exit code is known", () => {
+  it('needs room on its full disk even if the exit code of its container is known', () => {
     const termination = { cause: 'container_exit', at: startedAt.wall, detail: 'exit code 1' } as const
     const state = {
       restarts: 1,

@@ -221,7 +221,7 @@ java.lang.IllegalStateException: never seen before`,
     expect(adviceIn(store)).toMatch(/The last start of controller 103 \(c3\) failed: .*never seen before/)
   })
 
-  it('that the others reject for its cluster id is formatted anew', () => {
+  it('that the others reject for its cluster id gets the advice to format it again', () => {
     const store = withThird(
       notLeader,
       `INFO [KafkaRaftServer nodeId=103] Kafka Server started (kafka.server.KafkaRaftServer)

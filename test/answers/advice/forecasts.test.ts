@@ -58,7 +58,7 @@ describe('a forecast', () => {
   })
 })
 
-it('only a broker with a replica of the partition is needed for min ISR', () => {
+it('min ISR is the reason to start a broker only if that broker has a replica of the partition', () => {
   const pair = (isr: readonly number[]): PartitionSpec[] => [{ leader: 1, replicas: [1, 2], isr }]
   const store = onlyAnswering(running(pair([1, 2]), { minIsr: 2 }), [1], pair([1]))
   expect(stepsIn(store)).toEqual(['start 2 (min_isr)', 'start 3 (down)'])
@@ -75,7 +75,7 @@ it.each<FailureReason>(['refused', 'tls', 'auth'])(
 )
 
 it.each(['voters_absent', 'quorum_without_margin'] as const)(
-  '%s after an election is not dated before the start, if the quorum was seen before',
+  '%s after an election is not reported as older than the exporter if the quorum was seen before',
   (kind) => {
     const [healthy, electing] = [kraft().state, new TestStore().state]
     const failed = entry(kind, { kind: 'kraft', voters: '3000' } as never)

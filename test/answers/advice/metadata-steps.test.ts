@@ -29,7 +29,7 @@ it.each(Object.entries(outages))('the restore is the only step after a loss, wit
   expect(reasonsIn(exited(state))).toEqual(['znodes_lost'])
 })
 
-it.each(Object.entries(outages))('an exporter that never saw the data asks for a look first: %s', (_, outage) => {
+it.each(Object.entries(outages))('an exporter that never saw the data advises a check first: %s', (_, outage) => {
   const usual = reasonsIn(without(outage(), { actual: '/kafka' }))
   expect(usual).not.toContain('metadata_missing')
   expect(reasonsIn(without(outage()))).toEqual(['metadata_missing', ...usual.filter((reason) => reason !== 'failover')])
@@ -51,7 +51,7 @@ it('does not blame the disk for an id mismatch alone', () => {
 it.each([
   [1, false],
   [2, true],
-])('with %d of 3 controllers in another cluster, the metadata is in doubt: %s', (foreign, isInDoubt) => {
+])('with %d of 3 controllers in another cluster, the metadata may be lost: %s', (foreign, isInDoubt) => {
   const state = withJudgement(outages['all brokers are down']().state, { coordinator: 'kraft' })
   const other = { kind: 'refused', detail: '', isOtherCluster: true } as const
   const controllers = new Map(
@@ -61,7 +61,7 @@ it.each([
   expect(reasonsIn({ ...state, view: { ...state.view, quorum } })[0] === 'metadata_missing').toBe(isInDoubt)
 })
 
-it('starts no broker between the loss of the metadata log and its restore', () => {
+it('advises no broker start between the loss of the metadata log and its restore', () => {
   const broker = up({ kraft: true })
   const store = running([rf3(1)]).receives('liveness', liveness({ 1: broker, 2: broker, 3: broker }))
   const reasonsAt = (epoch: number, offset: number) =>

@@ -23,7 +23,7 @@ const unanswered = running([rf3(2)])
 describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
   const variants = actions.map((action) => brokerStep(action, [2], reason))
 
-  it('has each caution exactly once, wherever the step is and however short the text', () => {
+  it('states each caution exactly once, wherever the step is and however short the text', () => {
     for (const step of variants)
       for (const { text } of wordsOf(step, state).cautions)
         for (const position of [0, 1, 6])
@@ -33,7 +33,7 @@ describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
           }
   })
 
-  it('advises nothing drastic without its cause or a condition, and no kill for an unanswered probe', () => {
+  it('advises a drastic action only with its cause or a condition, and never a kill for an unanswered probe', () => {
     const steps = (Object.keys(justifiedBy) as Action[])
       .map((action) => withinEvidence(unanswered, { ...brokerStep(action, [2], reason), hangs: action === 'wait' }))
       .filter(({ action }) => justifiedBy[action] === 'any')
@@ -48,7 +48,7 @@ describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
     expect(texts.filter((text) => drastic.test(text) && !/\bif /i.test(text))).toEqual([])
   })
 
-  it('has no prohibition outside its cautions, and no command without a short form', () => {
+  it('states prohibitions only as cautions, and has a short form for each sentence with a command', () => {
     for (const sentences of variants.map((step) => runningText([step], state))) {
       expect(textOf(sentences.filter((each) => !('against' in each)))).not.toMatch(/(^|[.,;] )(do not|never) |Keep /i)
       expect(textOf(sentences.filter((each) => each.withoutCommand === undefined))).not.toContain('`')
@@ -62,7 +62,7 @@ it('replaces no disk while the ISRs are not known', () => {
   expect(withinEvidence(withJudgement(state, { partitions: undefined }), step).action).toBe('repair')
 })
 
-it('says to keep the disk of a broker whose start is left out', () => {
+it("says to keep a broker's disk even if the short advice omits the step that starts the broker", () => {
   const steps = [...fullDisks, { ...brokerStep('start', [3], 'down'), needsDisk: true }]
   expect(briefAdviceOf(state, { steps })).toContain("Keep broker 3's disk")
 })
@@ -74,12 +74,12 @@ describe('a stall while the disk of its leader fills up', () => {
   const stalled = withJudgement(withSymptoms(running([rf3(1)]), { stalled: [0] }), { disks })
   const caution = 'Do not restart brokers until the cause is known.'
 
-  it('keeps the caution of the wait that the action replaces', () => {
+  it('keeps the caution of the wait step when the step to make room replaces it', () => {
     expect(briefAdviceOf(stalled)).toMatch(/^Make room on broker 1/)
     expect(briefAdviceOf(stalled, { maxLength: 0 })).toContain(caution)
   })
 
-  it('keeps it in a message without room for any step', () => {
+  it('keeps the caution in a message that has no room for any step', () => {
     const page = { ...statusSummaryOf(stalled), todo: 'x'.repeat(3_000) }
     expect(messageText({ open: [], resolved: [], page })).toContain(`Follow the steps on the status page. ${caution}`)
   })

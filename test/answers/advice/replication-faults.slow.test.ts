@@ -396,7 +396,7 @@ describe('brokers that respond but do not work', () => {
     expect(headlineOf(situation).advice).toContain('only the canary shows this fault')
   })
 
-  it('takes a replica that was stuck long before for no second sign', () => {
+  it('does not count a replica that was stuck long before as a second symptom', () => {
     const situation = state(
       [on(3, 1, 2), { ...on(1, 2, 3), isr: [1, 2] }],
       { degraded: { 3: 'not_writing' } },

@@ -15,21 +15,21 @@ describe('stalled writes', () => {
       ageMs,
     })
 
-  it('name the offline log directory of an in-sync replica, not the leader', () => {
+  it('are attributed to the offline log directory of an in-sync replica, not to the leader', () => {
     const state = withFailedDir([1, 2, 3], 6_000)
     expect(headlineOf(state).summary).toContain('Log directory /second on broker 3 failed and is offline')
     expect(actionsOf(state)).toEqual(['check_broker'])
   })
 
-  it('without a quorum have a known cause, and no ISR shrink to wait for', () => {
+  it('without a quorum get only the step to restore it, and no wait for an ISR shrink', () => {
     expect(actionsOf(withSymptoms(quorumLost(), { stalled: [0] }))).toEqual(['start'])
   })
 
-  it('do not defer the restart for that directory forever', () => {
+  it('delay the restart for an offline log directory only for a limited time', () => {
     expect(actionsOf(withFailedDir([1, 2, 3], 60_000))).toEqual(['check_broker', 'restart'])
   })
 
-  it('name it also after its replica has left the ISR', () => {
+  it('are attributed to an offline log directory even after its replica has left the ISR', () => {
     expect(headlineOf(withFailedDir([1, 2], 6_000)).advice).toBe(
       'Find and fix the cause of the failed log directory of broker 3 (/second), then restart it. Search the log for LogDirFailureChannel. Likely causes: deleted files, wrong permissions, a lost mount, a full disk (see df) or a broken one (see dmesg).',
     )

@@ -74,7 +74,7 @@ describe('after a power cut', () => {
     expect(cluster.run(1, { zookeeper: led(6), ids: [] }).startsIn).toBe(0)
   })
 
-  it('the wait ends by the clock if the znodes cannot be read', () => {
+  it('the wait ends after a fixed time if the znodes cannot be read', () => {
     expect(powerCut().run(24, { zookeeper: led(6) }).startsIn).toBe(2)
     expect(powerCut().run(26, { zookeeper: led(6) }).startsIn).toBe(0)
   })
@@ -89,7 +89,7 @@ describe('after a power cut', () => {
     expect(stepsIn(powerCut().run(45, { zookeeper: led(6), ids: all }))).toEqual(['check_network 1&2&3 (lives)'])
   })
 
-  it("a znode shows no running broker right after an unseen election, behind ZooKeeper's load balancer", () => {
+  it('a znode does not prove that a broker runs right after an unobserved election behind a load balancer', () => {
     const cluster = new Cluster().run(3, { up: all, zookeeper: ensemble(follows(5)), ids: all })
     cluster.run(90, { zookeeper: ensemble(dead()) }).run(1, { zookeeper: ensemble(follows(6)) })
     expect(stepsIn(cluster.receives('znodes', { ...registered(all), connection: 2 }))).toEqual([
@@ -104,7 +104,7 @@ describe('after a power cut', () => {
     expect(stepsIn(cluster).join()).toMatch(/^wait [^,]* \(no_majority\)$/)
   })
 
-  it('a new exporter starts with ZooKeeper, although it has never heard from it', () => {
+  it('a new exporter advises starting ZooKeeper first, although ZooKeeper has never responded to it', () => {
     const store = new TestStore({ seeds: all.map((id) => `kafka${id}:9092`) })
     store
       .receives('liveness', liveness({ 1: down(), 2: down(), 3: down() }))
@@ -140,7 +140,7 @@ describe('a broker that dies with the leader of ZooKeeper', () => {
   })
 })
 
-it('elections that keep renewing the old sessions end in a look at the logs', () => {
+it('advises checking the logs if repeated elections keep renewing the old sessions', () => {
   const cluster = new Cluster()
   const firstSteps = Array.from(
     { length: 15 },
@@ -192,11 +192,11 @@ describe.each([
     return stepsIn(cluster)
   }
 
-  it('one start is awaited', () => {
+  it('the step is to wait for a voter that has begun to start', () => {
     expect(stepsAfter(50, (at) => at === 30)).toEqual([`wait ${first} (starting)`])
   })
 
-  it('a voter whose starts keep dying gives way to the other', () => {
+  it('the step is to start the other voter if the starts of the first keep failing', () => {
     expect(stepsAfter(70, (at) => at % 30 === 0)).toEqual([`start ${second} (quorum)`])
   })
 })

@@ -10,7 +10,7 @@ import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
 const reportOf = ({ incidents, store }: WatchedCluster): string =>
   incidents.map((incident) => incidentMarkdown(incident, store.now.wall)).join()
 
-it('draws the periods that it counts, also if their end is dated back', () => {
+it('draws the same periods that it counts, even if their end is backdated', () => {
   const cluster = Object.assign(new WatchedCluster(), { isrDelaySeconds: 7 }).pass(8)
   const [incident] = cluster.stop(2).stop(3).pass(6).start(2, 3).pass(14).incidents
   const drawn = incident?.lanes.find(({ kind }) => kind === 'writes')?.segments ?? []
@@ -18,7 +18,7 @@ it('draws the periods that it counts, also if their end is dated back', () => {
   expect(incident?.impactPeriods).toEqual([{ from: drawn[1]?.from, until: drawn[2]?.from }])
 })
 
-it('tells an election once, and credits no broker that came back after the end', () => {
+it('reports an election once, and does not credit the recovery to a broker that returned after it', () => {
   const report = reportOf(watchedCluster().kill(1).kill(2).pass(20).start(1).pass(5).start(2).pass(6))
   expect(report.match(/a leader again/g)).toHaveLength(1)
   expect(report).toContain('The impact ended when broker 1 was running again.')
@@ -32,7 +32,7 @@ it('does not count a server as down while nothing was observed', () => {
   expect(report).toContain('without observation, broker 2 was found down')
 })
 
-it('does not rule out stalled groups that were unknown while their offsets took no writes', () => {
+it('leaves stalled groups unknown if they could not be read while their offsets partition took no writes', () => {
   const sample = sampleOf(watchedCluster().kill(3).pass(5).store.state, [])
   const dating = { from: 0, lastGap: undefined, hasClusterChanged: false }
   const impact = new ClientImpact()
@@ -42,7 +42,7 @@ it('does not rule out stalled groups that were unknown while their offsets took 
   expect(new ClientImpact(impact.save()).record().groups).toBeUndefined()
 })
 
-it('counts a quorum as lost until it is seen again', () => {
+it('counts a quorum as lost while its state is unknown, until it is seen to work again', () => {
   const cluster = watchedCluster()
   cluster.store.receives('zookeeper', ensemble(leads(2), follows(), follows()))
   for (let i = 0; i < 8; i++) cluster.pass(1).store.receives('zookeeper', ensemble(dead(), dead(), dead()))
@@ -53,7 +53,7 @@ it('counts a quorum as lost until it is seen again', () => {
   expect(sampleOf({ ...state, judgement: { ...state.judgement, quorums } }, []).counts.quorum_lost).toBe(1)
 })
 
-it("leaves the canary's topic out of what a lost broker cost clients", () => {
+it("leaves the canary's topic out of the client impact of a broker failure", () => {
   const cluster = new WatchedCluster()
   cluster.store.store.reconfigure({
     bootstrapServers: ['kafka1:9092'],
@@ -68,7 +68,7 @@ it("leaves the canary's topic out of what a lost broker cost clients", () => {
 it.each([
   ['timeout', 1],
   ['refused', 0],
-] as const)('after a broker is lost by %s, warns %i times that clients can wait longer', (reason, warnings) => {
+] as const)('after a broker fails with %s, warns %i times that clients can wait longer', (reason, warnings) => {
   const report = reportOf(watchedCluster().kill(1, reason).pass(20))
   expect(report.match(/request\.timeout\.ms/g) ?? []).toHaveLength(warnings)
 })

@@ -11,7 +11,7 @@ const hour = 3_600_000
 const day = 24 * hour
 
 describe('on a cluster', () => {
-  it('has the time that a producer could not write, also while the outage lasts', () => {
+  it('reports how long a producer could not write, even while the outage lasts', () => {
     const cluster = watchedCluster().kill(1).pass(30).kill(2).pass(40)
     const msOf = (topic: string) => cluster.log.recorder.availability.report(topic)?.topics[0]?.unwritableMs
     expect(msOf('orders')).toBe(57_000)
@@ -132,7 +132,7 @@ describe('over days', () => {
     expect(happen(afterOutage()).of('a')).toMatchObject(figures)
   })
 
-  it.each(['null', '[{"now":"x"}]'])('knows nothing of the time before a state file with %s', (saved) => {
+  it.each(['null', '[{"now":"x"}]'])('counts no time as observed before a state file with %s', (saved) => {
     expect(afterOutage().restart(0, saved).of('a')).toMatchObject({ ratio: undefined, observedMs: 0 })
   })
 

@@ -83,8 +83,8 @@ function signRulesIn(facts: Facts): readonly SymptomRule[] {
 }
 
 describe.each(Object.entries(signs))('the rule %s', (name, [matches, butNot, differs]) => {
-  it('finds a sign of another fault', () => expect(signRulesIn(matches)).toEqual([name]))
-  it(`spares ${butNot}`, () => expect(signRulesIn(differs)).toEqual([]))
+  it('recognizes a symptom of another fault', () => expect(signRulesIn(matches)).toEqual([name]))
+  it(`does not match ${butNot}`, () => expect(signRulesIn(differs)).toEqual([]))
 })
 
 it.each<[why: string, facts: Facts]>([
@@ -121,8 +121,8 @@ function bystanderRulesIn(facts: Facts): readonly BystanderRule[] {
 }
 
 describe.each(Object.entries(bystanders))('the rule %s', (name, [matches, butNot, differs]) => {
-  it('finds a bystander', () => expect(bystanderRulesIn(matches)).toEqual([name]))
-  it(`spares ${butNot}`, () => expect(bystanderRulesIn(differs)).toEqual([]))
+  it('recognizes a fault that is unrelated to the impact', () => expect(bystanderRulesIn(matches)).toEqual([name]))
+  it(`does not match ${butNot}`, () => expect(bystanderRulesIn(differs)).toEqual([]))
 })
 
 it.each<[why: string, facts: Facts, title: string, opening: string]>([
@@ -157,7 +157,7 @@ it.each<[why: string, facts: Facts, title: string, opening: string]>([
     'It began when',
   ],
   ['no fault', {}, 'Partitions took no writes: cause not known', 'The cause is not known'],
-])('orders only what the polls show: %s', (_, facts, title, opening) => {
+])('orders faults only as far as the polls show their order: %s', (_, facts, title, opening) => {
   const incident = told([noWrites(0, 9)], facts)
   expect([incident.title, incident.summary.cause.slice(0, opening.length)]).toEqual([title, opening])
 })

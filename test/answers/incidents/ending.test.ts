@@ -88,12 +88,12 @@ const hidden = crash(5, 100, 104, { cause: 'unknown', hasEnded: false, givenUpAt
 it.each<[why: string, losses: IncidentRecord['losses'], kind: Ending['kind'], text: string]>([
   ['alone', [hidden], 'unknown', 'nothing confirmed that broker 5 was down'],
   ['beside a crash', [crash(1, 0, 200), hidden], 'server_back', 'broker 1 was back and in sync'],
-])('a broker that only the exporter missed is not said to be back: %s', (_, losses, kind, text) => {
+])('a broker that only the exporter could not reach is not said to be back: %s', (_, losses, kind, text) => {
   const record = recordOf([], { losses, unconfirmed: [span(100, 104)] })
   expect(endingOf(record, 300_000, false)).toMatchObject({ kind, text })
 })
 
-it('tells an overload without a cause, and singles out no broker', () => {
+it('reports an overload without naming a cause or singling out a broker', () => {
   const degraded = [90, 70, 85].map((until, i) => ({ ...notWriting(i + 1, 0, until), reason: 'slow' as const }))
   expect(told([], { degraded }).summary).toMatchObject({
     cause: 'Why brokers 1, 2 and 3 were slow is not known.',

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { nextServerFailures } from '../../../src/answers/incidents/episodes.ts'
 import { running, stopped } from '../../support/restarts.ts'
 
-it('a loss remembers the end of its turn after that has expired', () => {
+it('a server failure keeps the end time of its turn after the turn has expired', () => {
   const cluster = running().turn([1], { durationMs: 60_000 })
   const turnUntil = cluster.now.wall + 60_000
   const down = nextServerFailures([], cluster.poll(500, stopped).poll(6_000, stopped).state)

@@ -67,7 +67,7 @@ it.each<[string, Partial<IncidentRecord>]>([
   ['a second broker failed later', { losses: [killed(), killed(2, 30)] }],
   ['part of it was not observed', { gaps: [span(3, 9)] }],
   ['no election was seen', { losses: [crash(1, 0, 77)] }],
-])('claims no failover if %s, and still gives each its own duration', (_, changes) => {
+])('claims no failover if %s, and still gives each topic and group its own duration', (_, changes) => {
   expect(incidentWith(oneReplica, changes).outcome).toMatch(
     /^Partitions of test-topic had no working leader for (at least )?13 s\. Group billing .* 78 s/,
   )
@@ -78,14 +78,14 @@ it('claims no failover for a topic that stalled only after the election', () => 
   expect(outcome).toBe('a failed over in 13 s. Partitions of late had no working leader for 10 s.')
 })
 
-it('keeps the reads of a topic that was offline, beside one under min ISR', () => {
+it('says that an offline topic could not be read, even if another topic was only under min ISR', () => {
   const topics = [topic('lone', 78), { ...topic('strict', 70), unreadableMs: 0 }, topic('a', 13)]
   expect(incidentWith({ topics }).outcome).toContain(
     'no writes with acks=all for up to 78 s, and some could not be read.',
   )
 })
 
-it('says of nothing but a failover that it is over, while the impact lasts', () => {
+it('describes only a failover as over while the impact lasts', () => {
   const topics = [{ ...topic('late', 40), from: 260_000 }, topic('a', 13), topic('__consumer_offsets', 300)]
   const { outcome } = incidentWith({ topics }, { until: undefined }, 300)
   expect(outcome).toMatch(/^a failed over in 13 s\. Partitions of late have had no working leader for 40 s so far\./)
@@ -95,13 +95,13 @@ it('claims no failover for a topic that waited for its broker', () => {
   expect(incidentWith({ topics: [topic('lone', 78)] }).outcome).toBeUndefined()
 })
 
-it('has the election that worked in the timeline', () => {
+it('lists a successful election in the timeline, although other partitions stay offline', () => {
   expect(chronologyOf(incidentWith(oneReplica), utc).map(({ text }) => text)).toContain(
     '2 partitions have a leader again, and 17 partitions stay offline: no leader can be elected yet.',
   )
 })
 
-it('names a lost quorum as such, and keeps its category', () => {
+it('labels the incident "Quorum lost", without changing its category', () => {
   const lost = { ...noWrites(0, 60, 1), severity: 'quorum_lost' } as const
   const record = recordOf([], { faults: [fault('quorum_lost', [], 0, 60)] })
   const incident = describeIncident({ ...record, impact: { ...record.impact, runs: [lost] } }, 300_000)

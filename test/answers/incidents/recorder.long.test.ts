@@ -258,7 +258,7 @@ describe('the impact', () => {
     await expect(`${JSON.stringify(incident, undefined, 1)}\n`).toMatchFileSnapshot('__snapshots__/total-outage.txt')
   })
 
-  it('is labelled with its range in a lane, once the number of partitions has varied', () => {
+  it('is labelled with its range in the timeline row once the number of partitions has varied', () => {
     const cluster = watchedCluster().kill(1).kill(2).pass(10)
     const label = () =>
       newest(cluster)
@@ -430,7 +430,7 @@ describe("the exporter's absence", () => {
     })
   })
 
-  it('is not bridged if only leaders and ISRs changed in it', () => {
+  it('is not counted as impact if only leaders and ISRs changed during it', () => {
     const cluster = watchedCluster().kill(1).kill(2).pass(10).pause(29).pass(20).start(1, 2).pass(20)
     expect(cluster.secondsOf('orders')).toBe((cluster.truth.get('orders') ?? 0) - 30)
   })
@@ -520,7 +520,7 @@ describe('a broker that stops responding while another topic takes no writes', (
     ['only the exporter is refused', (c) => hide(Object.assign(c, { hiddenBy: 'refused' }), [3], 25)],
     ['it has crashed', (c) => crash(c, 3)],
     ['it restarts within its session', (c) => c.kill(3).pass(8).start(3).pass(10)],
-  ])('costs each topic what a producer saw if %s', (_, play) => {
+  ])('records for each topic the downtime that a producer saw if %s', (_, play) => {
     const cluster = stopped()
     play(cluster)
     const { truth, log } = cluster.start(2).pass(10)
@@ -534,7 +534,7 @@ describe('a broker that stops responding while another topic takes no writes', (
 })
 
 describe('retention', () => {
-  it('lets no outage of more than 30 days ago push out a recent restart, or lie in the time called calm', () => {
+  it('an outage older than 30 days neither evicts a recent restart nor falls in the period reported as free of incidents', () => {
     const cluster = crash(watchedCluster(), 1).pass(20).restart(2).pass(130)
     const { recorder } = cluster.log
     const [outage, restart] = recorder.finished

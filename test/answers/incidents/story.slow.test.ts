@@ -232,7 +232,7 @@ describe('the story', () => {
     expect(told(runs).worst).toMatchObject(worst)
   })
 
-  it('folds brief symptoms and advice away', () => {
+  it('marks short-lived symptoms and advice as brief', () => {
     const advice = [
       { at: 0, text: 'Start.' },
       { at: 20_000, text: 'Check.' },
@@ -244,7 +244,7 @@ describe('the story', () => {
     expect(incident.servers.map(({ isBrief }) => isBrief)).toEqual([undefined, true])
   })
 
-  it('keeps the sum of more periods than it lists', () => {
+  it('keeps the total duration if there are more periods than it lists', () => {
     const { periods = [], unlistedMs = 0 } = bounded({
       periods: Array.from({ length: 150 }, (_, i) => span(2 * i, 2 * i + 1)),
     })
@@ -258,7 +258,7 @@ describe('the story', () => {
     expect(cluster.pass(480).incidents).toMatchObject([{ isProvisional: false }])
   })
 
-  it('is one outage for a crash loop, and keeps the addresses of its parts', () => {
+  it('is one outage for a crash loop, and the ids of the merged incidents still lead to it', () => {
     const cluster = watchedCluster()
     const crashOnce = (upSeconds: number) => cluster.kill(3).pass(7).start(3).pass(upSeconds).incidents
     crashOnce(150)
@@ -295,7 +295,7 @@ it.each([
   [[1, 2], [], 'reduced_redundancy', /went down; then/],
   [[1, 2], ['2'], 'reduced_redundancy', /went down; then/],
   [[1, 2, 3], ['2', '3'], 'maintenance', /^Rolling restart/],
-])('tells the exits of ZooKeeper servers %j without turns, joined from %j, as %s', (ids, aliases, kind, title) => {
+])('reports exits of ZooKeeper servers %j without turns, merged from %j, as %s', (ids, aliases, kind, title) => {
   const losses = ids.map((id) => crash(id, id * 40, id * 40 + 10, { kind: 'zookeeper', cause: 'unknown' }))
   const incident = told([], { losses, aliases })
   expect(incident.kind).toBe(kind)
@@ -352,7 +352,7 @@ it('a listener that takes no new connections is an outage', () => {
   expect(summary.impact).toMatch(/^New connections failed/)
 })
 
-it('repeated crashes are no routine failover, however short each is', () => {
+it('repeated crashes are an outage and not a routine failover, however short each is', () => {
   expect(told([noWrites(0, 9), noWrites(40, 49)], { losses: [crash(3, 0, 20), crash(3, 40, 60)] }).category).toBe(
     'outage',
   )
@@ -377,7 +377,7 @@ it.each<[why: string, degraded: DegradedPeriod, foundAt: number, first: CauseKin
   expect(causes[0]?.kind).toBe(first)
 })
 
-it('a fault that begins after an election is not its effect, and so no maintenance', () => {
+it('a fault that begins after an election is not an effect of the election, so the incident is not maintenance', () => {
   const facts = { losses: [stop(3, 0, 12)], faults: [fault('controller_down', [], 0, 2)], isDisruptive: false }
   expect(told([noWrites(8, 28)], { ...facts, degraded: [notWriting(1, 8, 28)] }).kind).toBe('outage')
 })
@@ -465,7 +465,7 @@ it('a restart stays a cause if a voter exited during it', () => {
   expect(causes.map(({ kind }) => kind)).toEqual(['clean_stop', 'down', 'isolated'])
 })
 
-it('a shutdown is not dated to the silence before it', () => {
+it('a shutdown is not backdated to the time when the broker stopped responding', () => {
   const loss = stop(1, 0, 60, { hasEnded: false, neededAt: 15_000, givenUpAt: 17_000 })
   expect(told([noWrites(0, 17)], { losses: [loss] }).title).toBe(
     'Broker 1 stopped responding and later stopped cleanly',

@@ -137,7 +137,7 @@ it("the replicas' offsets do not end a degradation that only the canary shows", 
   expect(wouldShowDegradation(situation, 'not_replicating')).toBe(true)
 })
 
-it('a quorum that was lost before the exporter restarted is not lost again, and is back when it is first seen', () => {
+it('a quorum loss from before the exporter restarted is not logged again, but the return of the quorum is', () => {
   const eventsOf = (...polls: readonly Poll[]): readonly string[] => {
     const store = new TestStore()
     for (const poll of polls.slice(0, -1)) poll(store)

@@ -184,7 +184,7 @@ describe('the only complete copy', () => {
     return cluster({ orders: [everywhere(-1, [])] }, { brokers: [1], states }).receives('elr', { partitions })
   }
 
-  it('is a no for a broker that is down, and says to keep its disk', () => {
+  it('blocks the stop of a broker that is down, and the answer says to keep its disk', () => {
     const store = cluster({ orders: [lastInSync] }, withoutThird)
     expect(ask(store, 'broker=3')).toMatchInlineSnapshot(
       `"no: Not yet: broker 3 holds a complete copy of orders-0, and no other running broker does. Keep the disk: an empty or a new one loses these records. To proceed anyway: --accept=only-copy."`,
@@ -458,7 +458,7 @@ describe('ZooKeeper', () => {
     expect(outcome(watching(...servers), query)).toBe(expected)
   })
 
-  it('does not count on a server that has just stopped responding, although the leader still does', () => {
+  it('does not count on a server that has just stopped responding, although the leader still counts it', () => {
     const store = cluster()
     const hung = { ...follows(), silentSince: store.now.mono }
     const poll = (server: EnsembleServer) => store.receives('zookeeper', ensemble(server, leads(2), follows()))
@@ -469,7 +469,7 @@ describe('ZooKeeper', () => {
     expect(outcome(poll({ ...dead(), silentSince: store.now.mono - 15_000 }), 'zookeeper=zk3')).toBe('yes')
   })
 
-  it('does not count on a slow server, whose hang would show late', () => {
+  it('does not count on a slow server, because a hang of it would be detected late', () => {
     const store = watching({ ...follows(), slowMs: 5_000 }, leads(2), follows())
     expect(answerTo(store, 'zookeeper=zk3')?.answer).toBe('unknown')
     expect(outcome(store, 'zookeeper=zk1')).toBe('yes')

@@ -477,13 +477,13 @@ function premiseOf(kind: FaultKind): string {
 }
 
 describe('a fault that a premise covers', () => {
-  it('has a case', () => {
+  it('has a test case in this file', () => {
     const covered = allKinds.filter((kind) => 'coveredBy' in faultKinds[kind].forStop)
     expect(covered.filter((kind) => !cases.some(({ kinds }) => kinds.includes(kind)))).toEqual([])
   })
 
   it.each(cases.map((each) => [each.name, each] as const))(
-    'is refused by that premise: %s',
+    'makes that premise refuse the stop: %s',
     (_, { kinds, stop, play }) => {
       const [before, after] = Array.from(play(), (store) => {
         const { answer, premises = [] } = answerTo(store, stop) ?? {}

@@ -55,7 +55,7 @@ describe('the controller', () => {
     expect(ask(store, 'broker=2')).toMatch(/^unknown: .*KRaft controllers.*--kafka\.controller/)
   })
 
-  it('stands in for the KRaft quorum in dual write, and no ACL is blamed', () => {
+  it('is accepted in place of the KRaft quorum in dual write, and no ACL is blamed', () => {
     const store = cluster()
       .receives('znodes', znodes({ controller: { id: 11, kraft: true } }))
       .receives('quorum', kraftQuorum([]))
@@ -90,7 +90,7 @@ describe('the controller', () => {
 describe('an open fault', () => {
   const full = { ...up(), newConnectionFailure: { reason: 'hung', detail: 'no response' } } as const
 
-  it('blocks the stops that rely on its broker, but not the repair', () => {
+  it('blocks the stops that rely on the faulty broker, but not the stop of that broker itself', () => {
     const store = cluster(
       { orders: [on(1, 2)], logs: [on(3, 1)] },
       { minIsr: 1, states: liveness({ 1: up(), 2: full, 3: up() }) },
@@ -115,13 +115,13 @@ describe('an open fault', () => {
   it.each([
     ['zk1:2181/a/kafka', 'yes'],
     ['zk1:2181/kafka', 'unknown open-fault'],
-  ])('is an empty chroot /kafka only if the brokers may use it (%s): %s', (connect, expected) => {
+  ])('includes an empty chroot /kafka only if the brokers may use it (%s): %s', (connect, expected) => {
     const store = cluster(topics, { brokerSettings: { 1: { 'zookeeper.connect': connect } } })
     store.receives('znodes', znodes({ wrongChroot: { configured: '/kafka', holds: 'no_kafka', actual: undefined } }))
     expect(outcome(store, 'broker=2')).toBe(expected)
   })
 
-  it('is a disagreement once it has lasted; the outdated broker may restart', () => {
+  it('includes a lasting disagreement between brokers, but the outdated broker may restart', () => {
     const states = liveness({ 1: up(), 2: up(), 3: up({ controllerId: 2 }) })
     const store = poll(cluster(), 5, states)
     expect(outcomes(store)).toEqual(['yes', 'yes', 'yes'])
@@ -129,13 +129,13 @@ describe('an open fault', () => {
     expect(findingsOf(store.state).map(({ kind }) => kind)).toContain('metadata_disputed')
   })
 
-  it('is a broker that advertises the address of another, on which that other may not rely', () => {
+  it("includes a broker that advertises another broker's address, which blocks that other broker's stop too", () => {
     const metadata = topology({ topics, brokers: [1, { id: 2, ...addressOf(1) }, 3] })
     const store = poll(cluster(), 20, liveness({ 1: up({ brokerId: 1 }), 2: up({ brokerId: 2 }), 3: up() }), metadata)
     expect(outcomes(store)).toEqual(['unknown open-fault', 'yes', 'unknown open-fault'])
   })
 
-  it('is a broker that does not fetch metadata', () => {
+  it('includes a broker that does not fetch metadata', () => {
     const quorum = described(fetching(101, 102, 103), 7, [...fetching(1, 2), replica(3, 4_000, 5_000)])
     const store = cluster(topics, { states: inKraft }).receives('quorum', kraftQuorum([], quorum))
     expect(outcomes(store)).toEqual(['unknown open-fault', 'unknown open-fault', 'yes'])
@@ -144,14 +144,14 @@ describe('an open fault', () => {
   it.each([
     [[8, 9, 10, 11, 12], 'unknown open-fault'],
     [[12], 'yes'],
-  ])('is a quorum with leaders in the epochs %j: %s', (epochs, expected) => {
+  ])('can be a quorum with leaders in the epochs %j: %s', (epochs, expected) => {
     const store = cluster(topics, { states: inKraft })
     for (const epoch of [7, ...epochs])
       store.receives('quorum', kraftQuorum([], described(fetching(101, 102, 103), epoch)))
     expect(outcome(store, 'broker=2')).toBe(expected)
   })
 
-  it('is an ACL that was revoked, but not one that was always missing', () => {
+  it('includes an ACL that was revoked, but not one that was always missing', () => {
     const store = cluster().receives('reassignments', { access: 'refused', partitions: [] })
     expect(outcome(store, 'broker=2')).toBe('unknown open-fault')
     expect(outcome(store.receives('reassignments', none), 'broker=2')).toBe('yes')
@@ -174,7 +174,7 @@ it.each([
   expect(outcomes(store.receives('replicas', replicaEnds(known(), ends))).slice(0, 2)).toEqual(expected)
 })
 
-it('doubts replication from a suspected stall until a later poll, however late that comes', () => {
+it('answers unknown from a suspected stall until a later poll clears it, however late that poll comes', () => {
   const store = cluster()
   const read = (uncommitted: number) => {
     const fact = offsets(store.state.history.topology ?? topology(), store.now.mono)

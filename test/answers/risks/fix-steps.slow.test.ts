@@ -254,7 +254,7 @@ describe('the commands', () => {
     ['one stays in progress', ['is completed.', 'is still in progress.'], 3, false],
     ['the reassignment never started', ['but replica set is 1 rather than 1,2,3.'], 0, false],
     ['the tool fails', [], 0, false],
-  ])('end the wait, and go on only if every partition is complete: %s', (_, states, sleeps, isComplete) => {
+  ])('end the wait, and continue only if every partition is complete: %s', (_, states, sleeps, isComplete) => {
     const lines = states.map((state) => `echo 'Reassignment of partition complete-0 ${state}';`).join(' ')
     const stubs = `kafka-reassign-partitions.sh() { ${lines} :; }; sleep() { echo SLEPT; }; seq() { echo 1 2 3; }`
     const next = onlyIf([tools.isReassigned('fix.json', 2)], 'echo CHANGED')
@@ -284,7 +284,7 @@ describe('the commands', () => {
   })
 })
 
-describe('a broker on its way out', () => {
+describe('a broker that is being decommissioned', () => {
   const racks = [undefined, undefined, undefined, undefined]
   const planOf = (topics: NonNullable<Setup['topics']>, cordoned: readonly number[]) =>
     riskReportOf(

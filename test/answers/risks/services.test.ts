@@ -81,7 +81,7 @@ describe('may-stop', () => {
   })
 
   it.each(['redpanda', 'event-hubs', 'confluent-cloud', 'compatible'] as const)(
-    'gives no yes on %s, even for an empty broker that may be a voter',
+    'never allows a stop on %s, not even of an empty broker, which may be a voter',
     (name) => {
       expect(answerTo(cluster(name), 'broker=3')).toMatchObject({ answer: 'unknown', canWait: false })
     },

@@ -31,7 +31,7 @@ const overdue = ({ state }: CanaryScene) =>
   state.conditions.flatMap((each) => (each.isOverdue === true ? [each.condition] : []))
 
 it.each(['no_response', 'not_read_back', 'unreachable'] as const)(
-  'one lost request is unknown, however often: %s',
+  'a single lost request leaves the level unknown, however often it happens: %s',
   (error) => {
     const scene = healthy()
     for (let losses = 1; losses <= 7; losses++) {
@@ -50,7 +50,7 @@ it.each(['no_response', 'not_read_back', 'unreachable'] as const)(
   },
 )
 
-it('a confirmed hang alerts as if it had never been in doubt, and every interval counts', () => {
+it('a confirmed hang alerts without a delay for the confirmation, and every interval counts as a failure', () => {
   const scene = confirmed()
   expect(overdue(wait(scene, 'no_response', 20))).toEqual([])
   expect(overdue(wait(scene, 'no_response', 1))).toEqual(['broker_degraded'])
@@ -65,7 +65,7 @@ it('a second read that fails confirms the first', () => {
   expect(failures(scene)).toEqual({ not_read_back: 12 })
 })
 
-it('a write that waits for the broker as a follower confirms it at once', () => {
+it('a write that waits for the broker as a follower confirms the hang at once', () => {
   const skipped = { error: 'no_response', mayBeLost: true, isSkipped: true } as const
   const scene = lose(healthy(), 'no_response', 2).play(1, (id) => (id === 2 ? skipped : { error: 'not_replicated' }))
   expect(scene.verdict?.failing.get(2)?.cause).toBe('leader_not_writing')
@@ -88,7 +88,7 @@ it('a withheld write does not end a failure', () => {
   expect(state.conditions.find(({ condition }) => condition === 'writes_stalled')?.holds).toBeUndefined()
 })
 
-it("the canary's own repeat is no second sign, but a probe that hangs is", () => {
+it("the canary's own repeated request is not a second symptom, but a probe that hangs is", () => {
   const scene = wait(confirmed(), 'no_response', 30)
   const lacksSign = ({ state }: CanaryScene): boolean =>
     isOnlySeenByCanary(state, 2, rolesOf(state, 2, { reason: 'not_writing', since: 0, partitions: 1 }))

@@ -76,7 +76,7 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     await expect(wordingOf(texts)).toMatchFileSnapshot('__snapshots__/lost-nodes.txt')
   })
 
-  it('keeps the stalled groups in the headline when a second broker fails', () => {
+  it('still mentions the stalled groups in the headline when a second broker fails', () => {
     const store = oneLost('refused')
     const known = Array.from({ length: 9 }, (_, i) => `group-${i}`)
     store.receives('groups', groupsOf([], store.now.mono, { knownIds: known }))
@@ -88,7 +88,7 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     expect(statusIn(store).summary).toMatch(/^Partition test-topic-2 has no leader; consumer groups are stalled too/)
   })
 
-  it('doubts only the writes that are not known to fail', () => {
+  it('calls writes uncertain only where they are not known to fail', () => {
     const store = twoLost('timeout')
     // The offsets are read once, and then grow old.
     store.receives('offsets', offsets(metadata([2, 3]), store.now.mono))
@@ -99,12 +99,12 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     expect(textIn(store)).toContain('Not known whether writes to the other partitions succeed')
   })
 
-  it("keeps its words when a probe's error code changes", () => {
+  it("keeps the same wording when a probe's error code changes", () => {
     const [timedOut, unrouted] = [statusIn(twoLost('timeout')), statusIn(twoLost('no_route'))]
     expect(unrouted).toMatchObject({ summary: timedOut.summary, advice: timedOut.advice, brief: timedOut.brief })
   })
 
-  it('asks for no start log of a host that is cut off', () => {
+  it('does not mention a missing start in the log of a host that is cut off', () => {
     const store = oneLost('no_route')
     for (let i = 0; i < 35; i++) {
       store.pass(2_000).receives('liveness', liveness({ 1: down('no_route'), 2: survivor, 3: survivor }))
@@ -134,7 +134,7 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     expect(briefAdviceOf(store.state)).toContain('then bring back host kafka2 if it is still down.')
   })
 
-  it('does not leave the choice of one host if offline partitions need both', () => {
+  it('advises bringing back both hosts, not either one, if offline partitions need both', () => {
     const store = awaiting([1, 2])
     expect(textIn(store)).toMatch(/2\. Bring back host kafka1\..*\n.*3\. Bring back host kafka2\./)
     expect(briefAdviceOf(store.state)).toContain(
@@ -142,13 +142,13 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
     )
   })
 
-  it('brings back no whole host while its broker would win an unclean election', () => {
+  it('does not advise bringing back a whole host while its broker would win an unclean election', () => {
     const text = textIn(awaiting([2], true))
     expect(text).toContain('Do not start broker 1 until broker 2 answers')
     expect(text).not.toMatch(/bring back host|power and network/i)
   })
 
-  it('brings back no whole host while one broker has the newest records', () => {
+  it('does not advise bringing back a whole host while one broker has the newest records', () => {
     const store = running([{ replicas: [1, 2, 3], isr: [2], leader: 2 }])
     store.receives('zookeeper', onBrokerHosts(follows(), follows(), leads(2)))
     for (let i = 0; i < 12; i++) {
@@ -166,7 +166,7 @@ describe('three hosts, each with a broker and a ZooKeeper server', () => {
   const healed = () =>
     twoLost('timeout', down('hung')).pass(500).receives('liveness', probes).receives('zookeeper', electing)
 
-  it('only waits in the seconds after the repair', () => {
+  it('advises only waiting in the seconds after the repair', () => {
     const elected = healed()
       .pass(500)
       .receives('zookeeper', onBrokerHosts(follows(6), follows(6), leads(2, 6)))

@@ -29,7 +29,7 @@ describe('the headline of several outages', () => {
     expect(broken.map(({ topic }) => topic)).toEqual(['orders', 'test'])
   })
 
-  it('stays with a replicated partition that is offline, and counts the larger outage', () => {
+  it('links to the runbook for an offline replicated partition, and states the size of the larger outage', () => {
     const { summary, findings } = afterTheCrash(18, [3, 1])
     expect(summary).toMatch(/^No topic takes writes with acks=all, and 1 of 19 partitions cannot be read/)
     expect(findings[0]?.runbook).toBe('KafkaPartitionsLeaderless')

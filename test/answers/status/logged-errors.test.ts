@@ -67,7 +67,7 @@ it('quotes the newest error of a series', () => {
   expect(quotesOf(log)).toEqual([expect.stringContaining('Wrong offsets')])
 })
 
-it('keeps an error that has repeated for hours out of the headline, and away from an exit', () => {
+it('keeps an error that has repeated for hours out of the headline, and does not link it to an exit', () => {
   const log = every(30, 7_200, 0, (ago) => broke(ago, 3))
   expect(statusWith(log).summary).toBe(statusWith('').summary)
   expect(statusWith(log, rightAfterTheKill()).logs?.errors?.map(({ reason }) => reason) ?? []).not.toContain(
@@ -123,7 +123,7 @@ describe('while all servers are up', () => {
     expect(quotesOf(log)).toEqual([expect.stringContaining(text)])
   })
 
-  it('shows an error of every broker once, and after a newer one', () => {
+  it('shows an error that all brokers log only once, and lists it after a newer error', () => {
     const standing = [1, 2, 3].map((id) => every(10, 300, 0, (ago) => broke(ago, id)))
     const store = follow(healthy(), ...standing, every(1, 60, 0, snappy))
     const { summary, findings, logs } = statusOf(store.state, { version: '', changes: [] })
@@ -138,7 +138,7 @@ describe('while all servers are up', () => {
     expect(quotesOf(fatal(5, 3_000), kraft())).toEqual([expect.stringContaining('controller 3000')])
   })
 
-  it('keeps the level of a repeated error, but puts it into the headline and the JSON', () => {
+  it('puts a repeated error into the headline and the JSON, without changing the level', () => {
     const { level, summary, logs } = statusWith(every(1, 60, 0, snappy))
     expect([level, summary]).toEqual([
       'ok',

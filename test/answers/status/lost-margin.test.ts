@@ -4,7 +4,7 @@ import { toleratedFailures } from '../../../src/engine/questions/what-if/toleran
 import { watchedCluster } from '../incidents/watched-cluster.ts'
 import { liveness, up } from '../../../testbed/scenes/facts.ts'
 
-it('is a warning while a broker has returned since the ISRs were read', () => {
+it('is a warning if a broker has returned since the ISRs were last read', () => {
   const cluster = watchedCluster()
   const { store } = cluster
   store.receives('liveness', liveness({ 1: up(), 2: up(), 3: up({}, store.now.mono) }))
@@ -13,7 +13,7 @@ it('is a warning while a broker has returned since the ISRs were read', () => {
   expect(headlineOf(cluster.pass(2).store.state).level).toBe('ok')
 })
 
-it('is negative in a stall, for the series as for the fleet', () => {
+it('is negative during a stall, both in the metric and in the fleet view', () => {
   const cluster = watchedCluster()
   cluster.isStalled = true
   const { state } = cluster.pass(15).store

@@ -145,7 +145,7 @@ describe('internal topics', () => {
 describe("the canary's own partitions", () => {
   const orders = [on(1, 2, 3)]
 
-  it('are no outage in a restart, with one replica', () => {
+  it('with one replica cause no outage during a restart', () => {
     const weak = { topics: { orders, canary: [on(2)] } }
     const { levels, state, text, risks } = play(
       weak,
@@ -197,11 +197,11 @@ describe("the canary's own partitions", () => {
   const drained: Stage = { brokers: [1, 2, 3, 4], topics: { orders, canary: [on(4, 1, 2)] }, fenced: [] }
   const canary = [{ leader: 1, replicas: [4, 1, 2], isr: [1, 2], offline: [4] }]
 
-  it('are named if they alone are on a broker', () => {
+  it('are reported as a risk if they are the only partitions on a broker', () => {
     expect(play(drained).risks).toContain('canary_only')
   })
 
-  it('keep no removed broker expected', () => {
+  it('do not keep a removed broker among the expected brokers', () => {
     const { levels, faults, report } = play(drained, { stopped: [4], topics: { orders, canary }, fenced: [4] })
     expect({ levels, faults }).toEqual({ levels: ['ok'], faults: [] })
     expect(report.steps.flatMap(({ commands }) => commands).slice(0, 2)).toEqual([
@@ -214,7 +214,7 @@ describe("the canary's own partitions", () => {
     ['other topics use fewer than three brokers', { topics: { orders: [on(1)], canary } }],
     ['there is no other topic', { topics: { canary } }],
     ['ACLs may hide topics', { topics: { orders, canary }, hidesTopics: true }],
-  ])('keep a broker expected if %s', (_, stage) => {
+  ])('keep their broker among the expected brokers if %s', (_, stage) => {
     const { faults, text } = play(drained, { ...stage, stopped: [4], fenced: [4] })
     expect(faults).toContain('broker_down')
     expect(text).not.toContain('unregister')
@@ -272,7 +272,7 @@ describe('a throttle', () => {
   })
 })
 
-it('guards each change of min ISR where it could clear eligible leader replicas', () => {
+it('makes each min ISR change conditional where it could clear eligible leader replicas', () => {
   const { report } = play({
     topics: { orders: [on(1)] },
     topicConfigs: { orders: { minInsyncReplicas: 2 } },
@@ -287,13 +287,13 @@ it('no reassignment is advised for a partition whose only copy was on the replac
   expect(play({ topics, brokers: [1, 2, 1001] }).text).toContain('replaced broker 3, restore the old id and disk')
 })
 
-it('an empty broker may be the replacement of one that is gone', () => {
+it('suggests that an empty broker may have replaced one that is gone', () => {
   const topics = { orders: [{ ...on(1, 2, 3), isr: [1, 2] }] }
   expect(play({ topics, brokers: [1, 2, 1001] }).text).toContain('If broker 1001 replaced broker 3, reassign')
   expect(play({ topics, brokers: [1, 2] }).text).not.toContain('reassign')
 })
 
-it('a broker that joins is not down for the probes from before its start', () => {
+it('a joining broker does not count as down because of probes that failed before its start', () => {
   const store = new TestStore()
   const refused = { ...down(), since: store.now.mono }
   const see = (brokers: number[], topics: Stage['topics'], seconds: number) => {

@@ -195,14 +195,14 @@ describe('one ZooKeeper server', () => {
 describe.each(['timeout', 'refused', 'hung'] as const)('all of ZooKeeper: %s', (reason) => {
   const zookeeper = all.map(() => dead(reason))
 
-  it('has a quorum while a broker reads from it', () => {
+  it('is not reported as a lost quorum while a broker still reads from it', () => {
     const scene = new Scene().run(60, { zookeeper })
     expect([scene.steps, scene.fired.has('KafkaQuorumLost')]).toEqual([[], false])
     expect(verdictLine(scene.status)).toContain('although a broker has read from it')
     expect(scene.run(50, { zookeeper, isQuorumLost: true }).fired).toContain('KafkaQuorumLost')
   })
 
-  it('is lost at once otherwise', () => {
+  it('is reported as a lost quorum at once if no broker reads from it', () => {
     expect(new Scene().run(8, { zookeeper, isQuorumLost: true }).fired).toContain('KafkaQuorumLost')
   })
 })
@@ -214,7 +214,7 @@ describe('two hosts', () => {
     isQuorumLost: true,
   }
 
-  it("asks for a look from another host if only the exporter's own responds, and stays critical", () => {
+  it("advises a check from another host if only the exporter's own host responds, and stays critical", () => {
     const [own, other] = [new Scene(1).run(60, alone), new Scene().run(60, alone)]
     expect(own.steps).toEqual(['check_network own_host', ...other.steps])
     expect([own.status.level, own.fired]).toEqual(['critical', other.fired])
@@ -222,7 +222,7 @@ describe('two hosts', () => {
     expect(verdictLine(other.status)).toContain('power and network')
   })
 
-  it('keeps no impact if they had kept the quorum', () => {
+  it('have no impact in the record if they turn out to have kept the quorum', () => {
     const scene = new Scene(1)
       .run(60, alone)
       .run(2, { probes: alone.probes ?? {} })
@@ -233,19 +233,19 @@ describe('two hosts', () => {
     expect(scene.recorder.incidents()[0]?.notes.join()).toContain("only the exporter's own host responded")
   })
 
-  it.each([1, undefined])('keeps the impact if nothing shows that they had a quorum: own host %s', (ownHost) => {
+  it.each([1, undefined])('keep their impact if nothing shows that they had a quorum: own host %s', (ownHost) => {
     const scene = new Scene(ownHost).run(60, alone).run(10)
     expect(scene.status.failovers[0]?.cost.unwritableMs).toBeGreaterThan(55_000)
     expect(kinds(scene)[0]?.[0]).toBe('outage')
   })
 
-  it('keeps the impact if one of them has left the ISRs', () => {
+  it('keep their impact in the record if one of them has left the ISRs', () => {
     const scene = new Scene(1).run(60, alone).run(6, { behind: 2 }).run(10)
     expect(scene.status.failovers[0]?.cost.unwritableMs).toBeGreaterThan(55_000)
   })
 })
 
-it('keeps the impact of a total outage for as long as nothing contradicts it', () => {
+it('keep the impact of a total outage in the record for as long as nothing contradicts it', () => {
   const probes = Object.fromEntries(all.map((id) => [id, down('timeout')]))
   const scene = new Scene().run(60, { probes, zookeeper: all.map(() => dead('timeout')), isQuorumLost: true })
   expect(scene.status.failovers[0]?.cost.unwritableMs).toBeGreaterThan(55_000)

@@ -32,7 +32,7 @@ function stopped(store = new TestStore()): TestStore {
   return store
 }
 
-it('is told to start, without a word of other brokers or ISRs', () => {
+it('gets the advice to start it, with no mention of other brokers or ISRs', () => {
   expect(headlineOf(stopped().state).advice).toMatchInlineSnapshot(
     `"Start broker 1. Keep broker 1's disk: an empty one can lose acknowledged records."`,
   )
@@ -61,7 +61,7 @@ it('has a quorum at once when its epoch starts again', () => {
   expect(judgement.disagreements.get('quorum')).toBe(0)
 })
 
-it('an incident that ends with another cluster does not claim that the records were checked', () => {
+it('an incident that ends with a new cluster id does not claim that the records were checked', () => {
   const store = new TestStore()
   const { recorder } = new IncidentLog(store.store)
   for (const logEnd of [200, 300, 400]) serve(store, withOrders('old'), logEnd)

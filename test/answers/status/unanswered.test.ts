@@ -104,13 +104,13 @@ describe('the status', () => {
     expect(changeBlocker(state)).toEqual({ kind: 'brokers_degraded', brokers: [3] })
   })
 
-  it('leaves the headline to an outage', () => {
+  it('puts an outage before the unanswered request in the headline', () => {
     const scene = new Scene().hang('offsets')
     scene.partitions.push(everywhere(-1))
     expect(findingsOf(scene.run(10).state)[0]?.kind).toBe('leaderless')
   })
 
-  it('changes with time alone, at the calm pace', () => {
+  it('becomes a warning as time passes, without a new poll and without leaving the calm pace', () => {
     const scene = new Scene().hang('log_dirs').run(1)
     expect(headlineOf(scene.state).level).toBe('ok')
     expect(steadyUntil(scene.state)).toBe(-Infinity)
@@ -119,7 +119,7 @@ describe('the status', () => {
     expect(scene.store.store.mode).toBe('calm')
   })
 
-  it('gives a broker that is back from a pause time to answer', () => {
+  it('gives a broker time to answer after it resumes from a pause', () => {
     const scene = new Scene().hang('log_dirs')
     scene.probe = down('hung')
     scene.run(30).probe = { ...up(), returnedAt: scene.store.now.mono } as TargetState
@@ -128,14 +128,14 @@ describe('the status', () => {
     expect(scene.firing).toEqual([])
   })
 
-  it('does not send the operator to the fetcher of a stuck replica', () => {
+  it("advises checking the broker's disks, not the fetcher of a stuck replica", () => {
     const replicas = [{ topic: 't', partition: 0, follower: 3, leader: 1, isInSync: false, since: 0 }]
     const { advice } = headlineOf(withSymptoms(new Scene().hang('log_dirs').run(10).store, { replicas }))
     expect(advice).toContain('disks of broker 3')
     expect(advice).not.toContain('ReplicaFetcher')
   })
 
-  it('does not take unread replicas for recovered ones', () => {
+  it('does not treat replicas as recovered while their offsets cannot be read', () => {
     const scene = new Scene().hang('offsets').run(1)
     expect(wouldShowStuckReplicas(scene.state)).toBe(false)
     expect(wouldShowStuckReplicas(scene.answer().run(1).state)).toBe(true)
@@ -143,7 +143,7 @@ describe('the status', () => {
 })
 
 describe('a request that is not confirmed', () => {
-  it('is only called unanswered, and blocks stops', () => {
+  it('is reported as unanswered without a cause, and blocks stops', () => {
     const scene = new Scene().hang('offsets', [3], {}).run(60, 5)
     expect(headlineOf(scene.state).level).toBe('unknown')
     expect(
@@ -163,7 +163,7 @@ describe('a request that is not confirmed', () => {
     expect(scene.run(1).firing).toEqual(['KafkaBrokerDegraded'])
   })
 
-  it('is a note if it is a Fetch, and then gets the whole wait', () => {
+  it('is only a note if it is a Fetch, and the alert waits its full time after the confirmation', () => {
     const scene = new Scene().hang('records', [3], {}).run(200, 10)
     expect([headlineOf(scene.state).level, outcome(scene.store, 'broker=1')]).toEqual(['ok', 'unknown open-fault'])
     expect(outcome(scene.run(100, 10).store, 'broker=1')).toBe('yes')

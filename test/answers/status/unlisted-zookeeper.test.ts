@@ -66,7 +66,7 @@ it("names the cluster's key in a fleet", () => {
   ])
 })
 
-it('gives the flag once if the quorum is in doubt', () => {
+it('mentions --zookeeper.server only once if the quorum is uncertain', () => {
   expect(hints(watched({ ...connecting('zk1:2181'), isQuorumLost: true }))).toMatchObject([
     { kind: 'quorum_suspect', advice: expect.stringContaining('--zookeeper.server=zk1:2181') as unknown },
   ])

@@ -16,7 +16,7 @@ it('offline replicas show a failed log directory only once their broker has been
 it.each([
   [undefined, '2 of 3 ZooKeeper servers answer'],
   [1, 'ZooKeeper runs with 2 of 3 servers'],
-])("only the leader's count of followers (%s) shows that a silent server has left", (synced, text) => {
+])("only the leader's count of followers (%s) shows that an unresponsive server has left", (synced, text) => {
   const store = running([rf3(1)]).receives('zookeeper', ensemble(follows(), leads(synced && 2), follows()))
   for (let i = 0; i < 20; i++)
     onlyAnswering(store, all, [rf3(1)]).receives('zookeeper', ensemble(dead('timeout'), leads(synced), follows()))

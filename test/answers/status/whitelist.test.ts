@@ -8,7 +8,7 @@ import { running } from '../../support/restarts.ts'
 const withMissing = (missingWords?: readonly string[]) =>
   running().receives('zookeeper', { ...ensemble(leads(), follows(), follows()), ...(missingWords && { missingWords }) })
 
-it('names what the whitelist hides, with the line for zoo.cfg, and keeps the level', () => {
+it('names what the whitelist hides, with the line for zoo.cfg, and does not change the level', () => {
   const cluster = withMissing(['mntr', 'conf'])
   const { sources, whitelistGap } = sourceReportOf(cluster.state)
   expect(sources[0]).toMatchObject({

@@ -30,14 +30,14 @@ describe('granting', () => {
     expect(second?.text).toContain('alice')
   })
 
-  it('makes one turn of the same request at both replicas', async () => {
+  it('grants a single turn if both replicas get the same request', async () => {
     const { world, a, b } = await pair()
     expect(await Promise.all([a.take('broker=1'), b.take('broker=1')])).toEqual(['yes', 'yes'])
     await world.show({})
     expect([a.cluster.phases, b.cluster.phases]).toEqual([['running'], ['running']])
   })
 
-  it('does not grant on facts from before the end of a turn that it never saw', async () => {
+  it('does not grant a turn on facts that are older than the end of a turn at the other replica', async () => {
     const { world, a, b } = await pair()
     await a.take('broker=1')
     world.look = stopped
@@ -117,7 +117,7 @@ describe('a restart', () => {
     expect([a.cluster.phases, b.cluster.maintenance]).toEqual([[], [1]])
   })
 
-  it('ends at a replica that has missed it', async () => {
+  it('ends the turn even at a replica that never saw the stop', async () => {
     const { world, a, b } = await inTurn()
     await world.show(stopped, [a])
     await world.show({}, [a])
@@ -142,7 +142,7 @@ describe('a restart', () => {
     expect(late.cluster.maintenance).toEqual([1])
   })
 
-  it('is no maintenance after a crash, not for a successor either', async () => {
+  it('is not maintenance after a crash, not even for a replica that starts later', async () => {
     const { world } = await inTurn()
     await world.show(killed)
     world.pass(18_000)
@@ -152,7 +152,7 @@ describe('a restart', () => {
     expect(world.replicas.flatMap(({ cluster }) => cluster.maintenance)).toEqual([])
   })
 
-  it('does not use up the next turn for that broker at a replica that lags', async () => {
+  it('does not let a lagging replica end the next turn of the same broker', async () => {
     const { world, a, b } = await inTurn()
     await world.show(stopped)
     await world.show({}, [a])
@@ -164,7 +164,7 @@ describe('a restart', () => {
 })
 
 describe('failures', () => {
-  it.each(['unreachable', 'denied', 'read-only'] as const)('is not known once the Lease is %s', async (fault) => {
+  it.each(['unreachable', 'denied', 'read-only'] as const)('answers unknown once the Lease is %s', async (fault) => {
     const { world, b } = await pair()
     b.fault = fault
     expect([await b.take('broker=2'), await b.release('broker=2')]).toEqual(['unknown', 'unknown'])
@@ -175,12 +175,12 @@ describe('failures', () => {
     expect([ask(b, 'broker=2'), b.log.length]).toEqual(['yes', 3])
   })
 
-  it('is not known if the API server is unreachable from the start', async () => {
+  it('the answer is unknown if the API server is unreachable from the start', async () => {
     const { b } = await pair({ fault: 'unreachable' })
     expect([ask(b, 'broker=2'), await b.take('broker=2')]).toEqual(['unknown', 'unknown'])
   })
 
-  it.each(['denied', 'read-only'] as const)('grants alone while the Lease has always been %s', async (fault) => {
+  it.each(['denied', 'read-only'] as const)('grants turns alone if the Lease has always been %s', async (fault) => {
     const { world, a, b } = await pair({ fault })
     expect([await b.take('broker=2'), b.requests.sharesTurns(), b.log.length]).toEqual(['yes', false, 1])
     b.fault = undefined
