@@ -91,7 +91,7 @@ describe('every network error has a reason', () => {
     expect(networkFailure(error).failure).toEqual({ reason, detail })
   })
 
-  it('marks an attempt for which the exporter had no socket', () => {
+  it('marks a failure as a local limit if the exporter could not open a socket', () => {
     expect(networkFailure(withCode('EMFILE')).failure).toMatchObject({ reason: 'no_route', sign: 'local_limit' })
   })
 })

@@ -72,7 +72,7 @@ it('authenticates each time', async () => {
   expect(logins).toBe(4)
 })
 
-it('the prober stays up, and carries the failure', async () => {
+it('the prober reports the broker as up, together with the failure of new connections', async () => {
   const { broker, now, setup } = await started()
   const callbacks = { probe: readBrokerView, same: sameView, changed: ignore, trigger: ignore, alert: ignore }
   const prober = new Prober(broker.address, {

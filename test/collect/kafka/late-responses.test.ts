@@ -120,7 +120,7 @@ it('a broker that never responds has at most five connections', async () => {
 })
 
 describe('the response time leaves out', () => {
-  it("a quota's delay, which the previous response has announced", async () => {
+  it('a throttle time that the previous response announced', async () => {
     const { broker, watched } = await probed()
     broker.behaviours.Metadata = ({ socket, correctResponse }) => {
       // throttle_time_ms follows the size, the correlation id and the header's tagged fields.

@@ -43,7 +43,7 @@ async function started() {
 }
 
 describe('a hanging identity provider', () => {
-  it('gets one thread, a second after 90 s, and no third within the hour', async () => {
+  it('blocks one broker thread, a second after 90 s, and no third within the hour', async () => {
     const { blocked, hang, openMany } = await started()
     hang()
     const counts = []
@@ -194,7 +194,7 @@ describe('logins resume', () => {
   })
 })
 
-it('a login outlives its source, but not its cluster', async () => {
+it('an unanswered login stays open when its source closes, but not when its cluster closes', async () => {
   const { broker, logins, options, hang, open } = await started()
   hang()
   const { prober } = new TestProber(broker.address, deadlineMs, options)
@@ -213,7 +213,7 @@ it('on a slow link, the queue may take longer than any deadline', async () => {
   expect((await openMany(12)).filter(({ ok }) => ok)).toHaveLength(12)
 })
 
-it('logins through aliases count for every broker, but withhold none by themselves', async () => {
+it('unanswered logins through aliases count against every broker, but are not enough to withhold a login', async () => {
   const logins = new Logins((address) => address.startsWith('alias'))
   const sent = ['alias', 'alias2'].map((host) =>
     logins.acquire({ host, port: 1 }, { dueAt: 0, deadlineMs, released: ignore }),

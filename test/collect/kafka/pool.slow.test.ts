@@ -40,7 +40,7 @@ function featureRequests({ requests }: FakeBroker): number {
   return requests.filter(({ version }) => version >= 3).length
 }
 
-it("reads the metadata of an unprobed broker on one connection, which then is the lane's", async () => {
+it('reads the metadata of an unprobed broker on one connection, which the lane then reuses', async () => {
   const broker = await startBroker()
   const pool = newPool()
   onTestFinished(() => pool.close())

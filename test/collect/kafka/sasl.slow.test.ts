@@ -75,7 +75,7 @@ describe.each([
     })
   })
 
-  it('silence at SaslHandshake: hung, by the deadline', async () => {
+  it('no response to SaslHandshake fails as hung at the deadline', async () => {
     const broker = await brokerWith(mechanism, server)
     broker.behaviours = { SaslHandshake: silent }
     const { result, ms } = await timed(refusal(broker, good, 400))

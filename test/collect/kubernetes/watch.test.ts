@@ -68,7 +68,7 @@ it('reports no list of which a page is missing', async () => {
   expect(seen).toEqual(['page -', 'page more', 'reset', 'page -', 'list b', 'watch 5'])
 })
 
-it('slows down without the rights', async () => {
+it('retries less often if it lacks the permission', async () => {
   const seen = await play([apiFailure('forbidden', 403)], [])
   expect(seen.filter((step) => step === 'forbidden')).toHaveLength(7)
 })

@@ -72,7 +72,7 @@ it.each([
   ['a drain', withCondition('DisruptionTarget', 'True', 'EvictionByEvictionAPI')],
   ['a node that is cut off', withCondition('DisruptionTarget', 'True', 'DeletionByTaintManager')],
   ['a pod that was just created', withCondition('PodScheduled', 'False', 'Unschedulable', 1)],
-])('takes %s for no cause', (_, object) => {
+])('does not report %s as an exit cause', (_, object) => {
   const status = statusWith(object)
   expect(JSON.stringify(status)).not.toMatch(
     /exited|cannot start|Kubernetes reports(?! for pod kafka-3: CrashLoopBackOff)|OOM/,
@@ -86,7 +86,7 @@ it('prefers the log to an exit code, and OOMKilled to the log', () => {
   expect(statusWith(exited('OOMKilled', 137), fatal).text).toContain('exited: OOMKilled')
 })
 
-it("takes an earlier container's failed start for no cause", () => {
+it("does not report an earlier container's failed start as the exit cause", () => {
   const text = 'Exiting Kafka due to fatal exception'
   const failed = [logEvent('kafka_fatal', { class: 'fatal', at: startedAt.wall - 5_000, host, text })]
   const textIf = (started: number) => statusWith(exited('Error', 1, 0, {}, { startedAt: ago(started) }), failed).text
@@ -178,7 +178,7 @@ it('shows the back-off of a container that keeps exiting cleanly', () => {
   expect(advice).toContain('Kubernetes reports for pod kafka-3: CrashLoopBackOff.')
 })
 
-it('lets no pod decide on a broker that responds', () => {
+it("ignores the pod's state if its broker responds", () => {
   expect(statusWith(exited('OOMKilled', 137), [], [1, 2, 3])).toMatchObject({ level: 'ok', text: 'answers' })
 })
 

@@ -105,7 +105,7 @@ it('pauses in a flood, and reports the gap', async () => {
   expect(updates.at(-1)?.files[0]?.failure).toContain('lines are skipped')
 })
 
-it("takes the kubelet's own message for a failure", async () => {
+it("reports the kubelet's own error message as a failure to read the log", async () => {
   const { failure } = await follow({}, () => 'failed to create fsnotify watcher: too many open files', 2_000)
   expect(failure).toMatch(/^the kubelet reports .*too many open files.*max_user_instances/)
   const detail = 'HTTP 500: Get "https://node:10250/containerLogs/shop/kafka-0/kafka": dial tcp: i/o timeout'

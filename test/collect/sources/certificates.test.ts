@@ -110,7 +110,7 @@ describe('the warning and the risk', () => {
     expect(/renew/i.test(riskReportOf(watch.store.state).steps[0]?.text ?? '')).toBe(isRaised)
   })
 
-  it('are all that an expired certificate raises without verification', async () => {
+  it('are the only result of an expired certificate if verification is off', async () => {
     expect((await new Watch({ all: [expired] }, false).run(68)).firing).toEqual(['KafkaCertificateExpiresSoon'])
   })
 })

@@ -53,7 +53,7 @@ describe('settings that do not fit', () => {
     expect(text).toMatch(/do not fit.*--controller-command-config/)
   })
 
-  it.each(['refused', 'hung'] as const)('hide no controller that is %s, nor its return', async (reason) => {
+  it.each(['refused', 'hung'] as const)('do not mask a controller that is %s, or its return', async (reason) => {
     const controller = await new Controller(closed).pollUntil(200)
     Object.assign(controller, { listens: false, failure: { reason, detail: '' } })
     expect((await controller.pollUntil(205)).text).toBeUndefined()

@@ -177,7 +177,7 @@ describe('a lost quorum', () => {
     expect(await cluster.msUntil(false)).toBeLessThan(limitMs)
   })
 
-  it('does not make the wait for its new leader a response time', async () => {
+  it('does not count the wait for a new leader as a response time', async () => {
     const cluster = await Cluster.create(false)
     cluster.start()
     await cluster.msUntil(true)

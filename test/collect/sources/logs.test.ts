@@ -179,7 +179,7 @@ describe('the logs source', () => {
     expect(countsOf((await observe()).events)).toMatchObject({ kafka_fetch_session_error: 3 })
   })
 
-  it('saves no position behind a fatal line until its event is out', async () => {
+  it('does not save a position after a fatal line until its event has been reported', async () => {
     const { source, follower, observe } = setup(createParser)
     const fatal = '[2026-11-27 09:06:03,072] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)'
     const after = async (step: (sink: LinesSink) => void) => {

@@ -267,7 +267,7 @@ describe('a bulk source', () => {
     expect(seconds(await atAlertPace(costing(costMs)).started(6_000))[1]).toBe(second)
   })
 
-  it('also pays for the judgement of its fact', async () => {
+  it('counts the time to judge its fact as part of its cost', async () => {
     const polls = costing(0, { report: () => void vi.advanceTimersByTime(40) })
     expect(seconds(await atAlertPace(polls).started(3_000))).toEqual([0, 2])
   })
@@ -295,7 +295,7 @@ describe('a bulk source', () => {
     expect(seconds(await atAlertPace(polls).started(1_100))).toEqual([0, 0.5, 1])
   })
 
-  it('is the only kind that gives way', async () => {
+  it('is the only kind of source that slows down when its polls are expensive', async () => {
     const polls = atAlertPace(costing(40, { isScraped: () => true }, {}))
     expect(seconds(await polls.started(1_100))).toEqual([0, 0.5, 1])
   })

@@ -73,7 +73,7 @@ describe('a regular scraper', () => {
     expect((await play(regular('a', 15_000, 3_217))).count).toBeLessThanOrEqual(usualCount + 1)
   })
 
-  it('gets the same age whether or not a poll takes its second look', async () => {
+  it('gets values of the same age whether a poll is quick or takes a second longer', async () => {
     const scrapes = regular('a', 5_000, 3_217)
     expect((await play(scrapes, { tookMs: (n) => (n % 3 === 0 ? 1_080 : 60) })).agesOf(scrapes)).toEqual([1.5])
   })
@@ -83,7 +83,7 @@ describe('a regular scraper', () => {
     expect((await play(scrapes, { tookMs: () => 2_100 })).agesOf(scrapes)).toEqual([2.5])
   })
 
-  it('is followed at alert pace', async () => {
+  it('does not slow down the polls at alert pace', async () => {
     const scrapes = regular('a', 15_000, 3_217)
     const { gaps } = await play(scrapes, { mode: 'alert' })
     expect(Math.max(...gaps)).toBeLessThanOrEqual(510)
@@ -142,7 +142,7 @@ describe('a costly poll', () => {
     ['one change', [dueAt - 2_000]],
     ['a second change during that poll', [dueAt - 2_000, dueAt - 1_980]],
     ['a second change after that poll', [dueAt - 2_000, dueAt - 1_000]],
-  ])('leaves the next scrape its poll after %s', async (_, triggersAt) => {
+  ])('does not displace the poll for the next scrape after %s', async (_, triggersAt) => {
     const begin = performance.now()
     const busyMs = (): number => (Math.abs(performance.now() - begin - (dueAt - 2_000)) < 5 ? 600 : 0)
     const { agesOf, count } = await play(scrapes, { busyMs, triggersAt })
@@ -150,11 +150,11 @@ describe('a costly poll', () => {
     expect(count).toBeLessThanOrEqual(usualCount + 2)
   })
 
-  it('leaves the next scrape its poll without a trigger too', async () => {
+  it('does not displace the poll for the next scrape without a trigger either', async () => {
     expect((await play(scrapes, { busyMs: (n) => (n > 90 && n % 7 === 0 ? 600 : 0) })).agesOf(scrapes)).toEqual([1.5])
   })
 
-  it.each([60, 80, 200])('of %d ms at alert pace moves to the scrape', async (busyMs) => {
+  it.each([60, 80, 200])('of %d ms at alert pace is moved to just before the scrape', async (busyMs) => {
     const { agesOf, gaps } = await play(scrapes, { busyMs, mode: 'alert', triggersAt: [dueAt - 2_500] })
     expect(agesOf(scrapes)).toEqual([1.5])
     expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)

@@ -9,7 +9,7 @@ import { requestedOffsets } from '../../../testbed/fake-kafka/protocol/requests.
 import { knownBrokersOf, liveness, offsets, topology, up } from '../../../testbed/scenes/facts.ts'
 import { seen, viewOf } from '../../support/views.ts'
 
-it('rations lookups in a tiered topic, repeats them only after an offset has moved, and drops an outdated time', async () => {
+it('limits lookups in a tiered topic, repeats them only after an offset has moved, and drops an outdated time', async () => {
   let [mono, error, lookups, purged] = [0, 0, 0, -1]
   const request: Pool['request'] = (_, callOf) => {
     const call = callOf(new Map([[apiKeys.ListOffsets, { min: 1, max: 9 }]])) ?? expect.fail()

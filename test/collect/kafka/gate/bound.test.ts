@@ -67,7 +67,7 @@ async function blockedAt(calls: readonly Call<unknown>[], release?: keyof typeof
   return { cluster, broker, handlers: broker.handlers }
 }
 
-it('has a case for every request that the table does not call harmless', () => {
+it('this file has a case for every request that passes through the gate', () => {
   const variants: Record<NonNullable<Call<unknown>['variant']>, Call<unknown>['variant']> = {
     search: 'search',
     topics: 'topics',
@@ -85,13 +85,13 @@ it('has a case for every request that the table does not call harmless', () => {
   expect([...blocking, ...forwarded, shareOffsets, shareProbe].map(nameOf).sort()).toEqual(gated.map(nameOf).sort())
 })
 
-it('exempts only the handshake', () => {
+it('only the handshake bypasses the gate', () => {
   const isExempt = (api: ApiName) => Object.values(releases).some((each) => routeOf(callOf(api), each) === 'own')
   const exempt = (Object.keys(apiKeys) as ApiName[]).filter(isExempt)
   expect(exempt.sort()).toEqual(['ApiVersions', 'SaslAuthenticate', 'SaslHandshake'])
 })
 
-it('without a shared gate, eight abandoned requests stop the broker until the thaw', async () => {
+it('without a shared gate, eight abandoned requests stop the broker until its handlers are unblocked', async () => {
   const { cluster, broker, handlers } = await blockedAt([callOf('ListOffsets')])
   for (let i = 0; i < handlerCount; i++) {
     expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
@@ -105,7 +105,7 @@ it('without a shared gate, eight abandoned requests stop the broker until the th
   expect(await cluster.ask(broker, callOf('Metadata'))).toMatchObject({ ok: true })
 })
 
-it.each(named(blocking))('a blocked %s holds one handler in check', async (_, call) => {
+it.each(named(blocking))('a blocked %s holds only one handler during the check command', async (_, call) => {
   const cluster = new GatedBrokers('3.9 with ZooKeeper', true)
   const broker = await cluster.add()
   broker.handlers.block(({ api }) => api === call.api)
@@ -116,7 +116,7 @@ it.each(named(blocking))('a blocked %s holds one handler in check', async (_, ca
   expect(broker.handlers.maxHeld).toBe(1)
 })
 
-it('reads the topology beside three blocked lanes, and risks a fourth handler on one broker only', async () => {
+it('reads the topology while three lanes are blocked, and risks a fourth handler on one broker only', async () => {
   const calls = [callOf('ListOffsets'), callOf('ListGroups'), callOf('DescribeConfigs')]
   const { cluster, broker, handlers } = await blockedAt(calls)
   const other = await cluster.add()
@@ -151,7 +151,7 @@ describe('through an hour', () => {
   })
 
   // All responses are lost, nothing shows the thaw, and a fourth request could exceed the bound.
-  it('a broker that has lost both repeats too stays reported until its restart', async () => {
+  it('a broker that has also lost both repeats stays reported until its restart', async () => {
     const call = callOf('ListOffsets')
     const { cluster, broker, handlers } = await blockedAt([call])
     await pollForAnHour(cluster, broker, [call])
@@ -181,7 +181,7 @@ describe('through an hour', () => {
     [3, [callOf('ListOffsets')]],
     [4, ofBothLanes],
     [4, ofAllLanes],
-  ])('a symptom that comes and goes holds %i handlers', async (bound, calls) => {
+  ])('with a symptom that comes and goes, the exporter holds %i handlers', async (bound, calls) => {
     const { cluster, broker, handlers } = await blockedAt(calls)
     await pollForAnHour(cluster, broker, calls, (second) => {
       cluster.symptoms = second % 120 < 60 ? outOfSync : noSymptoms
@@ -202,7 +202,7 @@ describe('through an hour', () => {
   })
 
   it.each(['hung', 'closed'] as const)(
-    'a probe that fails as %s every five minutes costs no handler',
+    'a probe that fails as %s every five minutes holds no extra handler',
     async (reason) => {
       const { cluster, broker, handlers } = await blockedAt(ofBothLanes)
       await pollForAnHour(cluster, broker, ofBothLanes, (second) => {
@@ -238,7 +238,7 @@ describe('through an hour', () => {
     expect(handlers.maxHeld).toBe(3)
   })
 
-  it('an address that is no longer probed withholds nothing from the other brokers', async () => {
+  it('a blocked address that is no longer probed does not withhold requests from the other brokers', async () => {
     const { cluster, broker } = await blockedAt([callOf('ListOffsets')], '4.2')
     const coordinator = await cluster.add()
     await cluster.ask(broker, callOf('ListOffsets'))
@@ -249,7 +249,7 @@ describe('through an hour', () => {
     expect(cluster.gates.review()).toBeUndefined()
   })
 
-  it("a proxy's restarts add one handler, however many there are", async () => {
+  it('any number of proxy restarts holds only one extra handler', async () => {
     const { cluster, broker, handlers } = await blockedAt(ofAllLanes)
     await pollForAnHour(cluster, broker, ofAllLanes, (second) => {
       if (second % 300 === 100) cluster.interruptProbes(broker, 'refused', undefined, 5_000)

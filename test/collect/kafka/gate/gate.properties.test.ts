@@ -145,7 +145,7 @@ async function forAllStories(judge: (story: Story, broker: GatedBroker, cluster:
   await fc.assert(property, runs(40))
 }
 
-it('holds three handlers in one fault, and a fourth only after a second event', async () => {
+it('holds at most three handlers during one fault, and a fourth only after a second event', async () => {
   await forAllStories((story, { handlers }) => {
     expect(handlers.maxHeld).toBeLessThanOrEqual(story.hasSecondEvent ? 4 : 3)
     expect(story.hasRepeatedInSymptom).toBe(false)

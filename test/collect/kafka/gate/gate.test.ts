@@ -42,7 +42,7 @@ it.each([
   },
 )
 
-it('check knows of a slow request to a broker that has answered one before, without reporting it', async () => {
+it('the check command waits for a slow request to a broker that answered it before, and does not report it', async () => {
   const cluster = new GatedBrokers('4.2', true)
   const broker = await cluster.add()
   await cluster.ask(broker, callOf('DescribeLogDirs'))
@@ -52,7 +52,7 @@ it('check knows of a slow request to a broker that has answered one before, with
   expect([cluster.gates.isAnyWaitingForDisk, cluster.gates.isAnyUnanswered]).toEqual([true, false])
 })
 
-it('check gets the states of the directories of a broker that is out of sync, but no sizes', async () => {
+it('the check command reads the log directory states of an out-of-sync broker, but not the sizes', async () => {
   const cluster = new GatedBrokers('4.2', true)
   const broker = await cluster.add()
   cluster.symptoms = { ...noSymptoms, isOutOfSync: true }

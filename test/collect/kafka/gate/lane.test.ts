@@ -23,14 +23,14 @@ it('queues 128 requests of a source, and still has room for another source', asy
   expect(one).toMatchObject([{ ok: true }])
 })
 
-it('lets a source pass the backlog of another, which keeps its order', async () => {
+it("lets a source's request overtake the backlog of another source, whose order is kept", async () => {
   const { fake, send, received } = await lane()
   await Promise.all([send('a', 6), send('b', 1)])
   expect(received().join(' ')).toBe('a0 a1 a2 b0 a3 a4 a5')
   expect(fake.accepted).toBe(1)
 })
 
-it('fails requests at once while it is taken, and sends no expired request after the thaw', async () => {
+it('fails requests at once while the lane is blocked, and sends no expired request once it is free', async () => {
   const { cluster, handlers, send, received } = await lane()
   handlers.block(({ api }) => api === 'OffsetFetch')
   await cluster.finish(send('a', 6))

@@ -34,7 +34,7 @@ async function scene(isOneShot = false) {
   return { ...broker, cluster, broker, send, lose, isRead }
 }
 
-it('repeats the same request after 10 s, 5 minutes and each day', async () => {
+it('repeats the same request after 10 s, after 5 minutes, and then daily', async () => {
   const { cluster, handlers, send } = await scene()
   handlers.block(({ api }) => api === offsets.api)
   await send(offsets)
@@ -47,7 +47,7 @@ it('repeats the same request after 10 s, 5 minutes and each day', async () => {
   expect(new Set(handlers.held.map(({ body }) => body.toString()))).toEqual(new Set(['first']))
 })
 
-it('confirms a request only once its repeat is unanswered, and closes the repeat after a late response', async () => {
+it('confirms a request as stuck only once its repeat is unanswered, and closes the repeat after a late response', async () => {
   const { cluster, handlers, fake, gate, send } = await scene()
   handlers.block(({ api }) => api === offsets.api)
   await send(offsets)
@@ -61,7 +61,7 @@ it('confirms a request only once its repeat is unanswered, and closes the repeat
   expect([gate.unanswered.length, fake.open.size]).toEqual([0, 1])
 })
 
-it('forgets each lost request, however many there are, in one lane or two', async () => {
+it('recovers from any number of lost requests, in one lane or two', async () => {
   const { cluster, lose, isRead } = await scene()
   for (let round = 0; round < 4; round++) {
     await lose(logDirs)
@@ -73,7 +73,7 @@ it('forgets each lost request, however many there are, in one lane or two', asyn
   }
 })
 
-it('repeats a request although three were lost, if the probes failed with them', async () => {
+it('repeats a request although three were lost, if the probes failed at the same time', async () => {
   const { cluster, broker, lose, isRead } = await scene()
   for (const call of [logDirs, callOf('ListGroups'), offsets]) await lose(call)
   cluster.interruptProbes(broker, 'hung')
@@ -84,7 +84,7 @@ it('repeats a request although three were lost, if the probes failed with them',
 it.each([
   [offsets.api, true],
   [fetch.api, false],
-])('takes half a response to %s as proof that no thread is held: %s', async (api, isProof) => {
+])('a partial response to %s proves that no thread is held: %s', async (api, isProof) => {
   const { cluster, gate, lose } = await scene()
   cluster.symptoms = { ...noSymptoms, isOutOfSync: isProof }
   await lose(callOf(api), 1, ({ socket, correctResponse }) => socket.write(correctResponse.subarray(0, 6)))
@@ -101,7 +101,7 @@ it('does not count a repeat that a proxy refuses', async () => {
   expect(await isRead(offsets)).toBe(true)
 })
 
-it('counts a blocked request whose connection a proxy closes after a second', async () => {
+it('still counts a blocked request after a proxy has closed its connection', async () => {
   const { cluster, handlers, fake, send } = await scene()
   handlers.block(({ api }) => api === offsets.api)
   await send(offsets)
@@ -126,7 +126,7 @@ it('sends no Fetch for 5 minutes after a lost one, and for a day after the next'
   expect(fake.count('Fetch')).toBe(4)
 })
 
-it('goes on reading offsets beside three blocked requests, until the broker shows a symptom', async () => {
+it('keeps reading offsets while three other requests are blocked, until the broker shows a symptom', async () => {
   const { cluster, broker, handlers, gate, send, isRead } = await scene()
   handlers.block(({ api }) => api === logDirs.api)
   await send(logDirs)
@@ -152,7 +152,7 @@ it("asks for topic configs again when another broker's wait for ZooKeeper ends",
   expect(await isRead(call)).toBe(true)
 })
 
-it('takes no fourth handler if a probe fails together with a repeat', async () => {
+it('holds no fourth handler if a probe fails together with a repeat', async () => {
   const { cluster, broker, handlers, send } = await scene()
   handlers.block(({ api }) => api !== 'ApiVersions')
   for (const call of [logDirs, offsets]) await send(call)
@@ -162,7 +162,7 @@ it('takes no fourth handler if a probe fails together with a repeat', async () =
   expect(handlers.maxHeld).toBe(3)
 })
 
-it('repeats a lost request beside a blocked one', async () => {
+it('repeats a lost request while another one is blocked', async () => {
   const { cluster, handlers, send, lose, isRead } = await scene()
   handlers.block(({ api }) => api === logDirs.api)
   await send(logDirs)
@@ -190,7 +190,7 @@ it.each([
   expect([await isRead(offsets), handlers.maxHeld]).toEqual([isFree, maxHeld])
 })
 
-it('does not blame the broker for a request that waited for a handler in vain', async () => {
+it("counts a request that the gate never let through as withheld, not as the broker's failure", async () => {
   const { cluster, broker, handlers } = await scene(true)
   handlers.block(({ api }) => api !== 'ApiVersions')
   for (const call of [logDirs, callOf('ListGroups')]) void cluster.pool().request(broker.address, () => call, 10_000)
@@ -198,7 +198,7 @@ it('does not blame the broker for a request that waited for a handler in vain', 
   expect(await cluster.ask(broker, offsets)).toBe(withheld)
 })
 
-it('lets check hold two handlers, and repeat nothing', async () => {
+it('lets the check command hold two handlers, and repeat no request', async () => {
   const { cluster, handlers, send } = await scene(true)
   handlers.block(({ api }) => api !== 'ApiVersions')
   for (const call of [offsets, logDirs, callOf('ListGroups'), callOf('DescribeConfigs')]) await send(call)

@@ -52,7 +52,7 @@ it("forgets a lane's response time when the overload has ended", async () => {
   expect(cluster.gates.offsetsResponseMs(text)).toBe(0)
 })
 
-it('forgets slow offsets a minute after the last request for them', async () => {
+it('forgets a slow response time for offsets a minute after the last request for them', async () => {
   const { cluster, broker, text } = await slowBroker(2_000, 0)
   await cluster.ask(broker, callOf('ListOffsets'))
   await cluster.pass(58)

@@ -62,7 +62,7 @@ it.for<readonly [string, Facts, (keyof Symptoms)?]>([
   expect(found && hasSymptom(found)).toBe(symptom !== undefined)
 })
 
-it('knows nothing without metadata, or of a silent broker', () => {
+it('has no result without metadata, or for an unresponsive broker', () => {
   expect([ofBroker1({ topology: undefined }), ofBroker1(probes({ 1: down() }))]).toEqual([undefined, undefined])
 })
 

@@ -98,7 +98,7 @@ it("counts each event once, and keeps each host's last fatal line at the exporte
   fc.assert(property, runs(25))
 })
 
-it('takes what happened before the exporter started as no news', () => {
+it('does not count events from before the exporter started', () => {
   const merged = new MergedLogs()
   const host = hostOf(merged, 'a')
   host.log(1, true)

@@ -30,7 +30,7 @@ describe('a broker that has not answered a request for topic configs', () => {
     expect(askable()).toBe('123')
   })
 
-  it('doubles the pause if it is the second, until one of them responds', async () => {
+  it('doubles the pause if it is the second such broker, until one of the two responds', async () => {
     const { cluster, all, block, askable } = await withFirstBlocked()
     await block(all[1])
     expect([askable(9.9), askable(10)]).toEqual(['', '3'])

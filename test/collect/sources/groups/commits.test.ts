@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { mapResponse } from '../../../../src/collect/sources/groups/commits.ts'
 
-it('takes a partition that is listed twice for a group once, and keeps it for the next group', () => {
+it('counts a partition once if a group lists it twice, and still reads it for the next group', () => {
   const topic = { name: 'orders', internal: false, first: 0, count: 2 }
   const layout = { topics: [topic], topicOf: Int32Array.of(0, 0), partition: Int32Array.of(0, 1) }
   const response = {

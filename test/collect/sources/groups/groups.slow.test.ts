@@ -603,7 +603,7 @@ it('with __consumer_offsets hidden, a group is deleted only once every broker ha
   expect([(await poll())?.knownIds, (await poll())?.knownIds]).toEqual([['b'], []])
 })
 
-it('a group that its coordinator loads in the middle of a poll is not taken for deleted', async () => {
+it('a group that its coordinator loads in the middle of a poll is not mistaken for a deleted one', async () => {
   const fake = { listed: [{ id: 'b' }], commits: [committed('b', 40)] }
   const broker = await coordinator(fake)
   const setup = new Setup([broker])

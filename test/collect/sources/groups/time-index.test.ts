@@ -25,7 +25,7 @@ function logOf(hours: readonly number[]) {
 }
 
 it.each([0.1, 1.98, 2.02, 5, 170])(
-  'dates a record of %d hours within a tenth, on the right side of the limit',
+  'estimates an age of %d hours within 10 percent, on the correct side of the limit',
   (hours) => {
     const { hoursAt, asked } = logOf([500, hours, hours, 0.01])
     const found = hoursAt(1)
@@ -36,7 +36,7 @@ it.each([0.1, 1.98, 2.02, 5, 170])(
   },
 )
 
-it('notices within a poll that a stuck group passes its limit, and then asks no more', () => {
+it('notices within a poll that a stuck group passes its limit, and then sends no more lookups', () => {
   const { hoursAt, asked } = logOf([1.5, 1.5])
   for (let now = 15_000; now < 24 * hour; now += 15_000) {
     if (Math.abs(now - hour / 2) > 15_000) expect(hoursAt(0, now) > 2).toBe(now > hour / 2)
@@ -51,21 +51,21 @@ it('shares its answers among 2,000 groups', () => {
   expect(asked.length).toBeLessThan(40)
 })
 
-it.each([[[5]], [[5, 0.01, 0.01]]])('does not take what may be a transaction marker for an old lag: %j', (hours) => {
+it.each([[[5]], [[5, 0.01, 0.01]]])('gives no age if the old record may be a transaction marker: %j', (hours) => {
   expect(logOf(hours).hoursAt(0)).toBeNaN()
 })
 
-it('knows no age behind a record with a future timestamp, until it has watched for the limit', () => {
+it('gives no age after a record with a future timestamp, until it has watched for longer than the limit', () => {
   const { hoursAt } = logOf([6, -1_000, 5, 5, 5])
   expect(hoursAt(2)).toBeNaN()
   expect(hoursAt(2, 3 * hour)).toBe(3)
 })
 
-it('dates a record from just before its start', () => {
+it('estimates the age of a record from just before its start', () => {
   expect(logOf([6, 0.001, 0.001]).hoursAt(1)).toBeCloseTo(15_000 / hour)
 })
 
-it('needs no answer for records that it has watched for longer than the limit', () => {
+it('needs no lookup for records that it has watched for longer than the limit', () => {
   const { index } = logOf([1, 1])
   expect([hour, 3 * hour].map((now) => index.date(0, limit, now).writtenAt)).toEqual([Number.NaN, 0])
 })

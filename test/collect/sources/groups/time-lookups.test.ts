@@ -81,7 +81,7 @@ it.each([
   ['a purged segment, before Kafka 3.0', logOf(1, segment(0, 30), segment(1, 20, 10, 0)), { version: 6 }, 20],
   ['a purged segment of the same age, over the limit', logOf(1, segment(0, 300), segment(1, 300, 299, 298)), {}, 300],
   ['a segment that compaction has emptied', logOf(0, emptied, segment(1, 20, 10)), { isCompacted: true }, 20],
-])('dates a lag in %s', async (_, log, options, minutes) => {
+])('estimates the age of a lag in %s', async (_, log, options, minutes) => {
   const [found] = await leaderOf(log, options).poll(4)
   expect(found).toBeLessThanOrEqual(minutes)
   expect(found).toBeGreaterThan(0.8 * minutes)
@@ -118,12 +118,12 @@ it('does not repeat a failed search in the next polls', async () => {
   expect(sizes).toEqual([2])
 })
 
-it('dates the other partitions of a leader although one of them makes each request time out', async () => {
+it("estimates the ages of a leader's other partitions although one partition makes each request time out", async () => {
   const ages = await leaderOf(idle, { count: 40, hung: 0 }).poll(40)
   expect(ages.flatMap((age, row) => (Number.isNaN(age) ? row : []))).toEqual([0])
 })
 
-it('searches five tiered partitions at a time, until all are dated', async () => {
+it('searches five tiered partitions at a time, until each has an age', async () => {
   const { poll, sizes } = leaderOf(idle, { count: 40, mayBeRemote: true })
   expect(await poll(12)).not.toContain(Number.NaN)
   expect(Math.max(...sizes)).toBe(5)
