@@ -9,7 +9,7 @@ it.each<[logs: string, title: string, second: string]>([
   ['controller', 'Controller 102 stopped cleanly, then failed to start: Invalid value', '.lock'],
   ['zookeeper-broker', 'Broker 1 stopped cleanly, then failed to start: Found', '.lock'],
   ['zookeeper', 'ZooKeeper server 2 went down, then failed to start', 'already in use'],
-])('finds one loss, and second processes before it, in %s', async (logs, title, second) => {
+])('finds one failure, and duplicate processes before it, in %s', async (logs, title, second) => {
   const files = logs.split(' ').map((name) => `test/fixtures/logs/exits/starts/${name}.log.gz`)
   const { incidentReports, troubles } = await analyzeFiles(...files)
   expect(incidentReports.map((incident) => incident.title.slice(0, title.length))).toEqual([title])
@@ -56,7 +56,7 @@ describe('an excerpt', () => {
     expect(out).toContain('>failed to start<')
   })
 
-  it('of one broker claims no redundancy during a crash', async () => {
+  it('of one broker does not claim that the cluster kept serving during a crash', async () => {
     const { incidentReports } = await analyzeInput(started + line(9, 'ERROR Halting Kafka.'))
     expect(incidentReports).toMatchObject([{ kind: 'unconfirmed' }])
     expect(JSON.stringify(incidentReports)).not.toContain('no sign of a failure')

@@ -197,7 +197,7 @@ describe('a failure at INFO', () => {
 })
 
 it.each(['--summary', '--format=text', '--format=json', '--format=markdown', '--format=html'])(
-  '%s has no order to remove data without its condition',
+  '%s never quotes the advice to remove data without its condition',
   async (format) => {
     const text = `${line(1, 'ERROR Exiting Kafka due to fatal exception', 'kafka.Kafka$')}
 kafka.common.InconsistentNodeIdException: Configured node.id 1001 doesn't match stored node.id 1017 in meta.properties. If you moved your data, make sure your configured controller.id matches. If you intend to create a new broker, you should remove all data in your data directories (log.dirs).`

@@ -25,12 +25,12 @@ describe('a failed directory and its repair, two crashes, and a pause of the onl
     expect(reports[1]?.worst?.text).toMatch(/without writes for at least 5[45] s/)
     expect(reports[1]?.summary.end).toBe('The impact ended when broker 2 came back.')
   })
-  it('say what no line shows: an idle topic under min ISR, and the stall after the directory failed', () => {
+  it('point out what the logs cannot show: an idle topic under min ISR, and the stall after the directory failed', () => {
     expect(reports[1]?.notes[0]).toMatch(/idle, had one in-sync replica for up to 45 s/)
     expect(reports[2]?.isLowerBound).toBe(true)
     expect(reports[2]?.summary.impact).toContain('but brokers do not log the stalls')
   })
-  it('headline neither the canary nor an internal topic', () => {
+  it('keep the canary and internal topics out of the summary and the worst moment', () => {
     expect(JSON.stringify(reports.map(({ summary, worst }) => [summary, worst]))).not.toMatch(/canary|__consumer/)
   })
   it("have the same outage in the exporter's log, where --canary.topic names the canary", async () => {

@@ -83,7 +83,7 @@ it.each([
     'a request to a standby controller',
     `${line('Unexpected error handling request x')}org.apache.kafka.common.errors.NotControllerException: x\n`,
   ],
-])('stays calm about %s', async (_, log) => {
+])('reports no problem for %s', async (_, log) => {
   expect((await analyzeInput(log)).verdict).toBe('No loss of a node found in these logs')
 })
 
@@ -115,7 +115,7 @@ describe('without a lost node, the verdict opens with the worst line', () => {
     expect((await analyzeInput(started('08:59:55') + odd)).verdict).toMatch(/^A warning/)
   })
 
-  it('and denies no loss beside an error that no rule knows', async () => {
+  it('and leaves open whether a node failed if there is also an unrecognized error', async () => {
     const { verdict } = await analyzeInput(rejected + line('It broke'))
     expect(verdict).toMatch(rejection)
     expect(verdict).toMatch(/1 unrecognized error: whether a node was lost/)

@@ -225,7 +225,7 @@ describe('a slow cluster', () => {
     expect(Math.abs(Number(measured?.[1]) * 1_000 - ms)).toBeLessThan(400)
   })
 
-  it('is not what one pause shows', async () => {
+  it('is not inferred from a single slow response', async () => {
     const { server, brokers } = await fakeCluster()
     for (const broker of brokers.slice(1, 2))
       broker.behaviours.Metadata = (asked) => after(broker.count('Metadata') === 1 ? 2_000 : 0)(asked)
@@ -274,7 +274,7 @@ describe('late facts', () => {
     expect(await json(server, '--timeout=2m')).toMatchObject(atRisk)
   })
 
-  it.each([1, 3, 5, 7])('make it unknown at --timeout=%i, and leave the plan alone', async (seconds) => {
+  it.each([1, 3, 5, 7])('make the result unknown at --timeout=%i, and leave the plan alone', async (seconds) => {
     const { server, brokers } = await fakeCluster(strict)
     for (const broker of brokers) broker.behaviours.every = after(800)
     const file = join(directory, 'fix.json')
@@ -307,7 +307,7 @@ describe('late facts', () => {
     expect(await json(server, `--fail-on=${failOn}`)).toMatchObject(expected)
   })
 
-  it('are not topic configs that always get an error', async () => {
+  it('do not include topic configs that always get an error, which count as refused', async () => {
     const { server, brokers } = await fakeCluster()
     for (const broker of brokers) {
       const { configOf } = broker
@@ -325,7 +325,7 @@ describe('late facts', () => {
   it.each([
     ['a leader hangs', 1, 2],
     ['all brokers hang', 0, 3],
-  ])('do not hold up the news that %s', async (_, from, to) => {
+  ])('do not delay the report that %s', async (_, from, to) => {
     const { server, brokers } = await fakeCluster({ topics: [topic('orders', [2, 3, 1])] })
     for (const broker of brokers.slice(from, to)) broker.behaviours.every = () => undefined
     const startedAt = performance.now()

@@ -45,7 +45,7 @@ describe('under the name kafka_exporter', () => {
     },
   )
 
-  it("does not pass its version off as kafka_exporter's", () => {
+  it("does not present its own version as kafka_exporter's", () => {
     expect(runAs(link, '--version').stdout).toMatch(/^kafka-ha-exporter, version .*, started as kafka_exporter\n$/)
   })
 })
