@@ -176,7 +176,7 @@ describe('SASL', () => {
 describe('kafkaLabels with reserved names', () => {
   const names = [...reservedLabels].filter((name) => !clashingLabels.has(name))
 
-  it("are on kafka_exporter's families, and change no other", async () => {
+  it("are added to kafka_exporter's metric families, and to no others", async () => {
     const labels = `--kafka.labels=env=test,${names.map((name) => `${name}=mine`).join()}`
     const flags = [labels, '--log.enable-sarama', '--kafka.version=3.9.0']
     const { metrics, warnings } = await expectToRun(await startBroker(), flags)

@@ -26,6 +26,6 @@ it.each(['9308', '"9308"'])('takes %s as the port to listen on', (port) => {
   expect(web).toEqual(valid(['--web.listen-address=:9308']).config.web)
 })
 
-it('does not print that a canary without a topic is on', () => {
+it('prints the canary as disabled if it has no topic', () => {
   expect(checkOutput(valid([])).match(/canary: \w+/g)).toEqual(['canary: false'])
 })
