@@ -22,7 +22,7 @@ it.each([
   expect(cutQuote(text, 50)).toBe(quote)
 })
 
-it('keeps no part of an order, wherever a sentence with a whole quote is cut', () => {
+it('keeps no part of a quoted instruction, wherever the sentence is truncated', () => {
   const text = 'Its start failed: "Ids differ. Remove all data if this is a new broker."'
   for (let length = 1; length < text.length; length++) expect(truncateQuoting(text, length)).not.toContain('R')
 })
