@@ -133,7 +133,7 @@ describe('with a selector and other cluster labels', () => {
 })
 
 describe('without KafkaHaExporterDown', () => {
-  it('KafkaHaNoExporter outlasts the history of the exporter', () => {
+  it("KafkaHaNoExporter still fires hours after the exporter's last series", () => {
     const test = {
       interval: '5m',
       input_series: [

@@ -82,7 +82,7 @@ describe('a decision', () => {
     expect([exporter.stateOf('KafkaHaClusterUnreachable'), exporter.stateOf(broker2)]).toEqual([2, 2])
   })
 
-  it('ends a cause together with its consequence, unless the consequence lasts', () => {
+  it("resolves together with the alert that it caused, unless that alert's fault lasts", () => {
     const full = { minIsr: { orders: 2 }, topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }
     const short = { ...full, topics: { orders: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 3] }] } }
     const downFor = (seconds: number) => new Exporter().pass(10, full).pass(seconds, { ...short, ...dead })
@@ -149,7 +149,7 @@ describe('a decision', () => {
     expect(states).toEqual([2, 2, 2, 0])
   })
 
-  it('vouches for log directories only while it can read those of every broker', () => {
+  it('counts log directories as checked only while it can read those of every broker', () => {
     const exporter = new Exporter().pass(10, { disk: {} })
     const alert = 'KafkaLogDirOffline'
     expect(exporter.stateOf(`${alert},broker=1,log_dir=/data`)).toBe(0)

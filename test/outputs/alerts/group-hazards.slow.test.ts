@@ -105,7 +105,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
 ])('%s', (name, fault, minutes, words) => {
   const labels = { consumergroup: 'pay', team: 'a', ...(name !== 'KafkaRecordsAboutToBeLost' && { topic: 'orders' }) }
 
-  it("fires after its own wait with the team's labels, and resolves only on a fact", () => {
+  it("fires after its own wait with the team's labels, and does not resolve while data is missing", () => {
     const exporter = new Exporter(name)
     expect(exporter.pass(minutes, fault).firing).toEqual([])
     expect(exporter.pass(1, fault).firing.map((alert) => alert.labels)).toEqual([labels])

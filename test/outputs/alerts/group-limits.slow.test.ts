@@ -173,7 +173,7 @@ it("an incident names an entry's labels, whatever they are called", () => {
   ])
 })
 
-it('a short look at old records is pending while it runs, and never fires', async () => {
+it('a consumer that briefly reads old records makes the alert pending, but never fires it', async () => {
   const { pass, sent, series } = await exporter('')
   const states = () => series('state').filter((row) => row.labels.includes('"pay"'))
   await pass(5)

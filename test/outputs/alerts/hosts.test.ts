@@ -35,7 +35,7 @@ it('each alert names the hosts, and no running broker in its caution', async () 
   await expect(texts.join('')).toMatchFileSnapshot('__snapshots__/two-hosts.txt')
 })
 
-it('a loss records its host, unless the process had exited before', () => {
+it('a server failure records the unreachable host, unless the process had exited before', () => {
   const state = twoHostsCut()
   const losses = nextServerFailures([], state)
   const hostsOf = (hasEnded: boolean) =>

@@ -56,7 +56,7 @@ it('each message begins with its news, and has a link', async () => {
   for (const text of textsOf(received)) expect(text).toMatch(/: http:\S+$/)
 })
 
-it('a fault that changes the steps before its alert fires comes before them', async () => {
+it('a message names a new fault before the steps that it changed, even before its alert fires', async () => {
   const { pass } = await webhook()
   await pass(200, oneDown)
   const [text] = await pass(25, twoDown)
@@ -162,7 +162,7 @@ describe('"no partition is unavailable"', () => {
     expect(textOf('KafkaAcksAllWritesStalled')).not.toContain('no partition is unavailable')
   })
 
-  it("is in no annotation, which Alertmanager would show beside another moment's", () => {
+  it('is in no annotation, because Alertmanager could show it beside a later alert that contradicts it', () => {
     const [annotations] = firing('KafkaBrokerDown').map(({ words }) => words().annotations)
     expect(annotations?.affected).toMatch(/^redundancy\. No redundancy left/)
     expect(JSON.stringify(annotations)).not.toContain('no partition is unavailable')

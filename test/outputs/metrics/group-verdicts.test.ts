@@ -27,7 +27,7 @@ it('the last progress follows a step of the system clock, but not its jitter', (
   expect([-600, 600, 60_000].map(withClock)).toEqual([seconds, seconds, seconds + 60])
 })
 
-it('a stopped service is in use, a short look is not, and a new exporter does not know', () => {
+it('in_use is 1 for a stopped service, 0 for a brief consumer, and absent in a new exporter', () => {
   const inUse = (story: Story) => valueOf('in_use', story.run(120).state)
   const service = new Story().run(60).stop()
   const look = new Story().with({ exists: false }).run(30).with({ exists: true }).run(60).stop()

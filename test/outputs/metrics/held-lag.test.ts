@@ -235,7 +235,7 @@ describe('the series of a group', () => {
     expect(shown(store)).toEqual(nothing)
   })
 
-  it('give the verdicts no held value', () => {
+  it('that describe verdicts are never held', () => {
     const text = exposition(polled(started(), 10, noCoordinator, unlisted(), [500, 600]).state)
     expect(text).not.toMatch(/^kafka_ha_consumergroup_(lag_seconds|state|retention_used_ratio)\{/m)
   })

@@ -20,7 +20,7 @@ it('begins with the figures, says that they are lower bounds, and then tells the
   }
 })
 
-it('lets a gap in the observation neither end an impact nor begin one', () => {
+it('does not treat a gap in the observation as the end or the beginning of an impact', () => {
   const gaps = [{ from: after(60), until: after(170) }]
   const impactPeriods = [
     { from: after(0), until: after(60) },
@@ -49,7 +49,7 @@ it('names in the title the late failure that stopped the clients', () => {
   expect(summary.cause).toContain('20 s later, fault 5')
 })
 
-it('gives no topic a duration in the list, where the table of availability has one', () => {
+it('the list of incidents gives no duration for each topic, because the availability table has it', () => {
   const html = incidentListView([totalOutage({ isLowerBound: true })], now).toString()
   expect(html.match(/\d+ min(?: \d+ s)?|\d+ s\b|lower bounds/g)).toEqual(['4 min 6 s', '4 min 50 s', 'lower bounds'])
 })

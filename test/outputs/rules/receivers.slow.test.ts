@@ -59,7 +59,7 @@ describe('a message', () => {
     expect(chatOf([failed], cluster).text).toMatch(/^A broker is down\./)
   })
 
-  it('links a page to its consumer group, and to Alertmanager if it has no link', () => {
+  it('links a pager notification to its consumer group, or to Alertmanager if it has no link', () => {
     expect(pageOf([down(1, { group_url: 'https://g/a' })], cluster).links).toEqual(['https://g/a', 'https://r'])
     expect(pageOf([{ ...down(1), annotations: {} }], cluster).links).toEqual([
       'http://alertmanager',

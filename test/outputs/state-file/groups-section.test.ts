@@ -40,7 +40,7 @@ it('knows which groups are blocked after a restart in a total outage', () => {
   expect(blockedGroups(store.state)).toEqual([{ id: 'billing' }])
 })
 
-it('reads a row of 1.1.0 whole', () => {
+it('reads every field of a row that 1.1.0 wrote', () => {
   const rowAt = (at: number) => ({
     id: 'billing',
     ...{ createdAt: at - 9, usedAt: at - 1, advancedAt: at - 2, resumedAt: at - 3, lostAt: at - 4 },

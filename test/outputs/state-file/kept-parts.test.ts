@@ -76,7 +76,7 @@ it.each(readdirSync(released))('opens the file %s whole', async (name) => {
   expect(await rewrite()).toMatchObject({ topics: { length: saved.topics.length }, incidents: saved.incidents ?? [{}] })
 })
 
-it('warns of nothing in a file of its own', async () => {
+it('logs no warning for a file that it wrote itself', async () => {
   expect((await opened(await rewritten(base))).warnings).toEqual([])
 })
 

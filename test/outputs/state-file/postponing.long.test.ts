@@ -236,7 +236,7 @@ class Night {
 }
 
 describe('a store that postpones judgements', () => {
-  it.each([1, 2, 3, 4, 5, 6])('knows and says the same, at the same time: seed %i', (seed) => {
+  it.each([1, 2, 3, 4, 5, 6])('logs and records the same as an ordinary store, at the same times: seed %i', (seed) => {
     const night = new Night(seed)
     const prng = new Prng(seed)
     // Three seeds of each metadata mode share the faults.

@@ -324,7 +324,7 @@ it.each<[Record<string, string>, boolean | undefined]>([
   [{ 'User-Agent': 'Prometheus/3.5.0', 'X-Prometheus-Scrape-Timeout-Seconds': '10' }, true],
   [{ 'User-Agent': 'curl/8.5.0' }, false],
   [{ 'User-Agent': 'kube-probe/1.34' }, undefined],
-])('passes on who scrapes: %j', async (headers, isPrometheus) => {
+])('tells the renderer whether the scraper is Prometheus: %j', async (headers, isPrometheus) => {
   const render = vi.fn<WebDeps['render']>(() => [])
   await bodyOf(await open(await serve(depsWith({ render })), headers))
   expect(render.mock.calls.map(([options]) => options?.scraper?.isPrometheus)).toEqual([isPrometheus])

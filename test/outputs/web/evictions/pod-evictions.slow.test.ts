@@ -158,7 +158,7 @@ describe('missing knowledge', () => {
     expect(await evict('web')).toBe('allowed')
   })
 
-  it('judges by name and keeps the turn without the permission', async () => {
+  it('without the permission to read pods, identifies a pod by its name and keeps the turn', async () => {
     const { cluster, reader, evict, pass } = scene()
     Object.assign(reader, { state: 'denied', responds: false })
     expect(await evict('kafka1')).toBe('allowed')
@@ -213,7 +213,7 @@ describe('missing knowledge', () => {
     expect(await scene(undefined, { sharesTurns: () => true }).evict('kafka1', path)).toBe('allowed')
   })
 
-  it('refuses before the API server gives up, and then wants no turn any more', async () => {
+  it("refuses before the API server's timeout, and cancels its request for a turn", async () => {
     let signal: AbortSignal | undefined
     const { evict } = scene(undefined, { takeTurn: (_, caller) => new Promise(() => (signal = caller.signal)) })
     expect(await evict('kafka1', '/api/v1/evictions?timeout=2ms')).toContain('in time')

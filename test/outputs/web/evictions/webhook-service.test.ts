@@ -22,7 +22,7 @@ it.each([{ canJudge: true }, { mono: 20_000 }])('becomes ready with %j, and stay
   expect(await statusOf()).toBe(200)
 })
 
-it('takes only another ready process for its successor, and gives up after a minute', async () => {
+it('accepts only another ready process as its successor, and stops waiting after a minute', async () => {
   const material = makeTlsMaterial()
   const { cert, key } = material.issue('webhook')
   const tls = { cert: readFileSync(cert), key: readFileSync(key), clientAuth: 'none' as const }

@@ -106,7 +106,7 @@ describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
 })
 
 describe('--web.admin', () => {
-  it('trusts no name until a restart has turned its check on', async () => {
+  it('trusts no admin name until a restart has enabled the authentication for it', async () => {
     const { change, reload } = await exporter({ config: { file: webFile(unverified) } }, { scheme: 'https' })
     await reload({ config: { file: webFile({ ...users, ...verified }) }, admin: ['user:alice', 'cert:deployer'] })
     expect(await change({ user: 'alice', pair: deployerOfOtherCa })).toEqual(forbidden)
@@ -220,7 +220,7 @@ describe('a command without permission', () => {
     },
   )
 
-  it('can still ask', async () => {
+  it('can still use --ask', async () => {
     expect(await run(runMayStop, 'yes', '--ask')).toMatchObject({ code: 0, text: 'yes\n' })
   })
 })
