@@ -669,7 +669,7 @@ describe('the schema of config', () => {
     )
   })
 
-  it('does not drop a setting without a value, which would switch off a protection in silence', () => {
+  it('does not drop a setting without a value, which would silently switch off a protection', () => {
     const resources = render({ config: { kafka, web: { admin: null } } })
     const [text = ''] = resources.flatMap(({ data }) => data?.['config.yaml'] ?? [])
     expect(JSON.stringify(loadConfig(['--config.file=/config.yaml'], {}, () => Buffer.from(text)))).toContain(

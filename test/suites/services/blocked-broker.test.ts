@@ -107,7 +107,7 @@ describe('a broker that blocks requests', () => {
     expect([...mock.unexpected]).toEqual([])
   })
 
-  it('is named in the status, and no other broker may stop until the thaw', async () => {
+  it('is named in the status, and no other broker may stop until its handlers are unblocked', async () => {
     const { handlers, pass, view, secondsUntilOffsets } = await calm()
     const mayStop = () => view.mayStop(new URLSearchParams('broker=2'))
     expect(mayStop()).toMatchObject({ answer: 'yes' })
@@ -138,7 +138,7 @@ describe('a broker that blocks requests', () => {
     expect(handlers.maxHeld).toBeLessThanOrEqual(3)
   })
 
-  it('loses at most three handlers to a lock on its configs, also as the probes reconnect', async () => {
+  it('has at most three handlers held by a lock on its configs, even when the probes reconnect', async () => {
     const { broker, handlers, start, pass, secondsUntilOffsets } = await prepare()
     handlers.block(anyOf('DescribeConfigs'))
     start()
@@ -150,7 +150,7 @@ describe('a broker that blocks requests', () => {
     expect(await secondsUntilOffsets()).toBeLessThanOrEqual(6)
   })
 
-  it('loses at most two handlers to a check, which advises no second run', async () => {
+  it('has at most two handlers held by the check command, which advises no second run', async () => {
     const watched = await prepare()
     watched.handlers.block(hungDisk)
     const result = await watched.check()
@@ -162,7 +162,7 @@ describe('a broker that blocks requests', () => {
     expect(text).not.toMatch(/(run it|check) again|--timeout/i)
   })
 
-  it('gets no second check advised if it waits for ZooKeeper', async () => {
+  it('makes the check command warn against a second run if the broker waits for ZooKeeper', async () => {
     const watched = await prepare({ ...withZookeeper, brokers: [1] })
     watched.handlers.block(needsZookeeper)
     const text = JSON.stringify(await watched.check('--assume-quorum'))
@@ -266,7 +266,7 @@ it('reports a blocked request under an exhausted quota', async () => {
   expect(JSON.stringify(view.status())).toMatch(unanswered)
 })
 
-describe('consumer lag is dated', () => {
+describe('the age of consumer lag is estimated', () => {
   it.each([
     ['with a Fetch from a healthy broker', kraft, anyOf(), true],
     ['without a Fetch while a write is stuck', kraft, needsLog, false],

@@ -14,8 +14,8 @@ async function incidentOf(setup: Setup, acts: readonly TimedAct[]): Promise<Inci
 const topic = (name: string, replicas: string, minIsr = 2) => ({ name, replicas, minIsr })
 const topicsOf = (incident: Incident | undefined) => incident?.topics.map((each) => each.topic)
 
-describe('a broker that only the exporter misses', () => {
-  it('is not confirmed lost by the hung disk of another', async () => {
+describe('a broker that only the exporter cannot reach', () => {
+  it('is not confirmed as failed by the hung disk of another broker', async () => {
     const topics = [topic('orders', '23 13'), topic('payments', '2', 1)]
     const incident = await incidentOf({ mode: 'kraft', brokers: 3, topics, shortTimeouts: true }, [
       { after: 6, do: 'hang-disk', broker: 3 },
@@ -63,7 +63,7 @@ it("exempts the canary's partitions at the moment of a reload", async () => {
   expect(await play({ setup, acts })).toEqual([])
 })
 
-it('does not date a hung disk back to canary writes that waited for a follower', async () => {
+it('does not backdate a hung disk to canary writes that waited for a follower', async () => {
   const topics = [topic('orders', '132 231'), topic('payments', '21')]
   const incident = await incidentOf({ mode: 'kraft', brokers: 3, topics, canary: true }, [
     { after: 8, do: 'block-fetches', broker: 3 },
@@ -74,7 +74,7 @@ it('does not date a hung disk back to canary writes that waited for a follower',
   expect(incident?.topics.find((each) => each.topic === 'payments')?.unwritableMs).toBeLessThan(16_000)
 })
 
-it('does not date a failed disk back to the ISR shrink of a blocked link', async () => {
+it('does not backdate a failed disk to the ISR shrink of a blocked link', async () => {
   const topics = [topic('orders', '123 312 213 123', 3)]
   const incident = await incidentOf({ mode: 'elr', brokers: 3, topics, shortTimeouts: true, timing: 466 }, [
     { after: 5, do: 'block-link', broker: 2, leader: 3 },
@@ -111,7 +111,7 @@ describe('a peak', () => {
   })
 })
 
-it('counts a broker that is killed early in a hang as lost once', async () => {
+it('counts one failure for a broker that is killed early in a hang', async () => {
   const setup: Setup = { mode: 'zookeeper', brokers: 1, topics: [topic('orders', '1 1 1', 1)], shortTimeouts: true }
   const incident = await incidentOf({ ...setup, timing: 144 }, [
     { after: 66, do: 'pause', broker: 1 },

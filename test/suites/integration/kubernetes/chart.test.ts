@@ -174,7 +174,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
   })
 
   // The earlier chart's pods have no preStop hook, so an eviction can pass while they are replaced (docs/upgrade.md).
-  it('with Ignore refuses once the old pods are replaced, and throughout the next upgrade', async (context) => {
+  it('with failurePolicy Ignore refuses evictions once the old pods are replaced, and throughout the next upgrade', async (context) => {
     const world = await createWorld(context, 'side-by-side')
     const kafka = await FakeKafka.start(world)
     await world.install(valuesFor(world, kafka, { failurePolicy: 'Ignore' }), earlier)

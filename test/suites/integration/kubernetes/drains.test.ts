@@ -208,7 +208,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     expect(await world.evict('west-1')).toMatchObject({ code: 500 })
   })
 
-  it('both replicas and their successors are silent during maintenance, and alert once it is released', async (context) => {
+  it('neither the replicas nor their successors alert during maintenance, but they do once the turn is released', async (context) => {
     const world = await createWorld(context, 'silent')
     const messages: { readonly from: string | undefined; readonly body: string }[] = []
     const receiver = createServer((request, response) => {
@@ -268,7 +268,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     await expectSafeEnd(world, kafka)
   })
 
-  it('without the rights, one exporter protects a drain by itself and is evicted last', async (context) => {
+  it('without RBAC permissions, one exporter protects a drain by itself and is evicted last', async (context) => {
     const world = await createWorld(context, 'no-rights', 2)
     const kafka = await onNodes(world, [0], () => FakeKafka.start(world))
     const values = { replicas: 1, rbac: { create: false }, evictions: { failurePolicy: 'Ignore' } }
@@ -282,7 +282,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     expect(granted).toEqual([])
   })
 
-  it('two replicas that start without their rights refuse, until the rights are back', async (context) => {
+  it('two replicas that start without their RBAC permissions refuse evictions until the permissions are back', async (context) => {
     const world = await createWorld(context, 'lost-rights')
     const kafka = await protectedKafka(world)
     for (const namespace of [world.namespace, world.exporterNamespace])

@@ -83,7 +83,7 @@ it('grants only a forced turn while the API server is paused, and shares it afte
   await expect.poll(() => mayStop(0, 'GET', 'broker=1'), patiently).toBe('no')
 })
 
-it('grants nothing after it has lost the rights, and works alone if it starts without them', async () => {
+it('grants nothing after it has lost its RBAC permissions, and works alone if it starts without them', async () => {
   await kubectl('delete', 'rolebindings', '--all')
   await expect.poll(() => mayStop(0, 'POST', 'broker=1'), patiently).toBe('unknown')
   await replaceExporters()

@@ -126,7 +126,7 @@ it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", 
   expect(alerts.join()).not.toMatch(/Start broker|LogsNotRead/)
 })
 
-it('gains no right by default, and shows a refusal with its remedy', scenarioOptions, async (context) => {
+it('grants no RBAC permission by default, and shows a refusal with its remedy', scenarioOptions, async (context) => {
   const world = await createWorld(context, 'logs-refused')
   const config = { kafka: { server: (await FakeKafka.start(world)).bootstrap } }
   await world.install({ config })
