@@ -19,7 +19,7 @@ describe('the cases of the consumer trial', () => {
   })
 })
 
-describe('the truth', () => {
+describe('the ground truth', () => {
   function afterTenWrites(): Truth {
     const truth = new Truth()
     for (let id = 0; id < 10; id++)

@@ -65,7 +65,7 @@ it.each([
   ['one replica said yes', 1, 9_000, 8_000, false],
   ['the replicas had time to answer', 2, 9_000, 2_000, false],
   ['both replicas were down', 2, 200, 0, false],
-])('tells whether the exporters could be heard: %s', (_case, silentWebhooks, completedAt, pausedMs, expected) => {
+])('decides whether the exporters went unheard: %s', (_case, silentWebhooks, completedAt, pausedMs, expected) => {
   expect(wasUnheard(eviction(1, 0, { silentWebhooks, completedAt }), 2, [{ from: 100, until: 100 + pausedMs }])).toBe(
     expected,
   )

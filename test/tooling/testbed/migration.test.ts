@@ -44,7 +44,7 @@ describe('false alarms of a migration', () => {
     expect(falseAlarms([], alerts, faults)).toEqual(found)
   })
 
-  it('a problem that outlasts its cure', () => {
+  it('a problem that is still reported long after its repair is a false alarm', () => {
     const sample = { truth: undefined, reported: undefined, problems: ['leftover_znode'] }
     expect(falseAlarms([{ ...sample, at: 25_000 }], [], faults)).toEqual([])
     expect(falseAlarms([{ ...sample, at: 31_000 }], [], faults)).toEqual(['false problem leftover_znode'])

@@ -205,7 +205,7 @@ describe('a route through Alertmanager', () => {
     expect(faultsWith({ early, again })).not.toContain('fires again')
   })
 
-  it('may list an end again with its time, but no new end while the fact holds', () => {
+  it('may list a resolved alert again with its old time, but not resolve it anew while the fault lasts', () => {
     const end = (at: number, time: string) =>
       sent(at, 'chat', `shop: ${PAGE}/\nResolved: KafkaBrokerDown 1 at ${time} UTC`, [], [down])
     const earlier = end(1, '10:00:30')
@@ -301,7 +301,7 @@ describe('the direct webhook', () => {
     expect(faultsWith(changes)).toBe('')
   })
 
-  it('takes another broker for news', () => {
+  it('does not count the same message about another broker as a repetition', () => {
     const returns = [1, 3].map((id) => sent(20, 'direct', `shop: Broker ${id} is back.`, []))
     expect(checkNews(returns)).toEqual([])
   })

@@ -115,7 +115,7 @@ describe('a hold', () => {
     ['may come and go before the exporter has polled', 'o1000', true],
     ['must come', '11111', false],
     ['must come before the deadline', '11111110', false],
-  ])('of news %s', (_, values, ok) => {
+  ])('of a value that has yet to appear %s', (_, values, ok) => {
     const watch = new HoldWatch({ ...hold, onceShown: true })
     for (const [i, value] of values.split('').entries()) {
       const at = 1100 + i * 10_000

@@ -44,7 +44,7 @@ describe('a failover record', () => {
     ['fails if it dates a phase after /metrics showed it', { overAt: iso(33) }, false],
   ])('%s', (_name, member, expected) => expect(passes(member)).toBe(expected))
 
-  it('may date a phase as late as a slow exporter saw it', () => expect(passes({ overAt: iso(40) }, 40_000)).toBe(true))
+  it('may time a phase as late as a slow exporter saw it', () => expect(passes({ overAt: iso(40) }, 40_000)).toBe(true))
 
   it.each([
     [3_000, 3, 1, true],

@@ -112,7 +112,7 @@ describe('rules', () => {
   it.each([
     ['the same process', 1, false],
     ['a new process', 2, true],
-  ])('excuse an unknown quorum only after a restart: %s', (_, startedAt, ok) => {
+  ])('allow an unknown quorum only after a restart: %s', (_, startedAt, ok) => {
     const two = done(done(truth(), 'zk1', 'stopped'), 'zk2', 'stopped')
     const lost = at([0], two, 'kafka_ha_quorum_available{kind="zookeeper"} 0', 'process_start_time_seconds 1')
     expect(holds('never a quorum', [...lost, ...at([100, 700], two, `process_start_time_seconds ${startedAt}`)])).toBe(

@@ -102,7 +102,7 @@ test.each([
   expect(outcomes(judgeCriticals(critical(night).record()))).toEqual([outcome])
 })
 
-test('a critical that began rightly must end', () => {
+test('a critical level that was justified at first must end after the recovery', () => {
   const night = critical(failing(served(), 3)).succeed('orders-0').wait(8)
   expect(outcomes(judgeCriticals(critical(night).record()))).toEqual(['violated'])
 })

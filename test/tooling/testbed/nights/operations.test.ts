@@ -9,7 +9,7 @@ import {
 } from '../../../../testbed/nights/oracle/judges/planned-work.ts'
 import { NightBuilder, outcomes } from './night-builder.ts'
 
-test('seeds keep their nights, because reports and recordings name them', () => {
+test('each seed always draws the same night, because reports and recordings refer to seeds', () => {
   const kinds = [{}, { impairs: true }, { calmMs: 30_000, restartsExporter: true }]
   const plans = kinds.map((overrides) => Array.from({ length: 50 }, (_, seed) => drawNight(seed + 1, overrides)))
   expect(createHash('sha256').update(JSON.stringify(plans)).digest('hex').slice(0, 16)).toBe('c2d808271bea8218')

@@ -108,7 +108,7 @@ test.each<[string, Message['alerts'], string, string]>([
   expect(outcomes(judgeLinks(listing(night, span(0, 30), { id: 'b', ...span(60, 120) })))).toEqual([expected])
 })
 
-test("the truth for a reader has none of the exporter's words", () => {
+test("the ground truth for a reader contains none of the exporter's text", () => {
   const record = listing(twoOutages().add({ kind: 'message', alerts: [], text: 'its words' }), { title: 'its words' })
   expect(describeMessages(record)).toContain('its words')
   expect(describeTruth(record)).toMatch(/kill kafka1 \(fault\)[^]*orders: 130\.0 s/)
