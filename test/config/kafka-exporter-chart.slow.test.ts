@@ -190,7 +190,8 @@ describe('kafkaLabels with reserved names', () => {
   })
 
   it('are refused if one of those families has the label', () => {
-    // Earlier releases accepted the labels of kafka_topic_config, so there the family's own label is renamed.
+    // kafka_topic_config is left out: earlier releases accepted its label names, so on a clash that family renames its
+    // own label.
     const families = catalogue(catalogueOptions).filter(({ name }) => /^kafka_(?!ha_|topic_config)/.test(name))
     expect(new Set([...families.flatMap(({ labels }) => labels), 'le', 'quantile'])).toEqual(clashingLabels)
     for (const name of clashingLabels) expect(() => valid([`--kafka.labels=${name}=x`])).toThrow('choose another name')

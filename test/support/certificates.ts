@@ -14,12 +14,12 @@ export interface Issued {
 }
 
 interface Request {
-  /** Self-signed without it. */
+  /** The issuer. Without one, the certificate is self-signed. */
   readonly by?: Issued
   readonly isCa?: boolean
-  /** It is also valid for the name localhost. */
+  /** Whether the certificate is also valid for the name localhost. */
   readonly hasLocalhost?: boolean
-  /** Relative to now. */
+  /** The start of the validity, relative to now. `untilMs` is its end. */
   readonly fromMs?: number
   readonly untilMs?: number
   readonly keys?: KeyPairKeyObjectResult
@@ -45,7 +45,7 @@ const localhost = der(0x82, Buffer.from('localhost'))
 const loopbackNames = (...further: readonly Buffer[]): Buffer =>
   sequence(oid('551d11'), der(0x04, sequence(...further, der(0x87, hex('7f000001')))))
 
-/** A certificate that is no CA is for 127.0.0.1. */
+/** Issues a certificate. Unless it is a CA certificate, it is valid for 127.0.0.1. */
 export function issue(name: string, request: Request = {}): Issued {
   const { by, isCa = false, hasLocalhost = false, fromMs = -365 * dayMs, untilMs = 365 * dayMs } = request
   const keys = request.keys ?? generateKeyPairSync('ec', { namedCurve: 'P-256' })

@@ -14,7 +14,10 @@ import { plain } from './connections.ts'
 import { TestCounters } from './counters.ts'
 
 export const deadlineMs = 3_000
-/** A new connection needs the most iterations of the event loop between two events in the broker. */
+/**
+ * How many iterations of the event loop without activity show that the sockets are quiet. The value is set by a new
+ * connection, which needs the most iterations between two events in the broker.
+ */
 const quietIterations = 8
 /** In this version, every API has flexible headers. */
 const flexibleVersion = 12
@@ -47,7 +50,7 @@ export interface GatedBroker extends AnsweringBroker {
 }
 
 export class GatedBrokers {
-  /** Those of every broker. */
+  /** The symptoms that every broker shows. */
   symptoms: Symptoms | undefined = noSymptoms
   /** Whether the metadata omits the brokers whose probes fail. */
   isUnlisted = false

@@ -13,7 +13,10 @@ import { all, onlyAnswering, rf3, running, settingsOf, statusIn, stepsIn } from 
 import { TestStore } from '../../../testbed/scenes/state.ts'
 
 interface Outage {
-  /** The only member of the last ISR, with 100 committed records. undefined: the exporter started later. */
+  /**
+   * The only member of the last ISR, which had 100 committed records. undefined if the exporter started too late to see
+   * that ISR.
+   */
   readonly last?: number
   /** The log end offset on each running broker. */
   readonly ends: Readonly<Record<number, number>>

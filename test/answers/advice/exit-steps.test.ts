@@ -1,4 +1,4 @@
-/** From the lines that a server logged to the steps that bring it back. */
+/** Tests the path from the lines that a server logged to the steps that bring the server back. */
 import { describe, expect, it } from 'vitest'
 import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'

@@ -1,4 +1,7 @@
-/** No broker can start without its quorum, so nothing may invite the restart of one that hangs meanwhile. */
+/**
+ * No broker can start without its quorum. So while the quorum is lost, no output may suggest restarting a broker that
+ * hangs.
+ */
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { acceptableReasons } from '../../../src/engine/questions/what-if/objections.ts'

@@ -42,7 +42,8 @@ describe.each(Object.keys(reasons) as StepReason[])('%s', (reason) => {
       .filter((each) => !('against' in each))
       .map(({ text }) => text)
     expect(texts.filter((text) => /kill/i.test(text))).toEqual([])
-    // The engine reports these two causes only when it has seen them, and their words have one action each.
+    // These two causes need no condition in their text: the engine reports them only when it has observed them, and the
+    // text of each has a single action.
     if (reason === 'no_eligible_leader' || reason === 'min_isr_raised') return
     const drastic = /\b(delete|format|mount|force|unregister|abort|lower|reassign|replace|restart) /i
     expect(texts.filter((text) => drastic.test(text) && !/\bif /i.test(text))).toEqual([])

@@ -1,4 +1,7 @@
-/** A start waits for as long as it would fail, and no wait goes on for ever. ZooKeeper allows only `srvr`. */
+/**
+ * The advice delays a start for as long as the start would fail, and every wait ends. In these tests ZooKeeper allows
+ * only `srvr`.
+ */
 import { describe, expect, it } from 'vitest'
 import { verdictLine } from '../../../src/answers/status/text.ts'
 import type { Ensemble } from '../../../src/model/facts/zookeeper.ts'
@@ -24,7 +27,7 @@ function settings(timeoutMs: number) {
 interface Second {
   readonly up?: readonly number[]
   readonly zookeeper: Ensemble
-  /** undefined: the exporter has no session. */
+  /** The ids of the brokers that have a znode. undefined if the exporter has no ZooKeeper session. */
   readonly ids?: readonly number[]
 }
 

@@ -1,4 +1,7 @@
-/** Only a fact ends an alert or an incident. Each case takes a fact away, and then shows the real end. */
+/**
+ * Missing data must not end an alert or an incident. Each case first takes a fact away, and then shows the real
+ * recovery.
+ */
 import { expect, it } from 'vitest'
 import { isFiring, nextAlerts, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../../src/model/facts/liveness.ts'

@@ -1,4 +1,7 @@
-/** A fault that goes out of sight has not ended, and is not new when it shows again. Its end is reported once. */
+/**
+ * A fault that can no longer be observed has not ended, and is not a new fault when it is observed again. Its end is
+ * reported once.
+ */
 import { expect, it } from 'vitest'
 import { Journal } from '../../../src/answers/journal/journal.ts'
 import type { KindName } from '../../../src/answers/journal/kinds.ts'

@@ -1,4 +1,4 @@
-/** The yes for a broker that serves no clients any more. */
+/** When may-stop allows the stop of a broker that no longer serves clients. */
 import { expect, it } from 'vitest'
 import type { FailureReason } from '../../../src/model/helpers/result.ts'
 import { dead, ensemble, notServing } from '../../../testbed/scenes/coordinators.ts'

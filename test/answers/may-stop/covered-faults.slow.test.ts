@@ -73,7 +73,7 @@ const healthyUntil = (fault: (store: TestStore) => TestStore, healthy = () => cl
     yield fault(store)
   }
 
-/** The same for a cluster that is played. */
+/** Like `healthyUntil`, for a simulated cluster that has its own store. */
 const playedUntil = <Played extends { store: TestStore }>(
   healthy: () => Played,
   fault: (played: Played) => unknown,

@@ -1,4 +1,4 @@
-/** A yes needs a controller that responds, and no open fault that puts the stop in doubt. */
+/** may-stop says yes only if the controller responds, and no open fault makes the safety of the stop uncertain. */
 import { describe, expect, it } from 'vitest'
 import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
 import { described, kraftQuorum, notLeader, replica, silent, znodes } from '../../../testbed/scenes/coordinators.ts'

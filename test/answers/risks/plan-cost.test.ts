@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { planCost, planCostText } from '../../../src/answers/risks/plan-cost.ts'
 import { topologyOf } from '../../support/views.ts'
 
-/** Ten minutes at the throttle. */
+/** A partition size in bytes that takes ten minutes to copy at the throttled rate. */
 const size = 30e9
 
 /** Each partition is written as its leader, followed by the brokers that it is copied to. */

@@ -16,7 +16,7 @@ function line(secondsAgo: number, message: string, rest = '', level = 'ERROR', l
   return `[${time.slice(0, -1)}] ${level} ${message} (${logger})\n${rest && `${rest}\n`}`
 }
 
-/** The lines of these moments, from `from` seconds ago to `to`. */
+/** Returns a log with one line every `seconds`, from `from` seconds ago until `to` seconds ago. */
 function every(seconds: number, from: number, to: number, lineAt: (secondsAgo: number) => string): string {
   return Array.from({ length: (from - to) / seconds + 1 }, (_, i) => lineAt(from - i * seconds)).join('')
 }

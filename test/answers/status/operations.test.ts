@@ -18,7 +18,7 @@ interface Stage {
   readonly topicConfigs?: Readonly<Record<string, Partial<TopicConfig>>>
   readonly isStrict?: boolean
   readonly hidesTopics?: boolean
-  /** Makes it a KRaft cluster. */
+  /** The fenced brokers. Setting this field makes the cluster a KRaft cluster. */
   readonly fenced?: readonly number[]
   readonly isMoving?: boolean
   /** The outcome of the canary's writes through broker 2. */

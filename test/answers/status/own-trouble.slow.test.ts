@@ -26,7 +26,7 @@ import { outcome } from '../../../testbed/scenes/stops.ts'
 import { all, onBrokerHosts, rf3 } from '../../support/outages.ts'
 
 interface Look {
-  /** By broker id. The others respond. */
+  /** The probe results by broker id. Brokers that are not listed respond. */
   readonly probes?: Readonly<Record<number, TargetState>>
   readonly zookeeper?: readonly EnsembleServer[]
   /** The broker whose session has expired. */

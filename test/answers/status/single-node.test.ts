@@ -15,7 +15,10 @@ const withOrders = (id: string) =>
   topology({ brokers: [1], topics: { orders: [{ leader: 1, replicas: [1], epoch: 0 }] }, topicIds: { orders: id } })
 const empty = topology({ brokers: [1], topics: {} })
 
-/** The topology comes last, because its source holds back one that lacks partitions after a total outage. */
+/**
+ * Plays the polls of a running node. The topology arrives last, because after a total outage its source holds back a
+ * topology that lacks partitions.
+ */
 function serve(store: TestStore, listed: Topology, logEnd: number): TestStore {
   for (let second = 0; second < 5; second++) {
     store.pass(1_000).receives('liveness', liveness({ 1: up({ kraft: true, brokerIds: [1] }) }))

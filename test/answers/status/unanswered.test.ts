@@ -30,7 +30,7 @@ import { DegradationJournal } from '../../../src/answers/journal/degradation.ts'
 class Scene {
   readonly store = new TestStore()
   partitions = [everywhere(1), everywhere(2), everywhere(3)]
-  /** Of broker 3. */
+  /** The probe result of broker 3. */
   probe: TargetState = up()
   alerts: readonly Alert[] = []
   #unanswered: UnansweredByAddress | undefined

@@ -8,7 +8,7 @@ import { LeaseWorld, type Replica } from '../../support/leases.ts'
 import { Prng } from '../../../testbed/helpers/prng.ts'
 import { runs } from '../../support/property-runs.ts'
 
-/** With a min ISR of 2, at most one of the three brokers may be in any of these. */
+/** The stages of a restart. With a min ISR of 2, at most one of the three brokers may be in any of these stages. */
 type Stage = 'allowed' | 'down' | 'catching_up'
 
 /** Returns the number of granted turns. */
@@ -40,14 +40,15 @@ async function play(seed: number): Promise<number> {
     } else if (stage === 'allowed') {
       stages.set(id, 'down')
       world.look = { silent: { [id]: 'refused' }, unlisted: [id] }
-      // The replica that is told of a stop has seen it. The other may not have.
+      // The replica that may get the release has seen the stop. The other replica may not have seen it.
       replica.poll()
       if (random.chance(0.5)) void call(id, () => replica.release(`broker=${id}`))
     } else if (stage === 'down') {
       stages.set(id, 'catching_up')
       world.look = { outOfSync: [id] }
     } else {
-      // A turn for a broker that is seen down ends at its return. So a restart must outlast a read that requests share.
+      // A turn for a broker that was seen down ends when the broker returns. So a restart must take longer than a read
+      // that several requests share.
       world.pass(600)
       stages.delete(id)
       world.look = {}

@@ -140,7 +140,8 @@ describe('the response time leaves out', () => {
       const now = performance.now.bind(performance)
       performance.now = () => now() + ms
     }
-    // Test files share the record of the last stall, and each has its own clock. A first stall dates it by this clock.
+    // All test files share the record of the last stall, but each has its own clock. So cause a short stall first,
+    // which timestamps the record by this file's clock.
     const waiting = pause(1, new AbortController().signal)
     stall(100)
     await finished(waiting)

@@ -73,7 +73,7 @@ describe('a hung broker', () => {
     for (let i = 0; i < 50; i++) expect(await watched.probed()).toBe('hung')
     expect(broker.accepted).toBe(accepted + 1)
     expect(watched.alerts).toBe(0)
-    // Each of them may still get a late response.
+    // All three connections stay open, because each may still get a late response.
     expect(broker.open.size).toBe(3)
   })
 

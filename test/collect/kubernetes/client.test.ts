@@ -77,7 +77,7 @@ it.each([-3_600_000, 3_600_000])("follows an API server's clock that differs by 
   const sentAt = Date.now()
   await client.request('GET', '/', options)
   const errorMs = Math.abs(client.now() - Date.now() - ms)
-  // The header is as old as the response took to arrive.
+  // The Date header ages while the response is on its way, so the tolerance includes the time of the request.
   expect(errorMs).toBeLessThan(6_000 + Date.now() - sentAt)
 })
 

@@ -73,7 +73,7 @@ it('retries less often if it lacks the permission', async () => {
   expect(seen.filter((step) => step === 'forbidden')).toHaveLength(7)
 })
 
-/** A second wait ends after the minute. */
+/** A 429 response whose wait is so long that only one wait fits into the minute that a test plays. */
 const busy = { ...apiFailure('busy', 429), retryAfterMs: 31_000 }
 
 it('resumes a watch after 429, without a new list', async () => {

@@ -8,7 +8,7 @@ it.each([
   ['makes up the time that other work took', 10, 4],
   ['lets the probes run after 250 ms', 1_000, 25],
 ])('a scrape %s', async (_, otherWorkMs, expected) => {
-  // The queue must have ended the iteration of the previous case.
+  // Wait until the queue has finished the event loop iteration of the previous case.
   await new Promise((resolve) => setImmediate(resolve))
   vi.useFakeTimers({ toFake: ['performance'] })
   const pause = scrapeSlices({})

@@ -13,7 +13,7 @@ import { caFiles, serveChain, type Outcome } from './ca-files.ts'
 
 const [host, timeoutMs] = ['127.0.0.1', 60_000]
 
-/** Each resolves with the error's text, if any. */
+/** The exporter's TLS clients. Each connects, and resolves with the error's text, if any. */
 const clients: Readonly<Record<string, (port: number, ca: string) => Promise<string | undefined>>> = {
   async 'Kafka and ZooKeeper'(port, ca) {
     const socket = await openSocket({ host, port }, { ca }, timeoutMs)

@@ -1,4 +1,4 @@
-/** From a Pod object to the status. */
+/** Tests the path from a Pod object to the status. */
 import { expect, it } from 'vitest'
 import { ContainerLog } from '../../../src/collect/pod-logs/container-log.ts'
 import { homesOf } from '../../../src/collect/pod-logs/owners.ts'

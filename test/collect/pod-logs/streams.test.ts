@@ -46,7 +46,7 @@ it('does not repeat a line that is stamped before the one that it follows', () =
   expect(seen).toEqual(['a', 'b', 'c'])
 })
 
-/** Each response ends at once. */
+/** Follows a container's log for `forMs`, against a fake API server whose responses each end at once. */
 async function follow(container: object, respond: (query: string) => string | number, forMs: number) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())

@@ -8,7 +8,7 @@ beforeEach(() => vi.useFakeTimers({ toFake: [...faked] }))
 afterEach(() => vi.useRealTimers())
 
 const runMs = 900_000
-/** Every scraper of these tests has been recognized by then. */
+/** The time by which every scraper of these tests has been recognized. */
 const settledMs = 400_000
 /** `Polls` has this calm interval. */
 const calmMs = 5_000
@@ -26,7 +26,10 @@ interface Source {
   readonly mode?: 'calm' | 'alert'
 }
 
-/** Runs a source under these visits. Returns its polls, and for each visit how long ago the newest finished poll began. */
+/**
+ * Runs a source under these scrapes. Returns its polls, and for each scrape how long ago the newest finished poll
+ * began.
+ */
 async function play(scrapes: readonly Visit[], source: Source = {}) {
   const { tookMs = () => 50, busyMs = 0, mode = 'calm', triggersAt = [] } = source
   const schedules = new ScrapeSchedules()
@@ -135,7 +138,7 @@ describe('a regular scraper', () => {
 
 describe('a costly poll', () => {
   const scrapes = regular('a', 15_000, 3_217)
-  /** The poll before one of the scrapes is due then. */
+  /** The time at which the poll before one of the scrapes is due. */
   const dueAt = 451_717
 
   it.each([

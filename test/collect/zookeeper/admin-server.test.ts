@@ -125,7 +125,7 @@ describe('a server whose whitelist refuses mntr and conf', () => {
     expect([watched.alerts, requests.length]).toEqual([0, 1])
     watched.now = 60_000
     expect((await watched.polled(server))?.state).toBe('leader')
-    // The exporter waits again, for the request that is still under way.
+    // The exporter sends no new request, but waits again for the one that is still in flight.
     expect([watched.alerts, requests.length]).toEqual([0, 1])
     expect(watched.counters.failures).toEqual([
       [url, 'hung'],

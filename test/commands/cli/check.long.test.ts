@@ -81,7 +81,7 @@ async function fakeCluster({ topics = [topic('orders', [1, 2, 3])], zookeeper, .
   return { brokers, ensemble, server: `--kafka.server=${brokers[0]?.text}`, topicRequests }
 }
 
-/** A terminal if it has `columns`. */
+/** Captures a command's output. It acts as a terminal if `columns` is above 0. */
 class Capture extends Writable {
   text = ''
   readonly isTTY: boolean

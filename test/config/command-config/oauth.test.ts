@@ -1,4 +1,4 @@
-/** From a client.properties to the request that the token endpoint sees. */
+/** Tests the path from a client.properties file to the request that the token endpoint receives. */
 import { verify } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'

@@ -15,7 +15,10 @@ import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 import { running } from '../../support/restarts.ts'
 import { run } from '../../../testbed/exporter/analyze.ts'
 
-/** A line each second, counted from the scenes' beginning. `#` stands for that second. */
+/**
+ * Returns a log with one line for each second from `from` to `to`, counted from the start of the scenes. A `#` in the
+ * text is replaced with the line's second.
+ */
 function repeated(text: string, from: number, to = from): string {
   return Array.from({ length: to - from + 1 }, (_, i) =>
     logLine(startedAt.wall + (from + i) * 1_000, text.replace('#', String(Math.abs(from + i)))),

@@ -225,7 +225,7 @@ describe('a separate controller with a turn', () => {
     const cluster = reports(running('kraft'), 100).turn([{ kind: 'controller', id: '3002' }])
     expect(reports(reports(cluster, 4_000), 100).phases).toEqual(['running'])
     expect(reports(reports(reports(cluster, 4_000), 7_000, 3_000), 10_000, 3_000).maintenance).toEqual(['3002'])
-    // It fetches before it can vote.
+    // A controller fetches before it can vote, so it stays in maintenance after its first fetches.
     expect(reports(reports(cluster, 100), 100, 2_000).maintenance).toEqual(['3002'])
     expect(cluster.poll(500).receives('quorum', kraftQuorum([], quorum(100))).maintenance).toEqual(['3002'])
     expect(reports(cluster, 100).maintenance).toEqual([])

@@ -1,4 +1,7 @@
-/** From a stack trace, directly and through a sidecar, to the words in alerts, the status and `analyze`. */
+/**
+ * Tests the path from a stack trace, read directly or through a sidecar, to the text in alerts, the status and
+ * `analyze`.
+ */
 import { describe, expect, it } from 'vitest'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
 import type { ParserSink } from '../../../src/collect/logs/parse/parser.ts'
@@ -32,7 +35,7 @@ const failedStart = (chain: readonly string[]): string =>
   line(`ERROR ${fatal} (kafka.server.KafkaServer)`) + traceOf(chain)
 const timesIn = (text: string, words: string): number => text.split(words).length - 1
 
-/** Line by line, because a read may end anywhere in a stack trace. */
+/** Parses the log line by line, because a read may end anywhere in a stack trace. */
 function followed(log: string): Logs {
   const [newest, errors] = [new Array<LogEvent>(), new RecentErrors()]
   const sink: ParserSink = {

@@ -43,7 +43,7 @@ async function exporter(limits: string, ...more: string[]) {
     pass: async (seconds: number, ...groups: GroupSpec[]): Promise<void> => {
       for (let second = 0; second < seconds; second += 5) {
         find(store.tick(5_000), cluster)
-        // A group without offsets must keep the past of its earlier polls.
+        // A group without offsets must keep the commit history of its earlier polls.
         if (groups.some((group) => group.areOffsetsUnknown)) store.receives('groups', groupsOf(groups, store.now.mono))
         else withGroups(store, groups)
         forRules.tick(store.state)

@@ -22,7 +22,7 @@ async function webhook() {
     answer,
     received,
     saved,
-    /** Resolves with the messages of that time. */
+    /** Lets time pass, and resolves with the messages that were sent meanwhile. */
     pass: async (seconds: number, found: Found): Promise<readonly string[]> => {
       const before = received.length
       await exporter.pass(seconds, found)

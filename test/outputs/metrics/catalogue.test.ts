@@ -65,7 +65,7 @@ describe.each(Object.entries(scenes))('the exposition of %s', (name, scene) => {
       const names = Object.keys(labels).filter((label) => type !== 'histogram' || label !== 'le')
       return line({ name: family, type: type === 'counter' || type === 'histogram' ? type : 'gauge', labels: names })
     })
-    // A local file has no origin.
+    // The series of a local log file have no label `log_origin`, so that label is optional.
     expect(
       [...new Set(shown)].filter((each) => !declared.includes(each) && !declared.includes(`${each} log_origin`)),
     ).toEqual([])

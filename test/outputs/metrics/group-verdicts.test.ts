@@ -1,4 +1,4 @@
-/** The series on a group's past: its last progress, and whether it is in use. */
+/** The series on a group's usage over time: its last progress, and whether it is in use. */
 import { expect, it } from 'vitest'
 import { groupVerdictFamilies } from '../../../src/outputs/metrics/group-verdicts.ts'
 import type { State } from '../../../src/engine/store.ts'

@@ -131,7 +131,7 @@ describe('amtool', () => {
   })
 })
 
-/** Only the waits differ from the shipped file. */
+/** Returns the route with short waits. Nothing else differs from the shipped file. */
 function hurried({ routes, group_interval: interval, ...route }: Route): object {
   return { ...route, group_wait: '300ms', ...(interval && { group_interval: '1s' }), routes: routes?.map(hurried) }
 }

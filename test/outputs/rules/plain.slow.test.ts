@@ -190,7 +190,7 @@ describe('a held alert', () => {
 })
 
 describe('in Prometheus', () => {
-  /** A value lasts 5 s. */
+  /** Evaluates the plain rules on these series, and returns when each alert fired. Each value of a series lasts 5 s. */
   const play = (input: Readonly<Record<string, string>>) => {
     const series = Object.entries(input).map(([name, values]) => ({ series: name.replace('{', '{job="j",'), values }))
     const firings = [...(firingsOf(plainRules, series, 500).get('j') ?? [])]

@@ -127,7 +127,7 @@ describe('the rules', () => {
     const lines = [...text.matchAll(/\b(?:on|by) \(([^)]*\binstance\b[^)]*)\)(?=([^]{0,70}))/g)]
       .filter(([, labels = '', rest = '']) => !labels.includes('kafka_cluster') && !ofProcess.test(rest))
       .map(({ index }) => /.*- (?:alert|record): ([\w:]+)/s.exec(text.slice(0, index))?.[1])
-    // This rule recognizes a process by the series of any of its clusters.
+    // This rule is the only exception, because it recognizes a process by the series of any of its clusters.
     expect(new Set(lines)).toEqual(new Set(['kafka_ha:exporter:down']))
   })
 

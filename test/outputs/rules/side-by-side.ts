@@ -102,7 +102,7 @@ export function seriesOf(scrapes: Scrapes, target: string): readonly Series[] {
     (scrape) => new Map([...(scrape ?? []), ['up{TARGET}', Number(scrape !== undefined)]]),
   )
   return [...new Set(all.flatMap((scrape) => [...scrape.keys()]))].map((key) => ({
-    // With the id of another job's cluster, one that is not scraped would count as renamed.
+    // Give each job its own cluster id. With a shared id, a cluster that is not scraped would count as renamed.
     series: key.replace('TARGET', target).replace('cluster_id="', `$&${target.split('"')[1] ?? ''}`),
     values: all.map((scrape, i) => scrape.get(key) ?? (all[i - 1]?.has(key) === true ? 'stale' : '_')).join(' '),
   }))
@@ -123,7 +123,7 @@ export function firingsOf(
 ): Map<string, Map<string, Firing>> {
   const rules = all.map((rule) => ({ ...rule, annotations: undefined }))
   const read = new Set(rules.flatMap(({ expr }) => expr.match(/\w+/g) ?? []))
-  // A follow-up reports no fault of its own.
+  // The two follow-up alerts are left out, because they report no fault of their own.
   const [firing, range] = [
     'ALERTS{alertstate="firing",alertname!~"KafkaNextStepsChanged|KafkaOutageWorsened"}',
     `[${seconds + 60}s:${intervalSeconds}s]`,

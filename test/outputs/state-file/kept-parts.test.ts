@@ -133,7 +133,7 @@ describe('after a rollback, the file keeps', () => {
   })
 
   it("everything, if the fleet's unknown parts exceed their shared limit", async () => {
-    // The limit is the process's, so the sizes must dwarf what other test files still hold.
+    // The limit applies to the whole process, so these sizes must be far larger than what other test files still hold.
     const saved = { ...base, later: 'x'.repeat(1_000_000) }
     const limit = { maxKeptBytes: 3_000_000 }
     const [first, second] = [await opened(saved, limit), await opened(saved, limit)]

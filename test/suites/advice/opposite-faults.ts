@@ -64,7 +64,10 @@ function* cautionFaults(state: State, status: Status): Iterable<string> {
     if (quoted?.[index] !== step) yield `a quote turns "${step}" into "${quoted?.[index]}"`
 }
 
-/** Seconds, with 10 to spare. A catch-up ends when the lag stops shrinking, and maintenance with its turn. */
+/**
+ * The longest allowed wait for each reason, in seconds, including a margin of 10 s. A catch-up and maintenance have no
+ * fixed bound: a catch-up ends when the lag stops shrinking, and maintenance ends with its turn.
+ */
 const bounds: Readonly<Record<string, number>> = { starting: 310, catching_up: Infinity, maintenance: Infinity }
 const otherWaitsS = 130
 

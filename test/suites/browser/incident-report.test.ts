@@ -104,7 +104,7 @@ it("has the title, the figures and what was not observed on a phone's first scre
   const figures = page.locator('.ir-figures')
   const { y = Infinity, height = 0 } = (await figures.boundingBox()) ?? {}
   expect(await figures.innerText()).toContain('lower bounds')
-  // The rest is for the header of the page.
+  // The remaining quarter of the screen is for the header of the page.
   expect(y + height).toBeLessThan(0.75 * screens.phone.height)
 })
 

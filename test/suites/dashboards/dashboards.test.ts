@@ -28,7 +28,7 @@ interface Panel {
   readonly title: string
   readonly description?: string
   readonly gridPos: Place
-  /** Those of a collapsed row. */
+  /** The panels inside a collapsed row. */
   readonly panels?: readonly Panel[]
   readonly datasource?: Source
   readonly targets?: readonly Target[]

@@ -39,7 +39,7 @@ function agreementsWith(status: Status): readonly string[] {
   const count = (name: string, value = notKnown): string => {
     const [equal, grey] = [value, notCurrent].map((each) => `${queryOf(name)} == ${each}`)
     if (isFrozen) return `${grey}`
-    // In an outage, a missing controller freezes the metadata too.
+    // In an outage, a missing controller can freeze the metadata too, so the tile may also be grey.
     return level === 'ok' ? `${equal}` : `${equal} or ${grey}`
   }
   const [warning, critical] = [verdicts.indexOf('maintenance'), verdicts.indexOf('records_lost')]

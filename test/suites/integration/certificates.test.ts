@@ -52,7 +52,7 @@ it('warns of an expiry, names it as the cause, and sees the renewal', { timeout:
   onTestFinished(() => cluster.destroy())
   await cluster.createTopic({ name: 'orders', partitions: 1, replicationFactor: 1 })
 
-  /** The runbook's command. */
+  /** Installs the certificates, and replaces the broker's key stores with the runbook's command. */
   const install = async (server: Issued, intermediate: Issued, client: Issued): Promise<void> => {
     keyStore('client', client)
     const configs = [

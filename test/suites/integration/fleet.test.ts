@@ -258,7 +258,7 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
     expect(incidents.map(({ id }) => id)).toEqual(outage.incidents.map(({ id }) => id))
     const reportedS = incidents[0]?.topics.find(({ topic }) => topic === 'orders')?.unwritableSeconds ?? 0
     expect(reportedS).toBeGreaterThanOrEqual(Math.floor((restartedAt - shownAt) / 1_000))
-    // The exporter may date the outage from the broker's last response before the kill.
+    // The exporter may count the outage from the broker's last response before the kill.
     expect(reportedS).toBeLessThan((recoveredAt - killingAt) / 1_000 + 5)
 
     const duringOutage = acknowledgedTimes('shop').filter((at) => at > killedAt && at < restartedAt)

@@ -107,7 +107,7 @@ describe.each([
     }
     await vi.waitFor(isRight, patiently)
     await exporter.stop()
-    // Only the record's timestamp shows this time to the next exporter.
+    // No exporter runs during this pause, so the next exporter can learn of it only from the record's timestamp.
     await sleep(3_000)
     exporter = await start()
     await vi.waitFor(isRight, patiently)

@@ -116,7 +116,7 @@ describe('a plan', { timeout: 900_000 }, () => {
     const stored = async () => sum(await tool('log-dirs', '--describe --topic-list big'), /"size":(\d+)/g)
     const before = await stored()
     const result = await writePlan()
-    // A tenth of the throttle needs only a tenth of the data.
+    // Run the plan at a tenth of its throttle, so that the test needs only a tenth of the data.
     const expected = (result.plan?.seconds ?? 0) * 10
     const startedAt = performance.now()
     await shell([startOf(result).replace(`${throttleRate}`, `${throttleRate / 10}`)])

@@ -43,7 +43,8 @@ test('every statement of the exporter holds in a random night', { timeout: 1_200
 
 test('no statement is violated while a cluster starts, grows, shrinks and fails', { timeout: 1_200_000 }, async () => {
   const plan = drawNight(22, { operates: true, kafka: '4.4.0', sessionMs: 9_000 })
-  // Too short for a false warning to fire. The simulator's stories check that, with the default waits.
+  // These waits are too short for a false warning to fire. The simulator's stories check for false warnings, with the
+  // default waits.
   const shorten = (move: Move): Move => (move.do === 'wait' ? { ...move, ms: 3_000 } : move)
   const episodes = plan.episodes
     .filter(({ name }) => ['first start', 'growing', 'shrinking', 'mistake'].includes(name))

@@ -194,7 +194,7 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
     await Promise.all([1, 2, 3].map((id) => cluster.act('kill', `zk${id}`)))
     await waitUntil('silence', () => watch.failures > 3, DEADLINE_MS)
     const last = watch.newest
-    // Longer than the session's timeout.
+    // Wait for longer than the session timeout.
     await sleep(10_000)
     expect(watch.newest).toBe(last)
     await Promise.all([1, 2, 3].map((id) => cluster.act('start', `zk${id}`)))

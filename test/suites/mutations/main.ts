@@ -129,7 +129,7 @@ if (chosen.length === 0) {
   try {
     const caught = await countCaught(chosen, copy)
     print(`${caught} of ${chosen.length} planted bugs were caught.`)
-    // One kind of test may miss a bug. The gate, which runs both, must not.
+    // A single kind of test may miss a bug. A run with both kinds must catch every bug.
     if (suite === undefined && caught < chosen.length) process.exitCode = 1
   } finally {
     rmSync(copy, { recursive: true })

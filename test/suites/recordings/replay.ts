@@ -180,7 +180,8 @@ class Player {
   #isNews(poll: Poll): boolean {
     const [before, gist] = [this.#gists.get(poll.source), gistOf(poll)]
     this.#gists.set(poll.source, gist)
-    // After a port has closed, even unchanged metadata decides the verdict.
+    // After a port has closed, even unchanged metadata can change the verdict. So after any change in the probes, the
+    // next topology counts as news.
     if (poll.source === 'liveness' && gist !== before) this.#gists.delete('topology')
     return gist !== before
   }

@@ -1,4 +1,7 @@
-/** The opposite faults of waiting for slow brokers: real failures show as soon as ever, and nothing else is called slow. */
+/**
+ * Waiting for slow brokers must not cause the opposite faults: real failures must show as quickly as before, and
+ * nothing else may be called slow.
+ */
 import { describe, expect, it } from 'vitest'
 import { slowCluster } from './slow-cluster.ts'
 
@@ -17,7 +20,7 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
       cluster.delay(all, () => 2_500)
       await cluster.pass(60)
       cluster.delay(all, () => 0)
-      // The last late response, and three prompt probes.
+      // Wait for the last late response, and for three prompt probes.
       await cluster.pass(6)
       return cluster
     },

@@ -1,4 +1,7 @@
-/** Whatever Kafka's clients can read, the exporter reads: slow is never down, and never OK for long. */
+/**
+ * The exporter must be able to read any cluster that Kafka's clients can read. A slow cluster is never reported as
+ * down, and never as OK for long.
+ */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
@@ -33,7 +36,7 @@ const overload = fc.record({
   brokers: fc.constantFrom([1], [2], [3], [1, 2, 3], [1, 2, 3]),
   kind: fc.oneof(fc.constant('every'), fc.constantFrom('probes', 'topics', 'ListOffsets'), fc.constantFrom(...apis)),
   tenths: fc.noBias(fc.integer({ min: 1, max: 200 })),
-  /** Each response takes the next of these shares of the time. */
+  /** Percentages of the response time. Each response uses the next one. */
   shares: fc.oneof(
     fc.constant([100]),
     fc.array(fc.noBias(fc.integer({ min: 0, max: 100 })), { minLength: 5, maxLength: 11 }),

@@ -136,7 +136,10 @@ const rows: readonly Row[] = [
   })),
 ]
 
-/** At 0, the fault just misses the calm polls, which is the worst case. Each further phase costs 5 s of CPU time. */
+/**
+ * The timings of the fault relative to the calm polls. At 0, the fault just misses the polls, which is the worst case.
+ * Each further phase costs 5 s of CPU time.
+ */
 const phases = [0, 3]
 
 it.each(rows.flatMap((row) => row.modes.map((mode) => [row.name, mode, row] as const)))(

@@ -52,7 +52,9 @@ describe('the judge', () => {
   const ambiguous: Case = { ...stuck, says: { stuck: /checkpoint/ } }
   const DIAGNOSES: Record<string, string> = { k: 'keeping_up', s: 'stuck', t: 'too_slow', u: 'unknown' }
 
-  /** A letter is the diagnosis at each 20 s. With a capital, the alert fires. */
+  /**
+   * Builds a trial's result. `letters` has one diagnosis for every 20 s. A capital letter means that the alert fires.
+   */
   function resultOf(
     played: Case,
     letters: string,

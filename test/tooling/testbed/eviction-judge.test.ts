@@ -14,7 +14,7 @@ function run(broker: number, times: Partial<BrokerRun> = {}): BrokerRun {
   }
 }
 
-/** Takes 10 ms. */
+/** An eviction request that takes 10 ms. */
 function eviction(broker: number, receivedAt: number, fields: Partial<Removal> = {}): Removal {
   const request = {
     resource: 'pods/eviction',

@@ -150,7 +150,8 @@ describe('through an hour', () => {
     expect(await cluster.ask(broker, call)).toMatchObject({ ok: true })
   })
 
-  // All responses are lost, nothing shows the thaw, and a fourth request could exceed the bound.
+  // All responses are lost, so nothing shows that the handlers are free again. A fourth request could exceed the bound,
+  // so none is sent.
   it('a broker that has also lost both repeats stays reported until its restart', async () => {
     const call = callOf('ListOffsets')
     const { cluster, broker, handlers } = await blockedAt([call])
@@ -279,7 +280,7 @@ describe('through an hour', () => {
 
   it.each(named(forwarded))('an unanswered %s is repeated only after the broker has expired it', async (_, call) => {
     const { cluster, broker } = await blockedAt([], '4.2')
-    // A broker begins only the first request of each connection.
+    // A broker starts to process only the first request of each connection, so only that request's time is recorded.
     const begunAt = new Map<number, number>()
     broker.fake.behaviours[call.api] = ({ connection }) => {
       if (!begunAt.has(connection)) begunAt.set(connection, performance.now())

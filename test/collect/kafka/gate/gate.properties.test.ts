@@ -1,4 +1,7 @@
-/** Random faults between the gate and a broker with real sockets. Both judges look only at the broker and at results. */
+/**
+ * Random faults between the gate and a broker with real sockets. Both tests check only the broker and the results of
+ * requests.
+ */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ApiName } from '../../../../src/collect/kafka/api.ts'
@@ -35,7 +38,10 @@ const stories = fc.array(
 )
 
 class Story {
-  /** Whether a symptom has ended during a block, or a block has met requests that were unanswered already. */
+  /**
+   * Whether a symptom has ended while handlers were blocked, or handlers were blocked while earlier requests were still
+   * unanswered.
+   */
   hasSecondEvent = false
   /** The requests that were lost or blocked since all lanes were last read. */
   missed: ApiName[] = []
@@ -84,7 +90,8 @@ class Story {
     await cluster.pass(seconds)
     if (cluster.symptoms?.isOutOfSync === true && broker.handlers.held.length > heldAfterPoll && hasHeldRepeat)
       this.hasRepeatedInSymptom = true
-    // A connection that closes at once is a refusal, and a probe that fails at once explains a loss. Both have their own tests.
+    // Let time pass before the next event. A connection that closes right after a request counts as a refusal, and a
+    // probe that fails right after it explains a lost request. Both cases have their own tests.
     await cluster.passWithoutProbes(5)
     if (kind === 'delay' && !wasBlocked) this.#thaw()
   }
@@ -112,7 +119,7 @@ class Story {
     this.#broker.handlers.block(({ api }) => affected.includes(api))
   }
 
-  /** The schedule begins anew, because no earlier request holds a thread. */
+  /** Restarts the broker. The schedule of repeats starts again, because no earlier request still holds a thread. */
   #restart(): void {
     this.#cluster.interruptProbes(this.#broker, 'refused')
     this.missed = []
@@ -152,7 +159,7 @@ it('holds at most three handlers during one fault, and a fourth only after a sec
   })
 })
 
-/** The longest pause of the schedule for what has been missed. */
+/** The longest pause before a repeat that the schedule allows for the requests that were lost or blocked. */
 function scheduledSeconds({ missed, missedFetches }: Story): number {
   if (missed.length > 2 || missedFetches > 1) return day
   return missed.includes('Fetch') || new Set(missed).size < missed.length ? 300 : 10

@@ -21,7 +21,7 @@ async function scene(isOneShot = false) {
     void cluster.pool().request(address, () => call, deadlineMs)
     await cluster.settle()
   }
-  /** The network loses the next such requests. */
+  /** Sends `call`, and lets the network lose the next `times` requests of its API. */
   const lose = (call: Call<unknown>, times = 1, then?: (request: ReceivedRequest) => unknown) => {
     handlers.onRequest = (request) => {
       if (request.api !== call.api || times-- <= 0) return

@@ -1,4 +1,4 @@
-/** From a sidecar's feed through JSON to the merged fact. */
+/** Tests the path from a sidecar's feed, through JSON, to the merged fact. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Tallies } from '../../../../src/collect/logs/parse/tallies.ts'
@@ -54,7 +54,7 @@ function hostOf(merged: MergedLogs, name: string, skewMs = 0) {
         tallies.event(event, clock().wall)
       }
     },
-    /** It reads the last lines again, as after kill -9. */
+    /** Restarts the sidecar, which reads the last `again` lines a second time, as after kill -9. */
     restart(again: number) {
       feed = new Feed(clock, false)
       tallies = new Tallies([])

@@ -399,7 +399,8 @@ describe('when a request for topic configs blocks a broker thread while it waits
     await setup.poll()
     expect((await setup.poll(1_000))?.awaitsQuorum).toBe(isReported || undefined)
     expect(setup.topicsAsked()).toEqual([[]])
-    // Only a server's own word holds back an older process.
+    // Once the process is no longer new, it withholds the request only if a ZooKeeper server itself reports that it has
+    // no quorum.
     expect(minIsr(await setup.poll(30_000))).toEqual(refuses ? { t: 2 } : {})
   })
 

@@ -38,7 +38,8 @@ function delayListGroups(broker: FakeBroker): () => Promise<void> {
   return async () => {
     broker.behaviours = {}
     for (const send of responses) send()
-    // After a round trip on another connection, this process has read them.
+    // Make a round trip on another connection, so that this process has read the late responses before the test
+    // continues.
     const other = await opened(broker.address)
     other.destroy()
   }

@@ -37,7 +37,7 @@ const [first, last, controller, zookeeper] = [
   'zookeeper=zk1&zookeeper=zk2&zookeeper=zk3',
 ]
 
-/** The phase with its problems, and the answers of may-stop. */
+/** Each case has a name, a scene, the expected phase with its problems, and the expected answers of may-stop. */
 const cases: readonly [string, () => Scene, string, Record<string, string>][] = [
   ['no migration', before, 'none', { [last]: 'yes' }],
   ['the last broker of the first roll', lastToRoll, 'initial', { [last]: 'yes' }],

@@ -29,13 +29,13 @@ const noOverrides: Overrides = {}
 
 const initially = {
   brokers: all<BrokerMode>('zookeeper'),
-  /** Each controller's flag. The first one leads. */
+  /** Each controller's migration flag. The first controller is the leader. */
   flags: [] as (boolean | undefined)[],
   /** The controllers that the exporter probes. With fewer than all, brokers in KRaft mode describe the quorum. */
   probed: [101, 102, 103],
   leaderEpoch: 15,
   hasTakenOver: false,
-  /** In `/migration`. */
+  /** The metadata offset in the znode `/migration`. */
   offset: undefined as number | undefined,
   isWriting: false,
   controllerEpoch: { epoch: 4, isUnclaimed: false },
@@ -46,7 +46,7 @@ const initially = {
   clusterId: metadata.clusterId,
   observers: [1, 2, 3],
   onBrokers: noOverrides,
-  /** undefined for a controller that does not describe its settings. */
+  /** The settings that each controller overrides, or undefined for a controller that does not describe its settings. */
   onControllers: all<Overrides | undefined>({}),
 }
 

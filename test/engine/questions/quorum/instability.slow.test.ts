@@ -17,7 +17,9 @@ import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 import { alertTextOf } from '../../../../src/outputs/alerts/alert-text.ts'
 
-/** Without an epoch there is no leader. `stopped` is the index of a voter. */
+/**
+ * The state of the quorum at one poll. Without an `epoch` it has no leader. `stopped` is the index of a stopped voter.
+ */
 interface Moment {
   readonly epoch?: number
   readonly stopped?: number | undefined
@@ -52,7 +54,10 @@ describe.each([
   ['KRaft', true],
   ['ZooKeeper', false],
 ])('%s', (_, kraft) => {
-  /** `pages` has an alert's name for each time that it began to fire. */
+  /**
+   * Plays the quorum's states for `seconds`. In the result, `pages` has an alert's name for each time that the alert
+   * began to fire.
+   */
   function play(seconds: number, momentAt: (second: number) => Moment) {
     const store = new TestStore()
     const forRules = new AlertsForRules('a', () => new Map())

@@ -1,4 +1,4 @@
-/** Stops that a count of the running in-sync replicas or voters would allow. */
+/** Stops that must be refused, although a simple count of the running in-sync replicas or voters would allow them. */
 import { expect, it } from 'vitest'
 import { faultyPeer } from '../../../../src/engine/questions/what-if/shared-isrs.ts'
 import { ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'

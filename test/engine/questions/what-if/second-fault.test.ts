@@ -1,4 +1,4 @@
-/** One fault must not change the answers about another that has nothing to do with it. */
+/** One fault must not change the answers about a second, unrelated fault. */
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { configs, down, liveness, topology, up } from '../../../../testbed/scenes/facts.ts'

@@ -42,7 +42,10 @@ describe('a backfill, one partition at a time', () => {
 })
 
 describe('a retry topic with a steady delay', () => {
-  /** Records fail at random, `size` at once. */
+  /**
+   * Returns the sequence of diagnoses for a retry topic. Failed records arrive at random times, `size` at once, and
+   * each is consumed 180 s later.
+   */
   function changes(seed: number, everySeconds: number, size: number): readonly string[] {
     const random = new Prng(seed)
     const logs: number[][] = [[], [], []]

@@ -1,4 +1,4 @@
-/** Each cause that a diagnosis names, and each step that it gives, needs its fact. */
+/** A diagnosis may name a cause or give a step only if an observed fact supports it. */
 import { describe, expect, it } from 'vitest'
 import { wordingOf } from '../../../../src/answers/status/groups.ts'
 import { partition, Story } from './story.ts'

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { partition, Story } from './story.ts'
 
-/** Reads `audit`, and is three hours behind in `orders`. */
+/** A group that reads `audit`, and is three hours behind in `orders`. */
 const behind = (): Story =>
   new Story()
     .with({ partitions: [partition('audit'), partition('orders')] })

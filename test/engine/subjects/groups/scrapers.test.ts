@@ -2,7 +2,10 @@ import { expect, it } from 'vitest'
 import { exposition, series } from '../../../../testbed/scenes/exposition.ts'
 import { partition, Story } from './story.ts'
 
-/** Each scraper causes a poll. The pauses between the polls repeat. */
+/**
+ * Each scraper causes a poll, so several scrapers make the polls uneven. Each row is a repeating cycle of pauses
+ * between polls.
+ */
 it.each([[[15]], [[3.4, 11.6]], [[1.6, 13.4]], [[7, 8]], [[3.4, 6.6]], [[3.4, 13.3, 13.3]], [[2]]])(
   'a slow group stays too_slow with polls after %j seconds',
   (pauses) => {

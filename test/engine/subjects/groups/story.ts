@@ -28,7 +28,7 @@ export class Story {
   ageOf = (index: number, offset: number): number => (this.partitions[index]?.end ?? 0) - offset
   /** The exporter's Fetch is withheld. */
   awaitsFetch = false
-  /** Of the topic `orders`. */
+  /** The retention time of the topic `orders`. */
   retentionSeconds: number | undefined = undefined
   /** The topics that an ACL hides from the exporter. */
   #deniedTopics: readonly string[] | undefined
@@ -171,7 +171,7 @@ export class Story {
     store.receives('offsets', offsets).receives('groups', { groups, commits, knownIds, deniedCount: 0, omitted: 0 })
   }
 
-  /** In `mono` ms. During a poll, `state` still has the time of the previous one. */
+  /** The current time in `mono` ms. Use it during a poll, when `state` still has the time of the previous poll. */
   get nowMs(): number {
     return this.#exporter.store.now.mono
   }
@@ -184,7 +184,7 @@ export class Story {
     return verdictOnGroup(this.state, this.id)
   }
 
-  /** The diagnosis, and whether an alert for the lag begins, only lasts, or is over. */
+  /** The diagnosis, and whether a lag alert would start, would only keep firing, or would resolve. */
   get outcome(): string {
     const [breach] = lagBreaches(this.state)
     const withoutBreach = isWithinLimits(this.state, this.id) ? 'silent' : 'not known'
@@ -227,7 +227,7 @@ export function readInTurn(story: Story): Story {
     .run(15)
 }
 
-/** Its consumers stopped a week ago, at offset 10,060. */
+/** A group whose offsets have expired: its consumers stopped a week ago, at offset 10,060. */
 export function expiredGroup(story = new Story()): Story {
   return story
     .run(60)

@@ -480,7 +480,7 @@ describe('a share group that reports no lag of its own', () => {
 })
 
 describe('skipped records', () => {
-  /** The consumer is at 10,120 of 10,360. */
+  /** A group with a slow consumer, which is at offset 10,120 while the log ends at 10,360. */
   const slow = (topic = 'orders') =>
     new Story()
       .with({ partitions: [partition(topic)] })

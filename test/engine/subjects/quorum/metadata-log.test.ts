@@ -2,7 +2,10 @@ import { expect, it } from 'vitest'
 import { nextMetadataLog, type MetadataLog } from '../../../../src/engine/subjects/quorum/metadata-log.ts'
 import { described, replica } from '../../../../testbed/scenes/coordinators.ts'
 
-/** Polls are a second apart, and follow epoch 7 at offset 5,000. Each is `epoch:high watermark:fetching broker:...`. */
+/**
+ * Whether the metadata log counts as lost after these polls. They are a second apart, and follow a first poll with
+ * epoch 7 at offset 5,000. Each is written as `epoch:high watermark:fetching broker:...`.
+ */
 function isLostAfter(polls: string): boolean {
   let log: MetadataLog | undefined
   for (const [second, poll] of `7:5000:1:2 ${polls}`.split(' ').entries()) {

@@ -4,7 +4,10 @@ import { noDecisions, type AlertDecision } from '../../../../src/engine/tracking
 import { withPagesEndingTogether } from '../../../../src/engine/tracking/alert-lifecycle/outage-pages.ts'
 import type { AlertName } from '../../../../src/engine/tracking/faults/alerts.ts'
 
-/** What is known about a fault, and the decision that it gives on its own. `l` lingers, and `r` has been over for 75 s. */
+/**
+ * The characters of a timeline. Each gives what is known about a fault, and the decision that the fault would get on
+ * its own. With `l` the fault is over but its alert still fires. With `r` the fault has been over for 75 s.
+ */
 const phases = {
   '#': { holds: true, state: 'firing' },
   p: { holds: true, state: 'pending' },
@@ -17,7 +20,10 @@ const signs = { firing: '#', pending: 'p', inactive: '.' } as const
 
 type Timelines = Partial<Record<AlertName, string>>
 
-/** A timeline has a sign of `phases` for each decision. The result has one of `signs`, or "?" without a decision. */
+/**
+ * Returns the resulting timeline of each alert. An input timeline has one character of `phases` for each step. A result
+ * has one character of `signs` for each step, or "?" if there is no decision.
+ */
 function decided(timelines: Timelines): readonly string[] {
   const entries = Object.entries(timelines) as [AlertName, string][]
   let { openPages } = noDecisions

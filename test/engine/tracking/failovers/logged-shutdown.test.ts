@@ -1,4 +1,4 @@
-/** No broker is left to show how another one went down, so only its log can. */
+/** When no broker is left to show how another broker went down, only that broker's own log can show it. */
 import { expect, it } from 'vitest'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { watchedCluster } from '../../../answers/incidents/watched-cluster.ts'

@@ -1,4 +1,7 @@
-/** A set-up that hides a part of the verdict is quiet while it is healthy, and is not OK once a server is known to be down. */
+/**
+ * An incomplete set-up hides a part of the verdict. It must not alert while the cluster is healthy, and must not report
+ * OK once a server is known to be down.
+ */
 import { describe, expect, it } from 'vitest'
 import { faultsOf } from '../../../../src/engine/tracking/faults/faults.ts'
 import type { QuorumAnswer } from '../../../../src/model/facts/kraft.ts'
@@ -23,7 +26,7 @@ import { all, rf3, settingsOf, statusIn, stepsIn } from '../../../support/outage
 
 const newStore = () => new TestStore({ sources: ['liveness', 'topology'] })
 
-/** 20 s in which only these brokers run. */
+/** Plays 20 s of polls, during which only `brokers` run. */
 function polled(store: TestStore, poll: () => unknown, { kraft = false, brokers = all } = {}): TestStore {
   const probes = all.map((id) => [id, brokers.includes(id) ? up({ kraft, brokerIds: brokers }) : down()] as const)
   for (let i = 0; i < 10; i++) {

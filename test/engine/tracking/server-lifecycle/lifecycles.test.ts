@@ -1,4 +1,4 @@
-/** One record decides a server's state, so each case is read from the outputs. */
+/** One lifecycle record decides a server's state for all outputs, so each case is checked through the outputs. */
 import { describe, expect, it } from 'vitest'
 import { restoreTurn, savedTurn, saveTurn } from '../../../../src/answers/turns/saved-turns.ts'
 import { exitOfServer, lifecycleOf } from '../../../../src/engine/questions/servers/exits.ts'

@@ -106,7 +106,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     expect([...asked]).toEqual(['kafka-0', 'kafka-1'])
     await world.deletePod('kafka-0')
     await until('kafka-0 is back', () => retry().then(() => kafka.runs.length === 4 && kafka.isHealthy()))
-    // The drain goes by name, and so keeps asking for the new pod.
+    // The drain identifies a pod by its name, so it keeps trying to evict the new pod.
     await retry()
     await untilHeld(world, [])
     await expectSafeEnd(world, kafka)
@@ -192,7 +192,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     const kafka = await protectedKafka(world, {}, { podSpec: { affinity } })
     const [first, second] = [world.nodeOf('kafka-0'), world.nodeOf('kafka-1')]
     await drain(world, first)
-    // Longer than an unused turn lasts.
+    // The second drain keeps trying for longer than an unused turn lasts.
     expect((await world.drain(second, { timeoutMs: 20_000 })).stderr).toContain('global timeout')
     await untilHeld(world, ['broker 1'], 0)
     await world.uncordon(first)

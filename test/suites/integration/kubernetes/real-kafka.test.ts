@@ -69,7 +69,7 @@ it.for([
     const startedAt = performance.now()
     const killExporter = async (): Promise<void> => {
       await until('a server is stopping', () => world.pods().some(isTerminating))
-      // The worst choice: the replica that its budget keeps while the other one moves.
+      // Kill the replica whose failure hurts most: the one that the disruption budget keeps while the other one moves.
       const staying = world.exporters().filter((pod) => old.includes(pod.spec.nodeName ?? '') && !isTerminating(pod))
       world.plane.kubelet.signal(at([...staying, ...world.exporters()], 0), 'SIGKILL')
     }
@@ -99,7 +99,8 @@ it.for([
     await expectMaintenance(world, 'kafka-1', voters === 'kafka' ? 45_000 : 10_000)
     if (voters !== 'kafka') await expectMaintenance(world, `${voters}-1`, 10_000)
 
-    // The producer must notice the same stops without the webhook. Combined, they would cost the quorum that shrinks the ISR.
+    // As a control, the producer must notice the same stops without the webhook. Combined nodes are skipped, because
+    // these stops would also take down the quorum that has to shrink the ISR.
     if (voters === 'kafka') return
     const control = new NumberedProducer(kafka.bootstrap)
     context.onTestFinished(() => control.stop())

@@ -53,7 +53,7 @@ describe('rules', () => {
   ])('allow %s in a healthy cluster', (name, line) => {
     const known = truth(LED_BY_1)
     expect(holds(name, [...at([0], known, 'up 1'), ...at([100, 700], known, line)])).toBe(false)
-    // An alarm is left over only if there has been an outage.
+    // An alarm is tolerated as a leftover only if there has been an outage before it.
     const recovering = [...at([100, 700], known, line), ...at([800, 1400], known, 'up 1')]
     expect(holds(name, recovering)).toBe(false)
     expect(holds(name, [...unavailable(1, 0), ...recovering])).toBe(true)
