@@ -263,9 +263,8 @@ function isReplicating({ before }: Facts, id: number): boolean {
   if (lastResponseAt(before.sessions.responseTimes, id) !== undefined) return rows.every(wasAlone)
   // The exporter has never reached this broker, so it cannot know when the followers left. A single one may have left
   // earlier through its own fault, and is no evidence against the leader.
-  return (
-    new Set(rows.flatMap((row) => listOf(known.partitions.replicas, row).filter((other) => other !== id))).size <= 1
-  )
+  const followers = rows.flatMap((row) => [...listOf(known.partitions.replicas, row)]).filter((other) => other !== id)
+  return new Set(followers).size <= 1
 }
 
 /**

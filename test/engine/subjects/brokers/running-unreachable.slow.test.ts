@@ -27,6 +27,8 @@ class Scene {
   fetches = true
   hasQuorum = true
   isInSync = true
+  /** Without `isInSync`: the last broker has lost its followers, but stays in the other brokers' ISRs. */
+  stillFetches = false
   watchesQuorum = true
   readsReplicas = false
   recordsPerSecond = 0
@@ -63,7 +65,8 @@ class Scene {
     if (this.fetches) this.#fetchedAt = mono
     const fetchOf = (id: number) => replica(id, 5_000, id === 3 ? -this.#fetchedAt : -mono)
     const answer = this.hasQuorum ? described([fetchOf(101)], 7, ids.map(fetchOf)) : silent(0, 'refused')
-    const isrOf = (leader: number) => ids.filter((id) => this.isInSync || (id === 3) === (leader === 3))
+    const isrOf = (leader: number) =>
+      ids.filter((id) => this.isInSync || (leader === 3 ? id === 3 : id !== 3 || this.stillFetches))
     const orders = ids.map((leader) => ({ leader, replicas: ids, isr: isrOf(leader) }))
     if (this.watchesQuorum) store.receives('quorum', kraftQuorum([answer]))
     store.receives('topology', topology({ brokers: ids, topics: { orders } }))
@@ -152,6 +155,15 @@ describe('a broker that only the exporter cannot use', () => {
   ])('if the quorum is not watched, %s', (_, recordsPerSecond, state) => {
     const scene = Object.assign(new Scene(), { watchesQuorum: false, recordsPerSecond }).pass(20)
     expect([scene.pass(6, down('timeout')).state, scene.pass(40, down('timeout')).state]).toEqual([state, state])
+  })
+
+  it.each([
+    ['one follower', [1, 3], 'unknown'],
+    ['two followers', [1, 2, 3], 'down'],
+  ])('that was never reached, and has lost %s, is judged by their number', (_, ids, state) => {
+    expect(Object.assign(new Scene(ids), { isInSync: false, stillFetches: true }).pass(20, down('timeout')).state).toBe(
+      state,
+    )
   })
 
   it('does not page while its followers copy new records, and pages a minute after the last one', () => {
