@@ -23,7 +23,7 @@ const replicas = 2
 interface Release {
   readonly title: string
   readonly world: World
-  /** Read once, so that a restart fails the bench. */
+  /** The process ids. They are read only once, so that a restart fails the bench. */
   readonly pids: readonly number[]
 }
 
@@ -72,7 +72,10 @@ async function measure(plane: Plane, seconds: number, pods: number): Promise<voi
   }
 }
 
-/** No scheduler takes these pods, so they cost only their objects. The padding brings each to the size of a usual pod. */
+/**
+ * Adds pods that are never scheduled, so that they cost only their API objects. The padding brings each to the size of
+ * a usual pod.
+ */
 async function addPods({ plane, namespace }: World, count: number): Promise<void> {
   const annotations = { padding: 'x'.repeat(4_000) }
   const spec = { schedulerName: 'none', containers: [{ name: 'other', image: 'other' }] }
@@ -101,7 +104,7 @@ function mean({ pids }: Release, valueOf: (pid: number) => number): number {
   return pids.reduce((sum, pid) => sum + valueOf(pid), 0) / pids.length
 }
 
-/** From the API server's audit log, by verb and resource. */
+/** The exporter's requests a minute for each replica, by verb and resource, from the API server's audit log. */
 function requestRates({ plane, exporterNamespace }: World, since: number, minutes: number): string {
   const kinds = plane.audit
     .requests()

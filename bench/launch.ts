@@ -2,7 +2,7 @@
 import { devNull } from 'node:os'
 import { Exporter, type LaunchOptions } from '../testbed/exporter/exporter.ts'
 
-/** Discards the output, because reading it would take CPU time from the measurement. */
+/** Launches an exporter and discards its output, because reading it would take CPU time from the measurement. */
 export function launchMeasured(flags: readonly string[], options: LaunchOptions = {}): Promise<Exporter> {
   return Exporter.launch(flags, { name: 'kafka-ha-exporter', output: devNull, ...options })
 }

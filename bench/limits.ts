@@ -124,7 +124,10 @@ async function play(run: Run): Promise<boolean> {
   return report(run, states, readyMs, killMs)
 }
 
-/** Kills without an election, so that the time that the fake needs for one does not hide a part of the delay. */
+/**
+ * Kills a broker, and returns the ms until the status shows it as down. There is no election, because the time that the
+ * fake needs for one would hide a part of the delay.
+ */
 async function timeKill({ fake, exporter }: Run): Promise<number> {
   await fake.send({ do: 'kill', broker: victim })
   return timeUntil(async () => downIn(await exporter.status(member)).includes(victim), 50)
@@ -164,7 +167,7 @@ function isKnown({ status }: Answer): boolean {
   return status !== undefined && status.level !== 'unknown'
 }
 
-/** Infinity if the condition is not met in time. */
+/** The ms until the condition is met, or Infinity if it is not met in time. */
 function timeUntil(isMet: () => Promise<boolean>, everyMs: number): Promise<number> {
   const startedAt = performance.now()
   return waitUntil('the exporter', isMet, giveUpAfterMs, everyMs).then(
@@ -247,7 +250,7 @@ interface Answer {
   readonly status?: Status
 }
 
-/** `nodes` lists those with a problem first. */
+/** The ids of the servers that the status shows as down. `nodes` lists those with a problem first. */
 function downIn({ nodes }: Status): readonly unknown[] {
   return nodes.flatMap(({ servers }) => servers).flatMap(({ state, id }) => (state === 'down' ? [id] : []))
 }

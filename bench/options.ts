@@ -6,8 +6,8 @@ export const count = z.coerce.number().int().nonnegative()
 export const positive = z.coerce.number().positive()
 
 /**
- * A field's default decides its syntax: a boolean is a switch, and a list is repeated or separated by commas.
- * Exits after `--help`, and with 2 on an invalid value.
+ * Parses the command line. A field's default decides its syntax: a boolean is a switch, and a list is repeated or
+ * separated by commas. Exits after `--help`, and with 2 on an invalid value.
  */
 export function readOptions<Schema extends z.ZodObject>(help: string, schema: Schema): z.output<Schema> {
   const defaults = z.record(z.string(), z.unknown()).parse(schema.parse({}))

@@ -42,7 +42,8 @@ async function play(partitions: number): Promise<readonly (readonly Measured[])[
       }),
     )
     for (const { subject, phases } of options['calm-only'] || options.together ? [] : runs) {
-      // A build times its polls for a regular scraper, and has lost that timing while it waited for the others.
+      // Warm up again: a build aligns its polls with a regular scrape schedule, and has lost that alignment while it
+      // waited for the others.
       if (subjects.length > 1 && subject.isBuild) await measure(subject, options['warm-up'])
       await addOutage(subject, phases)
     }
@@ -97,7 +98,10 @@ async function kill({ cluster }: Subject, elect: boolean): Promise<void> {
   for (const broker of options.kill) await cluster.send({ do: 'kill', broker, elect })
 }
 
-/** Until its session expires, a dead broker stays in the ISRs, and writes wait for it. */
+/**
+ * Stalls writes, and elects new leaders after `--elect-after`. This imitates Kafka, where a dead broker stays in the
+ * ISRs until its session expires, and writes wait for it.
+ */
 async function electLater(subject: Subject): Promise<void> {
   await subject.setStalled(true)
   await sleep(options['elect-after'] * 1_000)

@@ -43,7 +43,10 @@ const options = z.object({
 })
 type Options = z.infer<typeof options>
 
-/** The exporter stays at alert pace for a minute, and needs four scrapes and one more poll to follow a scraper. */
+/**
+ * How long to wait before measuring. The exporter stays at alert pace for a minute, and needs four scrapes and one more
+ * poll to align with a scrape schedule.
+ */
 const warmUpMs = (everySeconds: number): number => Math.max(75_000, 5_000 * everySeconds + 15_000)
 const topicPartitions = 20
 const groupCommits = 50

@@ -5,7 +5,7 @@ import { cpuSeconds, mebibyte, memoryOf } from './usage.ts'
 
 const scrapeEveryMs = 5_000
 
-/** One line in ten is an event. */
+/** A flood of log lines, of which one in ten is an event. */
 export function floodOf(lines: number): string {
   const time = new Date().toISOString().slice(0, -1).replace('T', ' ').replace('.', ',')
   const debug = `[${time}] DEBUG Completed request for the client billing (kafka.request.logger)\n`

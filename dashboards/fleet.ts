@@ -19,9 +19,15 @@ export function fleet(): Dashboard {
 
 const firing = (matchers: string): string => `ALERTS{alertstate="firing", ${matchers}}`
 
-/** A cluster keeps its row when its exporter is gone, and for as long as an alert says so. */
+/**
+ * The clusters that were seen recently or have the alert KafkaHaNoExporter. They keep their rows while their exporter
+ * is gone.
+ */
 const remembered = `last_over_time(kafka_ha_cluster_reachable[${memory}]) or ${firing('alertname="KafkaHaNoExporter"')}`
-/** The clusters that have a row. A fleet that runs lists its own, so a removed cluster has none. */
+/**
+ * The clusters that have a row. A running fleet exporter lists its own clusters, so a cluster that was removed from it
+ * has no row.
+ */
 const known = over(
   'max',
   [],
@@ -32,7 +38,10 @@ or kafka_ha_cluster_configured unless on (job, namespace, kafka_cluster) kafka_h
 
 const verdict = unfiltered(verdictNow)
 const failing = verdicts.indexOf('records_lost')
-/** The table sorts by values. An unknown cluster may be down, so it comes right after those that are failing. */
+/**
+ * The sort values of a cluster without an exporter or without a verdict. Such a cluster may be down, so it comes right
+ * after those that are failing.
+ */
 const [noExporter, noVerdict] = [failing - 0.25, failing - 0.5]
 const rank = `${verdict}
 or ${noVerdict} + 0 * ${over('max', [], 'kafka_ha_cluster_reachable')}

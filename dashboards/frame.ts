@@ -19,7 +19,7 @@ export interface Page {
 /** Panels in reading order. A row without a title has no header. */
 export interface Row {
   readonly title?: string
-  /** For panels that are empty for most users. Needs a title. */
+  /** Whether the row starts collapsed, for panels that are empty for most users. Such a row needs a title. */
   readonly isCollapsed?: true
   readonly panels: readonly AnyPanel[]
 }

@@ -133,7 +133,7 @@ const groupStates: Texts = {
 
 function all(): AnyPanel {
   const stalledSince = lowest('kafka_ha_consumergroup_stalled_since_timestamp_seconds')
-  // Held offsets are constant, also while the group commits unseen.
+  // Held offsets are left out of the commit rate: they stay constant even while the group commits unobserved.
   const isHeld = `ignoring (topic) ${ofJob('kafka_ha_consumergroup_held_age_seconds')}`
   const committed = `deriv(${select('kafka_consumergroup_current_offset_sum')}[$__rate_interval]) unless ${isHeld}`
   const reads = over('sum', ['consumergroup'], over('max', ['consumergroup', 'topic'], committed))

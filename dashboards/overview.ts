@@ -63,7 +63,7 @@ const verdictTexts: Readonly<Record<Verdict, Texts[string]>> = {
   no_broker_responds: ['NO BROKER RESPONDS', 'red'],
 }
 const partlyDown = allVerdicts.indexOf('partly_down')
-/** By the value of `verdictNow`. */
+/** The text and colour for each value of `verdictNow`. */
 export const serves: Texts = {
   ...Object.fromEntries(allVerdicts.map((name, value) => [value, verdictTexts[name]])),
   [partlyDown + 0.5]: ['NO TOPIC WRITABLE', 'red'],
@@ -75,7 +75,7 @@ const brokerTexts: Readonly<Record<(typeof brokerVerdicts)[number], Texts[string
   degraded: ['degraded', 'orange'],
   down: ['DOWN', 'red'],
 }
-/** By the value of `kafka_ha_broker_verdict`. */
+/** The text and colour for each value of `kafka_ha_broker_verdict`. */
 export const brokerStates: Texts = Object.fromEntries(brokerVerdicts.map((name, value) => [value, brokerTexts[name]]))
 export const brokerState = maxOf('kafka_ha_broker_verdict', 'broker')
 
@@ -93,13 +93,19 @@ export const brokersDown = maxOf('kafka_ha_down_brokers')
 const stalledWrites = maxOf('kafka_ha_stalled_write_partitions')
 const hasQuorum = minOf('kafka_ha_quorum_available', 'kind')
 const whileCurrent = (family: string): string => `${select(family)} unless ${ofJob('kafka_ha_metadata_current')} == 0`
-/** A count from Kafka's metadata. Frozen metadata still gives 0. */
+/**
+ * A count from Kafka's metadata, or `notCurrent` while the metadata is frozen, because frozen metadata would still give
+ * 0.
+ */
 const ofMetadata = (family: string): string =>
   over('max', [], `${whileCurrent(family)}\nor ${notCurrent} + (${select('kafka_ha_metadata_current')} == 0)`)
 const ifFrozen: Texts = { [notCurrent]: ['not current', grey] }
 const underMinIsr = over('max', [], whileCurrent('kafka_ha_under_min_isr_partitions'))
 const spare = select('kafka_ha_broker_failure_margin', 'scope="all"')
-/** While min ISR is unknown there is no margin for writes, and the one for leaders alone would promise too much. */
+/**
+ * How many broker failures the cluster tolerates. A positive margin is shown only while min ISR is known: otherwise it
+ * covers only leaders and not writes, and would promise too much.
+ */
 export const failureMargin = over(
   'min',
   [],

@@ -9,10 +9,10 @@ import * as timeseries from '@grafana/grafana-foundation-sdk/timeseries'
 import { identity, notKnown, orNotKnown } from './queries.ts'
 
 export const datasource = { type: 'prometheus', uid: '${datasource}' }
-/** It ends each legend, so that cutting it off costs nothing if there is only one cluster. */
+/** The cluster's name in a legend. It comes last, so that cutting it off costs nothing if there is only one cluster. */
 const clusterName = '{{namespace}} {{cluster}} {{kafka_cluster}}'
 
-/** Labels that a cluster lacks leave spaces in a legend's brackets, or leave the brackets empty. */
+/** Transformations that remove the spaces and empty brackets which a cluster's missing labels leave in a legend. */
 const tidyLegends = [
   { id: 'renameByRegex', options: { regex: '/\\( *(.*?) *\\)$/', renamePattern: '($1)' } },
   { id: 'renameByRegex', options: { regex: '/ \\(\\)$/', renamePattern: '' } },
@@ -34,7 +34,10 @@ export interface Tile {
   readonly more?: string
 }
 
-/** For what is unknown. Grafana gives a missing value the colour of the lowest threshold, so that must be this one. */
+/**
+ * The colour of an unknown value. Grafana gives a missing value the colour of the lowest threshold, so the lowest
+ * threshold must be grey.
+ */
 export const grey = '#6b6f7a'
 /** Blue is only for maintenance. */
 type Colour = 'green' | 'dark-green' | 'light-green' | 'orange' | 'red' | 'blue' | 'text' | typeof grey
@@ -67,12 +70,16 @@ export interface Look {
 
 const unknownText = 'not known'
 
-/** A neutral number gets no background colour, because it would be the brightest tile on the dashboard. */
+/**
+ * Whether a tile's value is good or bad, and so gets a background colour. A neutral number gets none, because it would
+ * be the brightest tile on the dashboard.
+ */
 const isJudgedBy = ({ texts, colours }: Look): boolean => texts !== undefined || colours !== undefined
 
 /** A tile with one number or word per series. */
 export function verdict(tile: Tile & { readonly queries: readonly Query[] }, look: Look) {
-  // Grafana shows cluster names only if there are two values. Without a placeholder for an unknown cluster, another's green would pass for both.
+  // Add a placeholder for each cluster without a value. Grafana shows cluster names only if there are two values, so
+  // one cluster's green would otherwise pass for both.
   const queries = tile.queries.map(([expression, legend]): Query => [`${expression}\n${orNotKnown}`, legend])
   const texts: Texts = { ...look.texts, [notKnown]: [tile.emptyText ?? unknownText, grey] }
   return total({ ...tile, queries }, { ...look, texts }, isJudgedBy(look))
@@ -119,7 +126,8 @@ export function graph(
 /** A timeline with one bar per series, coloured by the series' value at each time. */
 export function states(tile: Tile & { readonly queries: readonly Query[] }, texts: Texts) {
   const panel = new statetimeline.PanelBuilder()
-    // With colours from thresholds, a timeline shows the thresholds' ranges instead of the mapped values.
+    // Use a fixed colour: with colours from thresholds, a timeline shows the thresholds' ranges instead of the mapped
+    // values.
     .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor(grey))
     .mergeValues(true)
     .showValue(common.VisibilityMode.Never)
@@ -293,7 +301,7 @@ function mappings(texts: Texts): dashboard.ValueMapping[] {
   const ranges = results.filter(([value]) => /^[<>]/.test(value))
   const patterns = results.filter(([value]) => value === '_' || value.startsWith('/'))
   return [
-    // The first match applies, and `notKnown` is in the range below 0.
+    // Named values come before ranges, because the first match applies and `notKnown` is in the range below 0.
     ...(named.length === 0
       ? []
       : [{ type: dashboard.MappingType.ValueToText, options: Object.fromEntries(named) } as const]),
@@ -308,7 +316,7 @@ function mappings(texts: Texts): dashboard.ValueMapping[] {
   ]
 }
 
-/** Grafana's bounds are inclusive. */
+/** Converts an exclusive range such as `<0` to Grafana's bounds, which are inclusive. */
 function boundsOf(range: string): { readonly from: number | null; readonly to: number | null } {
   const bound = Number(range.slice(1))
   return range.startsWith('<') ? { from: null, to: bound - 0.001 } : { from: bound + 0.001, to: null }

@@ -7,7 +7,10 @@
 export const identity = ['job', 'namespace', 'cluster', 'kafka_cluster'] as const
 const chosen = 'job=~"$job", namespace=~"$namespace", cluster=~"$cluster"'
 const targets = `${chosen}, kafka_cluster=~"$kafka_cluster", instance=~"$instance"`
-/** An empty `kafka_cluster` also matches: if the exporter sets that label, `up` and the alerts on it lack it. */
+/**
+ * Matches the chosen cluster, and also series without `kafka_cluster`: if the exporter sets that label, `up` and the
+ * alerts on `up` lack it.
+ */
 const orUnlabelled = `${chosen}, kafka_cluster=~"$kafka_cluster|"`
 
 /** Selects a family's series from the exporters chosen in the dashboard's variables. A matcher looks like `broker="1"`. */
@@ -42,14 +45,14 @@ export const on = (...labels: readonly string[]): string => `on (${[...identity,
 
 export const firing = `ALERTS{alertname=~"Kafka.+", alertstate="firing", ${orUnlabelled}}`
 
-/** How long an exporter or a cluster is missed after its last scrape, as in the alert rules. */
+/** How long an exporter or a cluster is shown as missing after its last scrape, as in the alert rules. */
 export const memory = '6h'
 
 /** Whether Prometheus can scrape each chosen exporter. The job may have other targets too. */
 export const scraped = `up{${orUnlabelled}, instance=~"$instance"}
 and on (job, namespace, cluster, instance) last_over_time(${select('kafka_ha_exporter_build_info')}[${memory}])`
 
-/** Values that no count or margin has. NaN cannot stand in for them, because VictoriaMetrics drops it. */
+/** Placeholder values that no count or margin can have. NaN cannot be used, because VictoriaMetrics drops it. */
 export const notKnown = -999
 export const notCurrent = -998
 

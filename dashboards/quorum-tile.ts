@@ -7,7 +7,7 @@ import { verdict, type AnyPanel, type Texts, type Tile } from './panels.ts'
 import { ofJob, over, select } from './queries.ts'
 
 const maxVoters = 9
-/** The quorum is available, but its voters are unknown or do not fit into a digit. */
+/** The tile's value if the quorum is available, but its voters are unknown or do not fit into a digit. */
 const uncounted = 999
 
 const digits = `100 * (${ofJob('kafka_ha_quorum_failure_margin')} > bool 0)
@@ -26,7 +26,7 @@ function stateTexts(): Texts {
   return texts
 }
 
-/** A migration has two kinds of quorum. Without `by`, the tile shows the worse one. */
+/** The tile "Quorum". A migration has two kinds of quorum, and without `by` the tile shows the worse one. */
 export function quorumTile(place: Pick<Tile, 'width' | 'height' | 'more'>, by?: 'kind'): AnyPanel {
   return verdict(
     {

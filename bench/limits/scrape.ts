@@ -11,7 +11,10 @@ export interface Scrape {
   readonly ms: number
   readonly bytes: number
   readonly hasFailed: boolean
-  /** The series of the high watermark or of the log start offset, whichever are fewer. */
+  /**
+   * The number of partitions with offsets: the series of the high watermark or of the log start offset, whichever are
+   * fewer.
+   */
   readonly withOffsets: number
   /** Explains missing offsets: the exporter's series on its polls, or the error of the request. */
   readonly detail: string

@@ -15,7 +15,7 @@ import { LastingExporter } from './lasting-exporter.ts'
 import { churnPrefix, storiesOf, topicsOfHour, type DailyStory } from './plan.ts'
 
 const hourMs = 3_600_000
-/** This much of every second hour is played, before its story if it has one. */
+/** How many calm seconds are played every second hour, before that hour's story if it has one. */
 export const calmSeconds = 8
 const scrapeEveryMs = 60_000
 

@@ -8,7 +8,10 @@ export function setupOf(mode: Setup['mode']): Setup {
 
 export const churnPrefix = 'job-'
 
-/** These topics exist until the next jump of the clock. Their names have one length, so that they do not make the state file grow. */
+/**
+ * The short-lived topics of one hour, which exist until the next jump of the clock. Their names all have the same
+ * length, so that they do not make the state file grow.
+ */
 export function topicsOfHour(hour: number): readonly TopicSetup[] {
   const name = `${churnPrefix}${String(hour).padStart(6, '0')}`
   return ['123', '231', '312'].map((replicas) => ({ name: `${name}-${replicas}`, replicas, minIsr: 2 }))
@@ -21,7 +24,7 @@ export interface DailyStory {
   readonly acts: readonly TimedAct[]
 }
 
-/** A fault lasts until its alerts fire, and its story until they have resolved. */
+/** The end of each story. The waits let a fault last until its alerts fire, and the story until they have resolved. */
 const repair: readonly TimedAct[] = [
   { after: 75, do: 'heal' },
   { after: 20, do: 'elect-preferred' },

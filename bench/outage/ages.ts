@@ -6,7 +6,7 @@ import { median } from '../figures.ts'
 export interface Scrape {
   /** Unix ms. */
   readonly requestedAt: number
-  /** As it was sent. */
+  /** The body as it was sent, which may be compressed. */
   readonly body: Buffer
 }
 

@@ -23,16 +23,16 @@ const countsSchema = z.object({
   connections: z.array(z.object({ open: z.number(), opened: z.number() })),
 })
 
-/** By the title of their row. */
+/** The measured figures, by the title of their row. */
 export type Figures = Record<string, number | string>
 
 export interface Measured {
   readonly name: string
   readonly scrapesMs: readonly number[]
-  /** As it was sent. Empty if every scrape failed. */
+  /** The last scrape's body as it was sent. Empty if every scrape failed. */
   readonly lastBody: Buffer
   readonly figures: Figures
-  /** Blocks for long, so call it after all measurements. */
+  /** Computes the ages of the scraped offsets. This blocks for a long time, so call it after all measurements. */
   readonly ages?: () => Figures
 }
 
@@ -69,7 +69,7 @@ export async function measure(subject: Subject, seconds: number): Promise<Measur
   return measured
 }
 
-/** The least that a Node process needs to serve this body. */
+/** Measures the floor: the least that a Node process needs to serve this body. */
 export async function measureFloor(body: Buffer): Promise<Measured> {
   const command = [process.execPath, join(import.meta.dirname, 'from-memory.mjs')]
   const floor = await launchMeasured([], { name: 'from memory', command })

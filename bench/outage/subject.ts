@@ -34,7 +34,7 @@ export interface Subject extends Program {
   readonly stop: () => Promise<void>
 }
 
-/** This build comes first. */
+/** The exporters to measure, with this build first. */
 export function programs(): readonly Program[] {
   const { entries, beside, peer, heap } = options
   const build = (name: string, checkout: string, flags: readonly string[] = []): Program => {
@@ -110,7 +110,10 @@ export async function start(program: Program, partitions: number): Promise<Subje
   return subject
 }
 
-/** The exporter's log shows when it knew, without a request that would add to its work. */
+/**
+ * When the exporter logged a matching line. The log shows when it knew something, without a request that would add to
+ * its work.
+ */
 export function loggedAt({ log }: Subject, message: RegExp, since: number): readonly number[] {
   return log.flatMap(({ at, line }) => (at >= since && message.test(line) ? [at] : []))
 }

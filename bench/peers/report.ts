@@ -102,7 +102,7 @@ export function scrapeBudget({ state, peer, ours }: StateFigures): Budget {
   }
 }
 
-/** The bound is the limit in Strimzi's example for kafka_exporter. */
+/** The budget for peak memory: the limit in Strimzi's example for kafka_exporter. */
 export function memoryBudget(peakBytes: number): Budget {
   return { what: 'peak RSS in MiB', measured: peakBytes / mebibyte, bound: 128, kind: 'at most' }
 }

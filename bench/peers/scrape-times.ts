@@ -8,12 +8,18 @@ import { killed } from './outage.ts'
 import { median } from '../figures.ts'
 
 const everyMs = 10_000
-/** kafka_exporter comes last, because its scrape keeps the machine busy for seconds. */
+/**
+ * The time between the scrapes of two exporters. kafka_exporter comes last, because its scrape keeps the machine busy
+ * for seconds.
+ */
 const apartMs = 1_000
 const seconds = 60
 const maxRatio = 2
 
-/** Resolves with whether the first exporter's slowest scrape after the kill kept the ratio to its median in calm. */
+/**
+ * Resolves with whether the first exporter's slowest scrape after the kill took at most `maxRatio` times its calm
+ * median.
+ */
 export async function compareScrapeTimes(cluster: Cluster, exporters: readonly Exporter[]): Promise<boolean> {
   const calm = await measure('calm', exporters)
   await Promise.all(killed.map((id) => cluster.act('kill', `kafka${id}`)))

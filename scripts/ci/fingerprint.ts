@@ -8,11 +8,11 @@ export interface Fingerprints {
   readonly withoutManual: string
 }
 
-/** The exporter serves the runbook, so that page is a source. */
+/** Whether the file belongs to the manual. The runbook counts as a source instead, because the exporter serves it. */
 const isManual = (path: string): boolean =>
   /^(docs\/|contributing\/|[^/]+\.md$)|\/README\.md$/.test(path) && path !== 'docs/runbooks.md'
 
-/** Undefined outside a git checkout, where nothing can be resumed. */
+/** The fingerprints of the working tree. Undefined outside a git checkout, where nothing can be resumed. */
 export function fingerprints(of: 'content' | 'times'): Fingerprints | undefined {
   const { status, stdout } = spawnSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     encoding: 'utf8',

@@ -16,7 +16,7 @@ interface TestFile {
 export interface TestReport {
   readonly passed: number
   readonly failures: readonly string[]
-  /** Otherwise only the output explains a failure, such as that of a hook. */
+  /** Whether a test itself failed. If none did, only the step's output explains the failure, such as that of a hook. */
   readonly hasFailedTest?: boolean
 }
 

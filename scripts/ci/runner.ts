@@ -55,7 +55,8 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
       console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
       const result = await runStep(step, ports)
       console.log(`== ${result.line}`)
-      // By their times, because the step may have tested a change that has been undone since.
+      // Compare the files' times and not their content, because the step may have tested a change that has been undone
+      // since.
       const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
       results.set(
         step,
@@ -85,7 +86,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
 async function runStep(step: Step, ports: Ports): Promise<Result> {
   const directory = directoryOf(step)
   const problems = join(directory, 'problems.txt')
-  // A rare failure must survive the repetition that passes.
+  // Keep the directory of a failed run, so that a repetition that passes does not erase the evidence of a rare failure.
   if (existsSync(problems)) renameSync(directory, `${directory}.${statSync(problems).mtime.toISOString()}`)
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   mkdirSync(directory, { recursive: true })

@@ -11,13 +11,13 @@ export interface Step {
   readonly hasReport: boolean
   /** `--resume` repeats only these steps after a change to the manual. */
   readonly readsManual?: boolean
-  /** It needs root, or the programs of `.ci/install --all`. */
+  /** The step needs root, or the programs of `.ci/install --all`. */
   readonly needsRoot?: boolean
   /** For a step that runs a part of a suite: parts of the paths of its test files. */
   readonly part?: { readonly suite: string; readonly files: readonly string[] }
 }
 
-/** Only ends a step that hangs. */
+/** A generous deadline that only ends a step that hangs. */
 export const deadlineMinutes = 45
 
 type Work = Omit<Step, 'name' | 'in' | 'runs' | 'about'>

@@ -6,7 +6,10 @@ import { waitOf, waitText } from '../../src/outputs/rules/waits.ts'
 import { table, withParts } from './markdown.ts'
 import { printedRules, withDefaultSeverity, type Rule } from './printed-rules.ts'
 
-/** Does not read alerts/, whose files may be stale until this run has ended. */
+/**
+ * The alert rules as the `rules` command prints them. The files in alerts/ are not read, because they may be stale
+ * until this run has ended.
+ */
 function alertsOf(...flags: readonly string[]): readonly Rule[] {
   const { groups } = parse(printedRules(...flags), { merge: true }) as {
     groups: { rules: (Rule | { record: string })[] }[]
@@ -17,7 +20,7 @@ function alertsOf(...flags: readonly string[]): readonly Rule[] {
     .map(withDefaultSeverity)
 }
 
-/** Outages that clients see, lost records, and the loss of failover or of monitoring. */
+/** The alerts to page on first: outages that clients see, lost records, and the loss of failover or of monitoring. */
 const pageFirst = new Set([
   'KafkaHaClusterUnreachable',
   'KafkaQuorumLost',
@@ -29,7 +32,10 @@ const pageFirst = new Set([
   'KafkaHaNoExporter',
 ])
 
-/** The rule of an alert that the exporter decides has no `for`, because the exporter has done the waiting. */
+/**
+ * How long an alert waits before it fires. The rule of an alert that the exporter decides has no `for`, because the
+ * exporter has done the waiting.
+ */
 export function ruleWait(rule: Rule): string | undefined {
   return rule.for === undefined ? directWait(rule) : waitText((parseDuration(rule.for) ?? Number.NaN) / 1_000)
 }

@@ -10,19 +10,28 @@ import { switchWords, type Shape } from '../../src/config/values/values.ts'
 import { clusterNamePattern } from '../../src/model/settings/fleet.ts'
 
 type Schema = Readonly<Record<string, unknown>> & { readonly type?: readonly string[] }
-/** In Helm's values, null removes a key. The exporter refuses an option without a value. */
+/**
+ * The program for which the schema is generated. They differ on null: in Helm's values it removes a key, while the
+ * exporter refuses an option without a value.
+ */
 type Reader = 'exporter' | 'helm'
 
 export const fileOptions = OPTION_NAMES.filter((name) => !optionNamed(name).notInFile)
 
 const text = { type: ['string'] }
 const list = { type: ['string', 'array'], items: text }
-/** The exporter trims Unicode's spaces, which Go's `\s` does not match. */
+/**
+ * Allows space around a pattern. The exporter trims all Unicode spaces, which Go's `\s` does not match, so this allows
+ * anything but visible ASCII.
+ */
 const trimmed = (pattern: string): string => `^[^!-~]*(${pattern})[^!-~]*$`
 const inAnyCase = (words: readonly string[]): string =>
   trimmed(words.join('|').replaceAll(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`))
 
-/** The enum gives editors their suggestions, and Helm a readable error. */
+/**
+ * Accepts the usual values and their other spellings. The enum gives editors their suggestions, and Helm a readable
+ * error.
+ */
 const oneOf = (usual: readonly unknown[], spellings: readonly string[]): Schema => ({
   anyOf: [{ enum: usual }, { pattern: inAnyCase(spellings) }],
 })

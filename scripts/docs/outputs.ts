@@ -11,7 +11,10 @@ import { ruleTests } from './rule-tests.ts'
 import { chartSchema, exporterSchema } from './schema-files.ts'
 import { seriesPage } from './series.ts'
 
-/** By path in the repository. A generator that takes the current text replaces only parts of it. */
+/**
+ * The generator of each file, by its path in the repository. A generator that takes the current text replaces only
+ * parts of it.
+ */
 export const outputs: Readonly<Record<string, (current: string) => string>> = {
   'alerts/kafka-ha.rules.yaml': () => printedRules(),
   'alerts/plain/kafka-ha.rules.yaml': () => printedRules('--plain'),
@@ -30,6 +33,6 @@ export const outputs: Readonly<Record<string, (current: string) => string>> = {
 
 export const fileOf = (path: string): string => join(import.meta.dirname, '..', '..', path)
 
-/** A missing file is empty, and therefore stale. */
+/** The current text of a generated file. A missing file counts as empty, and therefore as stale. */
 export const currentText = (path: string): string =>
   existsSync(fileOf(path)) ? readFileSync(fileOf(path), 'utf8') : ''

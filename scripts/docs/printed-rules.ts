@@ -18,7 +18,10 @@ export function printedRules(...flags: readonly string[]): string {
   return output
 }
 
-/** A rule whose severity can come from `group.limits` has its default in the expression. */
+/**
+ * Copies a rule's default severity into its labels. A rule whose severity can come from `group.limits` has that default
+ * in its expression.
+ */
 export function withDefaultSeverity(rule: Rule): Rule {
   const severity = /, "severity", "(\w+)", "severity", ""\)/.exec(rule.expr)?.[1]
   return severity === undefined ? rule : { ...rule, labels: { ...rule.labels, severity } }

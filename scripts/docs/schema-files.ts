@@ -17,7 +17,10 @@ export function exporterSchema(): string {
   return textOf({ ...head, ...root, definitions })
 }
 
-/** The chart needs a copy, because Helm cannot follow a $ref to another file of a packaged chart. */
+/**
+ * Copies the configuration's schema into the chart's, because Helm cannot follow a $ref to another file of a packaged
+ * chart.
+ */
 export function chartSchema(current: string): string {
   const { definitions: before, ...values } = JSON.parse(current) as { definitions: object }
   const own = Object.fromEntries(Object.entries(before).filter(([name]) => !name.startsWith('config')))

@@ -1,7 +1,10 @@
 /** Generates the figures of docs/reference/series.md from a formula. test/suites/docs/series.test.ts checks it against expositions. */
 import { table, withParts } from './markdown.ts'
 
-/** The series of each unit. Those of a broker and of the cluster vary with Kafka's version and mode. */
+/**
+ * The number of series for each partition, topic and so on. The numbers for a broker and for the cluster vary with
+ * Kafka's version and mode.
+ */
 export const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 8, broker: 54, cluster: 360 }
 type Counts = typeof byDefault
 export const perLogDir = 4

@@ -67,7 +67,7 @@ export function ofSecond(moment: Moment): Moment {
 const labelled = (name: string): string => `second exporter: ${name}`
 export const asSecond = (check: Check): Check => ({ ...check, name: labelled(check.name) })
 
-/** Turns a watch to the second exporter. */
+/** Applies a watch to the second exporter instead of the main one. */
 export function onSecond(watch: Watch): Watch {
   return {
     step: (moment) => watch.step(ofSecond(moment)),
@@ -84,7 +84,10 @@ export class ReactionWatch implements Watch {
   #begun: number | undefined
   #shownAt: number | undefined
   #wasOvertaken = false
-  /** Of the scrape that came closest. The last one may be from after a failover, when every value differs. */
+  /**
+   * The unmet claims of the scrape that came closest. The last scrape would mislead: it may be from after a failover,
+   * when every value differs.
+   */
   #unmet: readonly string[] | undefined
   #isActDone = false
 
@@ -216,7 +219,10 @@ export class InLogsWatch implements Watch {
     }
   }
 
-  /** An event may need further acts of the period, so only the act that ends the period waits. */
+  /**
+   * The expected events that have not shown yet. Only the act that ends the period waits for them, because an event may
+   * need further acts within the period.
+   */
   awaited(act: string | undefined): readonly string[] {
     const { until, shows = [] } = this.#expected
     return act === until && this.#isActDone ? shows.filter((event) => !this.#shownAfterS.has(event)) : []
@@ -248,8 +254,8 @@ const ACCURACY_S = 2
 const EXPIRY = 'kafka_ha_broker_session_expiry_timestamp_seconds'
 
 /**
- * ZooKeeper may expire a session late on a busy machine, but never early. So the unregistration shows whether a
- * prediction is too late, and the session timeout whether it is too early.
+ * Checks the predicted expiry of a broker's session. ZooKeeper may expire a session late on a busy machine, but never
+ * early. So the unregistration shows whether a prediction is too late, and the session timeout whether it is too early.
  */
 export class AnnouncedWatch implements Watch {
   readonly #announced: Announced
@@ -274,7 +280,8 @@ export class AnnouncedWatch implements Watch {
     const broker = String(this.#announced.broker)
     const [shown] = metrics.all(EXPIRY, { broker })
     if (shown !== undefined) {
-      // A cut shows late, and an estimate stands in until the next dump.
+      // A network cut is detected late, so the exporter shows an estimate until the next `dump`. The value from the
+      // `dump` may replace it.
       if (this.#expiry?.basis === 'estimate' && shown.labels['basis'] === 'dump') this.#expiry = undefined
       this.#expiry ??= { at: shown.value, basis: shown.labels['basis'] ?? '' }
       if (Math.abs(shown.value - this.#expiry.at) > 0.5)

@@ -42,7 +42,10 @@ export interface Kind {
   readonly isDegradable?: boolean
   /** The canary's topic stays in the cluster, so only drills with a canary can share it. */
   readonly hasCanary?: boolean
-  /** Turns off Kafka's return to the preferred leaders, whose moment would depend on the cluster's earlier drills. */
+  /**
+   * Whether several drills share the cluster. This turns off automatic preferred leader elections, whose timing would
+   * depend on the earlier drills.
+   */
   readonly isShared?: boolean
 }
 
@@ -239,8 +242,9 @@ export async function handlersFree(cluster: Cluster, maxBlocked: number): Promis
 const TICK_MS = 3_000
 
 /**
- * An exporter abandons its session while the quorum is lost, or when it is killed. That session would expire during the
- * next drill, which would blame the exporter for counting the expiry. The default whitelist hides the list of sessions.
+ * Waits until the exporter's abandoned ZooKeeper sessions have expired. An exporter abandons its session while the
+ * quorum is lost, or when it is killed. The expiry would otherwise fall into the next drill, which would blame the
+ * exporter for counting it. The wait is fixed, because the default whitelist hides the list of sessions.
  */
 export async function waitForAbandonedSessions({ mode }: Cluster, { steps }: Scenario): Promise<void> {
   const mayAbandon = steps.some(

@@ -9,7 +9,9 @@ import { polledAt } from './settling.ts'
 import { isDead, type Truth } from './truth.ts'
 import { stallsOf } from './writers.ts'
 
-/** The exporter dates the start and the end of an outage by its polls. */
+/**
+ * The tolerance of the comparison, because the exporter knows the start and the end of an outage only from its polls.
+ */
 const TOLERANCE_S = 3
 
 export class CostWatch implements Watch {

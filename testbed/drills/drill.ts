@@ -31,7 +31,7 @@ import type { Report, Row } from './timeline.ts'
 import { areAllDead, leadingNode, type UnitState } from './truth.ts'
 import { longest } from './writers.ts'
 
-/** Only ends a drill in which the cluster never reaches a state. */
+/** A generous deadline that only ends a drill in which the cluster never reaches an awaited state. */
 const CLUSTER_DEADLINE_S = 180
 
 /** A step failed because of the exporter, not because of the cluster or the machine. */
@@ -67,7 +67,7 @@ class Drill {
   readonly #checks: Check[] = []
   #exporter: Exporter | undefined
   #second: Exporter | undefined
-  /** Includes the second one. */
+  /** All exporters besides the main one, including the second exporter. */
   readonly #further: Exporter[] = []
 
   constructor(scenario: Scenario, cluster: Cluster, options: DrillOptions) {
@@ -317,13 +317,15 @@ class Drill {
     await this.#until({ name: 'the exporter responds', holds: answers }, SHOWN_DEADLINE_S).catch(blameExporter)
   }
 
-  /** The oldest first. */
+  /** The exporter's failover records, the oldest first. */
   async #failovers(): Promise<readonly FailoverRecord[]> {
     const answer = await (this.#second ?? this.#runningExporter).json('/api/v1/failovers').catch(blameExporter)
     return (answer as { readonly failovers: readonly FailoverRecord[] }).failovers.toReversed()
   }
 
-  /** `#compareFailovers` reports a record that never gets there. */
+  /**
+   * Waits until the failover records are in the wanted state. If they never get there, `#compareFailovers` reports it.
+   */
   async #recorded(wanted: Recorded): Promise<void> {
     if (this.#exporter === undefined) return
     const isRecorded = async (): Promise<boolean> => {

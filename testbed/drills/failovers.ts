@@ -75,14 +75,20 @@ const PHASES: readonly PhaseRule[] = [
   },
 ]
 
-/** The exporter dates some phases by the poll before or after them, and polls up to once a second. */
+/**
+ * The tolerance for a phase's time. The exporter timestamps some phases by the poll before or after them, and polls up
+ * to once a second.
+ */
 const TOLERANCE_S = 2
-/** Servers share a record if the exporter sees the second loss within 10 s of the first. */
+/**
+ * Two faults that are further apart than this may get separate records. Servers share a record if the exporter sees the
+ * second failure within 10 s of the first.
+ */
 const MAY_SPLIT_AFTER_S = 10 - TOLERANCE_S
 
 /**
- * What the drill knows about the time of a phase, in Unix seconds. It came after `pendingAt`, and the exporter knew of
- * it at `shownAt`. A busy machine only moves the two apart.
+ * What the drill knows about the time of a phase, in Unix seconds. The phase came after `pendingAt`, and the exporter
+ * knew of it at `shownAt`. A busy machine only widens this window.
  */
 interface Window {
   pendingAt: number
@@ -130,7 +136,7 @@ export class FailoverWatch {
     )
   }
 
-  /** `found` is ordered oldest first. */
+  /** Compares the exporter's failover records, oldest first, with the expected ones. */
   compare(found: readonly FailoverRecord[]): readonly Check[] {
     const records = this.#withSplitJoined(found)
     const isComplete = records.length === this.#expected.length && records.every(({ until }) => until !== undefined)

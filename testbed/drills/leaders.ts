@@ -7,7 +7,10 @@ import type { Check, Moment, Watch } from './scenario.ts'
 import { polledAt, SHOWN_DEADLINE_S } from './settling.ts'
 import { areAllDead, type Named, type Truth } from './truth.ts'
 
-/** The exporter may see a change before the drill does. A mismatch is judged by what the brokers say this much later. */
+/**
+ * How long the judgement of a mismatch waits for newer metadata from the brokers, because the exporter may see a change
+ * before the drill does.
+ */
 const AHEAD_MS = 1500
 
 /** A leader on which Kafka and the exporter have agreed. */
@@ -25,8 +28,9 @@ interface Mismatch {
 }
 
 /**
- * The exporter may learn of an election long before the drill: from a broker that exits right after its controlled
- * shutdown, while the others still wait for their disks. That cannot explain -1, or the previous leader.
+ * Whether the shown leader may be the next one. The exporter may learn of an election long before the drill: from a
+ * broker that exits right after its controlled shutdown, while the others still wait for their disks. Such a head start
+ * cannot explain -1, or the previous leader.
  */
 const mayBeNext = ({ shown, agreed }: Mismatch): boolean => shown >= 0 && shown !== agreed.previous
 
@@ -78,7 +82,8 @@ export class LeaderWatch implements Watch {
       } else if (agreed !== undefined && agreed.leader !== leader) {
         this.#agreed.set(key, { leader, since, previous: agreed.leader >= 0 ? agreed.leader : agreed.previous })
       } else if (polledAt(moment) >= since) {
-        // The leader was gone for a moment, as when a broker is fenced briefly. Until now the exporter might still show that.
+        // The leader was gone for a moment, as when a broker is fenced briefly. Until this poll, the exporter might
+        // still have shown that gap.
         this.#agreed.set(key, { leader, since, previous: agreed?.previous })
       }
     }

@@ -76,7 +76,7 @@ async function drill({ scenario, kind }: Job, shared: SharedCluster, { calmMs }:
     hasCanary,
     print: (row) => console.log(formatRow(row)),
   })
-  // A failed drill may have left the cluster broken.
+  // A failed drill may have left the cluster broken, so the next drill gets a new one.
   if (!report.ok) await shared.drop()
   return report
 }

@@ -9,7 +9,10 @@ export interface Rule {
   readonly name: string
   /** The state of the cluster in which the rule applies, once the exporter has caught up with it. Default: always. */
   readonly when?: (moment: Moment) => boolean
-  /** It forbids an alarm, which a new exporter has no reason to show before it has caught up. */
+  /**
+   * The rule applies from the first scrape. It forbids an alarm, which a new exporter has no reason to show even before
+   * it has caught up.
+   */
   readonly holdsFromStart?: true
   /** Describes the violation, or returns undefined if the rule holds. Called only for scrapes. */
   readonly wrong: (moment: Moment) => string | undefined
@@ -24,7 +27,9 @@ function isAbove0(family: string): Rule['wrong'] {
   }
 }
 
-/** Returns a function that tells whether a scrape comes from a new process, which need not know what the old one did. */
+/**
+ * Returns a function that reports whether a scrape comes from a new process, which need not know what the old one did.
+ */
 function restarts(): (metrics: Moment['metrics']) => boolean {
   let startedAt: number | undefined
   return (metrics) => {

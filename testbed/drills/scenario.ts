@@ -23,7 +23,7 @@ export interface Scenario {
   readonly withoutLogs?: true
   /** A fixed session timeout, for scenarios whose timing depends on it. */
   readonly sessionTimeoutMs?: number
-  /** The scenario is about a four-letter word other than `srvr`. */
+  /** Allows all of ZooKeeper's four-letter words, for a scenario that is about one other than `srvr`. */
   readonly whitelist?: 'all'
   readonly steps: readonly Step[]
   readonly reactions?: readonly Reaction[]
@@ -95,9 +95,9 @@ export function actOf(step: Step): string | undefined {
 }
 
 export interface SecondExporter {
-  /** It runs inside this node's network namespace, and so sees the node's side of a cut. */
+  /** The node in whose network namespace the exporter runs, so that it sees this node's side of a cut. */
   readonly inNode?: number
-  /** `brokers`: it gets no addresses of ZooKeeper servers or controllers. */
+  /** `brokers`: the exporter gets no addresses of ZooKeeper servers or controllers. */
   readonly knows?: 'brokers'
 }
 
@@ -165,9 +165,12 @@ export interface Reaction {
   readonly name: string
   readonly since: Since
   readonly shows: Shown
-  /** They must appear before Kafka gets this far, for example before a killed broker's session expires. */
+  /** A condition before which the values must appear, for example the expiry of a killed broker's session. */
   readonly before?: Condition
-  /** The exporter has to wait for this long. A slow machine cannot make it early. */
+  /**
+   * The values must not appear sooner than this. A lower limit is safe to check, because a slow machine cannot make the
+   * exporter early.
+   */
   readonly notBeforeS?: number
   readonly of?: 'second'
 }
@@ -176,7 +179,9 @@ export interface Reaction {
 export interface Hold {
   readonly name: string
   readonly since: Since
-  /** The values are news, so they must hold only once the exporter has caught up (settling.ts). */
+  /**
+   * Set if the values result from the act, so that they must hold only once the exporter has caught up (settling.ts).
+   */
   readonly onceShown?: true
   /** The act that ends the period. Default: the end of the drill. */
   readonly until?: string
@@ -291,7 +296,7 @@ export interface Check {
   readonly ok: boolean
   /** The cluster did not do what the scenario needs, so the failure says nothing about the exporter. */
   readonly isSetup?: true
-  /** For readers and for `npm run bench -- detection`. No check has an upper limit for it. */
+  /** The measured time, for readers and for `npm run bench -- detection`. No check has an upper limit for it. */
   readonly seconds?: number
   readonly detail?: string
 }

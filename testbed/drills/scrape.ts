@@ -9,7 +9,7 @@ import { Metrics, parseExposition } from './exposition.ts'
 
 const EVERY_MS = 100
 const MAX_PAUSE_MS = 500
-/** Only ends a scrape that hangs. */
+/** A generous deadline that only ends a scrape that hangs. */
 const SCRAPE_DEADLINE_MS = 60_000
 
 export interface Scrape {

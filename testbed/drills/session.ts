@@ -25,7 +25,10 @@ import { Writers } from './writers.ts'
 
 const BROKERS_EVERY_MS = 200
 const MEMBERS_EVERY_MS = 250
-/** Saves CPU time for a second exporter, and in drills that also poll the status and may-stop. */
+/**
+ * A longer scrape interval, which saves CPU time for a second exporter and in drills that also poll the status and
+ * may-stop.
+ */
 const SLOW_SCRAPES_EVERY_MS = 300
 
 function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['mode']): readonly Watch[] {
@@ -36,7 +39,7 @@ function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['
     new LeaderWatch(),
   ]
   const on = (exporter: 'second' | undefined, watch: Watch): Watch => (exporter === 'second' ? onSecond(watch) : watch)
-  // The drill's truth is that of its own side of a cut.
+  // The drill sees only its own side of a cut, so its truth does not apply to an exporter inside a node.
   const sharesTruth = second !== undefined && second.inNode === undefined
   return [
     ...reactions.map((reaction) => on(reaction.of, new ReactionWatch(reaction))),

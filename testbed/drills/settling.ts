@@ -1,5 +1,5 @@
 /**
- * Tells a value that is not yet updated from a wrong one, by order and not by time.
+ * Distinguishes a value that is not yet updated from a wrong one, by the order of events and not by time.
  *
  * A broker is killed at 10 s. The scrapes at 10.1 s and 10.2 s still show no unavailable partition: the exporter is
  * behind, which a busy machine may prolong. At 10.3 s it shows four, after a poll that began at 10.2 s. From then on it
@@ -8,7 +8,10 @@
 import type { Metrics } from './exposition.ts'
 import type { Moment } from './scenario.ts'
 
-/** Only ends a drill in which the exporter never shows a value. `npm run bench -- detection` measures the real times. */
+/**
+ * A generous deadline that only ends a drill in which the exporter never shows a value. `npm run bench -- detection`
+ * measures the real times.
+ */
 export const SHOWN_DEADLINE_S = 60
 
 /**

@@ -6,7 +6,7 @@ import { seriesKey, type Metrics } from './exposition.ts'
 import { TOPICS, type Check, type Moment, type Stage, type ExpectedPartition } from './scenario.ts'
 import { usability } from './truth.ts'
 
-/** Only ends a stage whose values never appear. */
+/** A generous deadline that only ends a stage whose values never appear. */
 const STAGE_DEADLINE_MS = 120_000
 /** After this long without agreement, the tools run again. */
 const SETTLE_MS = 8000

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { FakeBroker } from './broker.ts'
 import { requireSasl } from './sasl.ts'
 
-/** The ID of each access key names the endpoint that issued it. */
+/** The response of a credentials endpoint. The ID of each access key names the endpoint that issued it. */
 function responseTo(path: string, body: string): string {
   const Expiration = new Date(Date.now() + 3_600_000).toISOString()
   const json = (AccessKeyId: string) => JSON.stringify({ AccessKeyId, SecretAccessKey: 's', Token: 't', Expiration })

@@ -49,7 +49,7 @@ export class FrameServer {
       if (!frames.ok) socket.destroy()
       else for (const frame of frames.value) receive(frame)
     })
-    // Last, so that `accept` can pause the socket or replace its listeners.
+    // Call `accept` last, so that it can pause the socket or replace its listeners.
     const receive = this.#accept(socket)
   }
 }

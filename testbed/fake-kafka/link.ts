@@ -3,7 +3,7 @@ import type net from 'node:net'
 
 export class Link {
   readonly #dropped = new WeakSet<net.Socket>()
-  /** Set during a cut. */
+  /** The deliveries that wait for the link to heal. Undefined unless the link is cut. */
   #delayed: (readonly [net.Socket, () => void])[] | undefined
 
   /** Carries a request, a response or the end of a connection. */

@@ -20,7 +20,10 @@ export class RequestHandlers {
   onRequest: (request: ReceivedRequest) => void = () => undefined
   /** The largest number of handlers that were blocked at once. */
   maxHeld = 0
-  /** An exhausted request quota mutes a connection for this long after each response. Only ListOffsets announces that. */
+  /**
+   * How long a connection is muted after each response, as by an exhausted request quota. Only ListOffsets responses
+   * report this throttle time.
+   */
   throttleMs = 0
   /** The requests that wait on each muted connection. */
   readonly #muted = new WeakMap<net.Socket, ReceivedRequest[]>()
@@ -54,7 +57,9 @@ export class RequestHandlers {
     for (const request of [...this.#held.splice(0), ...this.#queued.splice(0)]) this.#handle(request)
   }
 
-  /** Kills the broker, which ends its requests and their cause. `FakeBroker.listen` starts it again. */
+  /**
+   * Kills the broker, which ends its blocked requests and stops blocking new ones. `FakeBroker.listen` starts it again.
+   */
   kill(): void {
     this.#broker.kill()
     this.thaw()
@@ -83,7 +88,7 @@ export class RequestHandlers {
 
   #respond({ socket, api, version, correctResponse }: ReceivedRequest): void {
     if (this.throttleMs > 0) {
-      // It follows the size, the correlation id, and from v6 on the header's tags.
+      // throttle_time_ms follows the size, the correlation id, and from v6 on the header's tags.
       if (api === 'ListOffsets') correctResponse.writeInt32BE(this.throttleMs, version >= 6 ? 9 : 8)
       const waiting: ReceivedRequest[] = []
       this.#muted.set(socket, waiting)

@@ -3,8 +3,8 @@ import type { Check } from '../scenario.ts'
 import type { Outage, Sample } from './outage.ts'
 
 /**
- * Kafka ends a stall by itself when it shrinks the ISR, after 30 s at the earliest. The exporter has to be first, so a
- * failure that gets this old must not end under "Serving".
+ * A failure of writes that lasts this long must not end while the status says "Serving". Kafka ends a stall by itself
+ * when it shrinks the ISR, after 30 s at the earliest, and the exporter has to report the stall before that.
  */
 const LASTING_S = 25
 /** The status, the metrics and Kafka's metadata are read at slightly different times. */
@@ -88,10 +88,10 @@ function failuresOf(trial: Trial, samples = heldOf(trial)): readonly Failure[] {
   return [{ since, samples: during.filter(({ at }) => at <= end - SKEW_S) }, ...failuresOf(trial, later)]
 }
 
-/** No check if no write failed for long. */
+/** Checks that the exporter reported each lasting failure of writes. Without such a failure, there is no check. */
 function seen(trial: Trial): readonly Check[] {
   return failuresOf(trial).map(({ since, samples }) => {
-    // A passing complaint about something else does not count, so look behind the last "Serving".
+    // A brief report of some other problem does not count, so take the first sample after the last "Serving".
     const first = samples[samples.findLastIndex(saysServing) + 1]
     return shown(CHECKS.seen, first && first.at - since, first?.summary ?? 'never')
   })

@@ -19,7 +19,7 @@ const SAMPLE_EVERY_MS = 400
 const SHRINK_DEADLINE_S = 55
 /** Time for two polls at calm pace, and for a trend. */
 const SETTLE_S = 15
-/** Only ends a hang. */
+/** A generous deadline that only ends a hang. */
 const DEADLINE_S = 180
 
 export async function playOutage(outage: Outage, cluster: Cluster, drill: RunningDrill): Promise<readonly Check[]> {

@@ -45,7 +45,10 @@ const ALL_HEALTHY = {
   ...ALL_UP,
 } as const
 
-/** For a lasting fault. Both are asked again if they differ, because the exporter may be a poll behind or ahead. */
+/**
+ * A step that compares `check` with the running exporter during a lasting fault. Both are asked again if they differ,
+ * because the exporter may be a poll behind or ahead.
+ */
 export function checkAgrees(when: string, { knows, allows = 'same' }: CheckOptions = {}): Step {
   return {
     examine: `check says ${allows === 'same' ? 'the same as' : 'nothing other than'} the exporter: ${when}`,
@@ -65,7 +68,9 @@ export function checkAgrees(when: string, { knows, allows = 'same' }: CheckOptio
 }
 
 interface CheckOptions extends Pick<FlagOptions, 'knows'> {
-  /** `less` if the exporter knows something from the logs, or from before the fault. */
+  /**
+   * `less`: `check` may say less, because the running exporter knows something from the logs or from before the fault.
+   */
   readonly allows?: 'same' | 'less'
 }
 
@@ -452,7 +457,10 @@ export function controllerElected(act: string, until: string): readonly InLogs[]
   return [{ since: act, until, only: 'kraft', shows: ['kraft_controller_active', 'kraft_raft_leader'] }]
 }
 
-/** From broker 1's clean stop on. These counts are absent for a moment, until new metadata shows the handover. */
+/**
+ * Claims that no partition counts as unavailable from broker 1's clean stop on. The counts may be absent for a moment,
+ * until new metadata shows the handover.
+ */
 export function noOutageInStop(until: string): readonly Hold[] {
   return ['kafka_ha_unavailable_partitions', 'kafka_ha_unreachable_isr_partitions'].map((family) => ({
     name: `${family} is never above 0`,

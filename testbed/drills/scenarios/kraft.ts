@@ -215,7 +215,8 @@ const KRAFT_SEPARATE: Scenario = {
   ],
   reactions: [
     lostAfter('kill one more'),
-    // Brokers also respond late during an ordinary election, so a short silence must not count as a lost quorum.
+    // Brokers also respond late during an ordinary election, so a short time without a response must not count as a
+    // lost quorum.
     {
       name: 'kill one more -> the quorum is unknown',
       since: { act: 'kill one more' },

@@ -93,7 +93,7 @@ const TARGET = [
   [3, 1],
 ] as const
 const BYTES = 11_000_000
-/** So slow that the reassignment lasts until the drill lifts the throttle. */
+/** A replication throttle so low that the reassignment lasts until the drill lifts it. */
 const THROTTLE = 10_000
 
 const REASSIGN: Scenario = {

@@ -45,7 +45,7 @@ export interface FakeClusterOptions extends Shape, Partial<FakeGroups> {
   readonly host?: string
   /** Gives each cluster of a fleet its own cluster id. */
   readonly index?: number
-  /** These replace the generated topics and groups. */
+  /** Explicit topics and groups, which replace the generated ones. */
   readonly topics?: readonly TopicState[]
   readonly namedGroups?: readonly NamedGroup[]
 }

@@ -34,7 +34,7 @@ export class Listener {
     return this.#server.isListening
   }
 
-  /** `opened` counts since the start. */
+  /** The number of connections that are open now, and of those opened since the start. */
   get connections(): { readonly open: number; readonly opened: number } {
     return { open: this.#server.open.size, opened: this.#opened }
   }

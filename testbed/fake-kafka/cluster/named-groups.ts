@@ -4,7 +4,7 @@ import { describeGroupsBody, listGroupsBody, offsetFetchBody } from '../protocol
 import { groupsToDescribe, groupsToFetch } from './groups.ts'
 import type { ClusterState } from './state.ts'
 
-/** It must have one partition, whose leader then coordinates every group. */
+/** The offsets topic. It must have a single partition, whose leader coordinates every group. */
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
 const errors = { unknownTopicOrPartition: 3, notCoordinator: 16 } as const

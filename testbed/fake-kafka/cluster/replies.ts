@@ -179,7 +179,8 @@ export function configsBody(version: number, body: Buffer, state: ClusterState, 
   const requested = requestedConfigs({ version, body, flexible: version >= 4 })
   const resources = requested.map(({ type, name, keys }): FakeResource => {
     const topic = type === types.topic ? state.byName.get(name) : undefined
-    // A broker describes only itself and the cluster's defaults. The exporter identifies it by that.
+    // A broker describes only its own configs and the cluster's defaults. The exporter uses this to find out a broker's
+    // id.
     if (type === types.broker && name !== '' && name !== String(broker))
       return { type, name, error: errors.invalidRequest }
     if (type !== types.broker && topic === undefined) return { type, name, error: errors.unknownTopicOrPartition }
@@ -190,7 +191,7 @@ export function configsBody(version: number, body: Buffer, state: ClusterState, 
   return describeConfigsBody(version, resources)
 }
 
-/** In ZooKeeper mode all brokers but the controller return NOT_CONTROLLER. */
+/** The ListPartitionReassignments response. In ZooKeeper mode all brokers but the controller return NOT_CONTROLLER. */
 export function reassignmentsBody(state: ClusterState, broker: number, kraft: boolean): Buffer {
   if (!kraft && state.controllerId !== broker) return listReassignmentsBody([], errors.notController)
   return listReassignmentsBody(

@@ -13,9 +13,9 @@ export interface PartitionState extends FakePartition {
   error: number
   /** Error code in its leader's ListOffsets replies. */
   offsetError: number
-  /** What a search by time looks at. Without it, every search finds the log start. */
+  /** The log that ListOffsets by timestamp searches. Without it, every search finds the log start. */
   log?: FakeLog
-  /** Every record from offset 0. With them, the partition has its own offsets, and `advanced` does not apply. */
+  /** Every record from offset 0. If set, the partition has its own offsets, and `advanced` does not apply. */
   records?: FakeRecord[]
   /** The replicas that a reassignment adds and removes. */
   adding: readonly number[]
@@ -89,7 +89,7 @@ export class ClusterState {
   }
 }
 
-/** Differs between processes, because a fleet warns of two clusters with one ID. */
+/** A cluster ID that differs between processes, because a fleet warns of two clusters with one ID. */
 export function clusterIdOf(index: number): string {
   return `fake-cluster-${process.pid}-${index}`
 }

@@ -3,7 +3,7 @@ import type { FakeOffset } from './replies.ts'
 
 export interface FakeRecord {
   readonly offset: number
-  /** -1 if the record has none. */
+  /** The record's timestamp, or -1 if it has none. */
   readonly timestamp: number
 }
 
@@ -14,7 +14,7 @@ export interface FakeSegment {
 }
 
 export interface FakeLog {
-  /** After DeleteRecords, the segments before it stay until the next retention check. */
+  /** The log start offset. After DeleteRecords, the segments before it stay until the next retention check. */
   readonly start: number
   readonly segments: readonly FakeSegment[]
 }
@@ -24,7 +24,10 @@ const maxTimestamp = -3
 const newestOf = (records: readonly FakeRecord[]): FakeRecord | undefined =>
   records.filter(({ timestamp }) => timestamp >= 0).sort((a, b) => b.timestamp - a.timestamp)[0]
 
-/** Only the first segment that is new enough is searched. If it has no readable record, the reply is -1 without an error. */
+/**
+ * The first readable record at or after `time`. As in Kafka, only the first segment that is new enough is searched. If
+ * that segment has no readable record, the reply is -1 without an error.
+ */
 function firstFrom({ start, segments }: FakeLog, time: number): FakeRecord | undefined {
   const segment = segments.find(({ records, modifiedAt = -1 }) => (newestOf(records)?.timestamp ?? modifiedAt) >= time)
   return segment?.records.find(({ offset, timestamp }) => offset >= start && timestamp >= time)

@@ -67,7 +67,7 @@ export function parseRequest(frame: Buffer): Request {
   return { api, version, correlationId, clientId, flexible, body }
 }
 
-/** The header of an ApiVersions response never has tagged fields, so that every client can read it. */
+/** Whether the response header has tagged fields. That of ApiVersions never does, so that every client can read it. */
 export function hasFlexibleResponse({ api, flexible }: Request): boolean {
   return flexible && api !== 'ApiVersions'
 }

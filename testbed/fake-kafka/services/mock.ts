@@ -51,7 +51,7 @@ export class ServiceMock {
     return mock
   }
 
-  /** The last broker, which survives the outage. */
+  /** The address of the last broker, which survives the outage. */
   get bootstrap(): string {
     const [id = 0, broker] = [...this.#brokers].at(-1) ?? []
     return `${this.#service.bootstrapHost ?? this.#hostOf(id)}:${broker?.address.port ?? 0}`
@@ -74,7 +74,7 @@ export class ServiceMock {
     this.killBrokers(count)
   }
 
-  /** Their partitions fail over. */
+  /** Kills the first `count` brokers. Their partitions fail over. */
   killBrokers(count: number): void {
     for (const [id, broker] of [...this.#brokers].slice(0, count)) {
       this.#dead.add(id)

@@ -13,9 +13,9 @@ export interface Placement {
 
 export interface Topic {
   readonly configs: Values
-  /** `response` counts the Metadata responses, for services whose answer varies. */
+  /** Places a partition on brokers. `response` counts the Metadata responses, for services whose answer varies. */
   readonly place: (partition: number, brokers: readonly number[], response: number) => Placement
-  /** This broker's replicas copy nothing. */
+  /** A broker whose replicas of this topic copy nothing. */
   readonly stuckOn?: number
 }
 
@@ -34,7 +34,7 @@ export interface Service {
   readonly namesController?: boolean
   /** The configs, or the error code of DescribeConfigs. */
   readonly brokerConfigs: Values | number
-  /** These are answered with CLUSTER_AUTHORIZATION_FAILED, whatever the ACLs. */
+  /** The APIs that are answered with CLUSTER_AUTHORIZATION_FAILED, whatever the ACLs. */
   readonly refuses?: readonly ('DescribeLogDirs' | 'DescribeQuorum' | 'ListPartitionReassignments')[]
   /** The group `billing` reads `orders`. */
   readonly topics: { readonly orders: Topic } & Readonly<Record<string, Topic>>

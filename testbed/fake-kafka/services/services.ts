@@ -263,7 +263,7 @@ const automq: Service = {
   topics: withOffsetsTopic(replicated(1, { ...topicConfigs, 'min.insync.replicas': '1' })),
 }
 
-/** `kafka` is the control. */
+/** The mocked services by name. `kafka` is plain Apache Kafka, as a control. */
 export const services = {
   kafka,
   msk,

@@ -17,7 +17,7 @@ import {
   type TopicPlan,
 } from './plan.ts'
 
-/** A state is held this long, so that a false warning about it would come. */
+/** How long each state is held: long enough for a false warning about it to fire. */
 const HOLD_MS = WARNING_WAIT_SECONDS * 1_000 + EVALUATION_MS
 /** One calm poll of the metadata, and a second for the exporter to act on it. */
 const POLL_MS = 6_000
@@ -73,7 +73,10 @@ function firstStart(dice: Prng, { firstBrokers = [] }: Setup): Move[] {
   ]
 }
 
-/** The operator loses patience with the throttle, raises it, and forgets it. */
+/**
+ * Adds a broker and moves replicas to it under a throttle. The operator later raises the throttle, and forgets to
+ * remove it.
+ */
 function growing(dice: Prng): Move[] {
   const topic = 'orders'
   return [
@@ -89,7 +92,7 @@ function growing(dice: Prng): Move[] {
   ]
 }
 
-/** Each change comes in the order that keeps the topic writable. */
+/** Changes the replication factor and min ISR, in the order that keeps the topic writable. */
 function replicationFactor(dice: Prng): Move[] {
   const topic = 'payments'
   const change = (factor: number): Move[] => [
@@ -124,7 +127,10 @@ function shrinking(dice: Prng, setup: Setup, broker: number): Move[] {
   return moves
 }
 
-/** Comes last, because its alerts go on firing for more than a minute, and would hide false ones. */
+/**
+ * An operator's mistake that causes an outage. It comes last, because its alerts keep firing for more than a minute and
+ * would hide false ones.
+ */
 function mistake(dice: Prng, brokers: readonly Process[]): Move[] {
   const twoAtOnce = [stopOrKill(dice, ...dice.shuffled(brokers).slice(0, 2))]
   const strictMinIsr = [minIsr('orders', 3), stopOrKill(dice, dice.pick(brokers))]

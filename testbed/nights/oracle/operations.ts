@@ -69,7 +69,10 @@ async function until(what: string, condition: () => boolean | Promise<boolean>):
   await waitUntil(what, condition, DEADLINE_MS, POLL_MS)
 }
 
-/** Asks the brokers, because the record has no view of a cluster without topics. */
+/**
+ * Whether every member broker lists all members. This asks the brokers, because the record has no view of a cluster
+ * without topics.
+ */
 async function areMembersListed({ record, cluster }: Site): Promise<boolean> {
   const members = membersAt(record, Date.now())
   const asked = cluster.brokers.filter(({ id }) => members.includes(id))
@@ -93,7 +96,7 @@ async function reassign(
 
 export async function lookFor({ record, exporter }: Site, leftover: Leftover): Promise<void> {
   const since = Date.now()
-  // Saves the wait for the next regular read.
+  // Have the configs read now, to avoid the wait for the next regular read.
   await exporter.refreshConfigs()
   const isNamed = await within(
     LEFTOVER_DEADLINE_MS,

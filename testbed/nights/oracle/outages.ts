@@ -27,7 +27,7 @@ export function topicOutagesOf(record: NightRecord): TopicOutages[] {
   })
 }
 
-/** From sending the first request that failed until the next acknowledgement. */
+/** A run of failed requests: from sending the first one until the next acknowledgement. */
 export interface FailureRun extends Period {
   readonly lastSentAt: number
 }

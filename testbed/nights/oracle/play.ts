@@ -58,7 +58,10 @@ export async function playOracleNight(plan: NightPlan, options: PlayOptions): Pr
   return kept
 }
 
-/** The first episode adds the other brokers, the topics and the clients, while the exporter watches. */
+/**
+ * Begins a night with operations, with only its first brokers. The first episode adds the other brokers, the topics and
+ * the clients, while the exporter watches.
+ */
 async function beginEmpty({ record, servers, exporter }: Site): Promise<void> {
   const { brokers, firstBrokers = [] } = record.plan.setup
   for (const { id } of brokers) if (!firstBrokers.includes(id)) servers.markAbsent(brokerProcess(id))

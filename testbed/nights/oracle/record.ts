@@ -176,9 +176,9 @@ export interface StatedIncident {
   /** Absent while it lasts, or if its end was not seen. */
   readonly until?: number | undefined
   readonly isLowerBound: boolean
-  /** From the first to the last stated effect on clients. */
+  /** The period from the first to the last stated effect on clients. */
   readonly impact?: { readonly from: number; readonly until?: number | undefined } | undefined
-  /** Absent in an older build, whose reports give the length of `impact`. */
+  /** The stated duration of the impact. Absent in an older build, whose reports give the length of `impact`. */
   readonly impactMs?: number | undefined
   readonly worst?: { readonly from: number; readonly until?: number | undefined; readonly text: string } | undefined
   /** By topic. A topic that is not listed is stated to have taken writes throughout. */
@@ -199,7 +199,7 @@ export type Happening =
   | Message
   /** One response of the exporter that states that Kafka is serving. Unlike a status, it is recorded at every poll. */
   | { readonly kind: 'serving'; readonly askedAt: number }
-  /** The same for a response with the level `critical`. */
+  /** A response of the exporter with the level `critical`. */
   | { readonly kind: 'critical'; readonly askedAt: number; readonly text: string }
   /** Recorded at every poll while workloads run. */
   | { readonly kind: 'signals'; readonly signals: readonly Signal[] }

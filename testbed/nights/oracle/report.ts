@@ -29,7 +29,7 @@ export function describeSetup(setup: Setup): string {
   ].join('; ')
 }
 
-/** Undefined for events that are too frequent or too long to print. */
+/** One line of text for an event. Undefined for events that are too frequent or too long to print. */
 export function describeEvent(event: Event): string | undefined {
   switch (event.kind) {
     case 'episode':
@@ -153,7 +153,7 @@ export function reportNight(record: NightRecord, judgement: Judgement, isQuiet =
   ]
 }
 
-/** Shows that the workloads ran, since a night without any alarm has no finding about them. */
+/** Summarizes the workloads. This shows that they ran, since a night without any alarm has no finding about them. */
 function describeLoad(record: NightRecord): string[] {
   const sums = new Map([['polls', eventsOf(record, 'signals').length]])
   for (const { what, count } of eventsOf(record, 'progress')) sums.set(what, (sums.get(what) ?? 0) + count)

@@ -14,7 +14,10 @@ import { messageOf, within } from './waiting.ts'
 
 /** A controlled shutdown hangs without a quorum, so the server is killed after this time, as systemd would do. */
 const STOP_TIMEOUT_MS = 8_000
-/** Planned work always has a quorum, and on a slow machine a kill would turn it into a crash. */
+/**
+ * How long a planned stop may take before the process is killed. It is long, because planned work always has a quorum,
+ * and on a slow machine a kill would turn the stop into a crash.
+ */
 const PLANNED_STOP_TIMEOUT_MS = 30_000
 /** A broker cannot finish starting without a quorum. After this time the night continues, and the start stays pending. */
 const START_TIMEOUT_MS = 12_000
@@ -69,7 +72,7 @@ export class Servers {
     this.#add('up', broker, 'operator')
   }
 
-  /** Rejects if the shutdown hangs, because a kill would justify alarms. */
+  /** Stops and starts a broker. Rejects if the shutdown hangs, because killing the broker would justify alarms. */
   async restartCleanly(broker: Process): Promise<void> {
     this.#add('stop', broker, 'operator')
     await this.#cluster.act('stop', broker)
@@ -77,7 +80,7 @@ export class Servers {
     await this.add(broker)
   }
 
-  /** Neither a next step nor a recovery starts this broker. */
+  /** Marks a broker as not part of the cluster, so that neither a next step nor a recovery starts it. */
   markAbsent(broker: Process): void {
     this.#add('absent', broker, 'operator')
   }

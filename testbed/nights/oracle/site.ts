@@ -28,7 +28,7 @@ export interface Site {
 /** Build products that are cached on disk. Do not prepare two nights concurrently. */
 export interface Prepared {
   readonly client: readonly string[]
-  /** Empty in a night without workloads. */
+  /** The JVM arguments of the load client. Empty in a night without workloads. */
   readonly loadClient: readonly string[]
 }
 

@@ -7,7 +7,7 @@ import type { Cluster } from '../../types.ts'
 import { brokerProcess, type Load, type TopicPlan, type Workload } from './plan.ts'
 import type { Prepared, Site } from './site.ts'
 
-/** Takes the format of kafka-topics. */
+/** Parses a replica assignment in the format of kafka-topics, such as `1:2,2:3`. */
 const assignmentOf = (text: string): number[][] => text.split(',').map((replicas) => replicas.split(':').map(Number))
 
 export const LOAD_TOPIC: TopicPlan = {
@@ -35,7 +35,10 @@ const IN_SYNC_DEADLINE_MS = 480_000
 const BETWEEN_RESTARTS_MS = 20_000
 const POLL_MS = 500
 const READY_DEADLINE_MS = 120_000
-/** A write is reported when it is done. The producers get this long to finish the writes that were pending at the end. */
+/**
+ * How long the producers get to finish the writes that are pending at the end, since a write is reported only when it
+ * is done.
+ */
 const LAST_WRITES_MS = 5_000
 
 /** Rejects if a workload fails, or the exporter stops responding. */
@@ -88,7 +91,9 @@ async function varyDelay({ record, slowLink: link }: Site, signal: AbortSignal):
   }
 }
 
-/** No turn is taken, so the exporter does not know that the restarts are planned. */
+/**
+ * Restarts one broker after the other. No turn is taken, so the exporter does not know that the restarts are planned.
+ */
 async function rollingRestarts({ record, cluster, servers }: Site, signal: AbortSignal): Promise<void> {
   for (let count = 0; !signal.aborted; count++) {
     const broker = (count % cluster.brokers.length) + 1

@@ -151,13 +151,14 @@ function marks({ gaps, isLowerBound }: Incident, absence: Period): boolean {
 }
 
 /**
- * The producer's time runs from the first failed write to any partition of the topic until the next acknowledgement.
- * `period` holds whole incidents and whole disturbances, so that both sides count the same failures.
+ * Compares a topic's stated time without writes with the producer's. The producer's time runs from the first failed
+ * write to any partition of the topic until the next acknowledgement. `period` holds whole incidents and whole
+ * disturbances, so that both sides count the same failures.
  *
  * A stated time that is too short is undecided in three cases:
  * - The producer's own timeouts explain the difference.
  * - It comes from `analyze`, and is marked "at least".
- * - The exporter's absence hid the rest, and the time is marked "at least" or has no incident.
+ * - The exporter's downtime hid the rest, and the time is marked "at least" or has no incident.
  */
 function judgeTime(night: Night, { topic, seen, certain }: TopicOutages, period: Period): Finding[] {
   const incidents = night.incidents.filter((incident) => overlaps(incident, period))

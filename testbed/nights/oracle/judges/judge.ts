@@ -36,7 +36,10 @@ const judges = [
   judgeLinks,
 ]
 
-/** The other judges assume faults, shortened waits, or producers that do not retry. */
+/**
+ * The judges of a night with workloads. The others are left out, because they assume faults, shortened waits, or
+ * producers that do not retry.
+ */
 const judgesOfLoad = [judgeFalseAlarms, judgeImpacts, judgeCanaryTopic, judgeLinks]
 
 export interface Judgement extends GateCounts {

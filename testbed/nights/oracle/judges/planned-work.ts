@@ -4,9 +4,15 @@ import type { Leftover } from '../plan.ts'
 import type { KafkaView, NightRecord } from '../record.ts'
 import { about, type Finding } from './finding.ts'
 
-/** docs/reference/metrics.md: configs are read every 60 s, and the metadata every 5 s. */
+/**
+ * How soon the exporter must name a leftover. Configs are read every 60 s, and the metadata every 5 s
+ * (docs/reference/metrics.md).
+ */
 export const LEFTOVER_DEADLINE_MS = 65_000
-/** docs/topics/canary.md: up to three replicas. Every night gives the exporter the addresses of three brokers or more. */
+/**
+ * The replication factor of the canary's topic. It is up to three (docs/topics/canary.md), and every night gives the
+ * exporter the addresses of at least three brokers.
+ */
 const CANARY_REPLICAS = 3
 
 const commands: Readonly<Record<Leftover, RegExp>> = {
@@ -45,7 +51,10 @@ function judgeCreation(record: NightRecord): Finding[] {
   return [(factor < CANARY_REPLICAS ? violated : held)(`the topic has replication factor ${factor}`)]
 }
 
-/** Looks at the last view, because a replica that came back stays: the night drains a broker only once. */
+/**
+ * Checks that the canary has put no replica on a drained broker. The last view is enough: a night drains a broker only
+ * once, so a replica that came back is still there.
+ */
 function judgeDrain(record: NightRecord, broker: number, at: number): Finding {
   const { held, violated, undecided } = about('canary topic', at)
   const view = eventsOf(record, 'view', at).at(-1)

@@ -57,7 +57,8 @@ function truthOf(record: NightRecord): StoryTruth {
     .map(({ sentAt, doneAt }) => ({ from: sentAt, until: doneAt }))
   const unwitnessed = periodsWhen(record, (at) => mayFailUnseen(record, at) || isCanaryOnlyClient(record, at))
   const cutOff = proxyOutagesOf(record).filter((period) => failures.some((failure) => overlaps(failure, period)))
-  // A leader change may fall between two requests of the client.
+  // Every exit may have had an impact that the client missed, because a leader change can fall between two of its
+  // requests.
   const exits = eventsOf(record, 'act').flatMap(({ verb, at }) => (verb === 'exited' ? [{ from: at, until: at }] : []))
   return {
     injections: injectionsOf(record),
