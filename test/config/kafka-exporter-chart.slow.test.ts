@@ -101,7 +101,7 @@ describe('TLS', () => {
   it.each([
     { secret: withPair, ok: false },
     { secret: onlyCa, ok: true },
-  ])('reloads without a pair only if none is in use: $ok', ({ secret, ok }) => {
+  ])('reloads without a key pair only if none is in use: $ok', ({ secret, ok }) => {
     const directory = mount(secret)
     const files = new ConfigFiles((...disk) => loadConfig(tlsFlags(directory), {}, ...disk))
     for (const name of ['tls.crt', 'tls.key']) rmSync(join(directory, name), { force: true })

@@ -35,7 +35,7 @@ async function started(options: Partial<ConnectionOptions> = {}, deadlineMs = lo
   return { broker, now, setup, reasonAfter }
 }
 
-it('costs a healthy broker one short connection in 45 s', async () => {
+it('opens only one short connection to a healthy broker every 45 s', async () => {
   const { broker, reasonAfter } = await started()
   expect([await reasonAfter(180), broker.accepted]).toEqual([undefined, 4])
   await waitUntil('all are closed', () => broker.open.size === 0, longTimeoutMs, 2)

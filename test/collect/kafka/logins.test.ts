@@ -74,7 +74,7 @@ describe('a hanging identity provider', () => {
     return { ...scene, trial, reasonsUntil }
   }
 
-  it('is reported 35 s after the trial has sent one login, until a login works', async () => {
+  it('is reported 35 s after the connection trial has sent one login, until a login works', async () => {
     const { broker, held, hang, reasonsUntil } = await tried()
     hang()
     const reasons = await reasonsUntil(130)
@@ -140,7 +140,7 @@ describe('a hanging identity provider', () => {
     expect([...new Set(await reasonsUntil(170)), broker.count('SaslAuthenticate')]).toEqual([undefined, 3])
   })
 
-  it.each(['hung', 'refused'])('leaves the broker unknown, until one probe finds it %s', async (reason) => {
+  it.each(['hung', 'refused'])("leaves the broker's state unknown, until a probe fails as %s", async (reason) => {
     const { broker, options, hang } = await started()
     const probe = new TestProber(broker.address, deadlineMs, options)
     hang()
@@ -207,7 +207,7 @@ it('an unanswered login stays open when its source closes, but not when its clus
   expect([broker.count('SaslAuthenticate'), broker.open.size]).toEqual([1, 0])
 })
 
-it('on a slow link, the queue may take longer than any deadline', async () => {
+it('on a slow link, queued logins succeed even if the queue takes longer than any deadline', async () => {
   const { broker, openMany } = await started()
   broker.behaviours.every = (request) => void setTimeout(() => answer(request), 1_000)
   expect((await openMany(12)).filter(({ ok }) => ok)).toHaveLength(12)

@@ -33,7 +33,7 @@ async function watching(response: ApiResult<unknown>) {
   return { api, pods, changed }
 }
 
-it("keeps no secret, and no address that is not the pod's own", () => {
+it("stores no secret of a pod, and only an address that is the pod's own", () => {
   const pods = [object(), object({}, {}, 'Failed'), object({}, { hostNetwork: true })].map(podOf)
   expect(pods.map((pod) => pod?.addresses)).toEqual([['10.0.0.7'], [], []])
   expect(JSON.stringify(pods)).not.toContain('hunter2')

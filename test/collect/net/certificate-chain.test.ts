@@ -70,7 +70,7 @@ it('recognizes that only its own copy of the CA is outdated', async () => {
   })
 })
 
-it('does not blame its own expired certificate for a proxy without servers', async () => {
+it('does not blame its own expired certificate if a proxy without servers closes the connection', async () => {
   const proxy = createServer((socket) => socket.destroy())
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void proxy.close())

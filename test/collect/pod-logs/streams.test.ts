@@ -35,7 +35,7 @@ it('passes on each line once, wherever the streams break', () => {
   fc.assert(property, runs(200))
 })
 
-it('does not repeat a line that is stamped before the one that it follows', () => {
+it('passes on a line only once, even if its timestamp is older than that of the line before it', () => {
   const seen: string[] = []
   const lines = new StampedLines((text) => seen.push(text))
   const log = '2026-01-01T00:00:00.5Z a\n2026-01-01T00:00:00.4Z b\n'

@@ -133,7 +133,7 @@ it('reports an expiry and the renewal although the probes never fail', async () 
   expect((await watch.run(80)).firing).toEqual([])
 })
 
-it('does not take a renewal in the last second for an expiry', async () => {
+it('does not mistake a renewal in the last second for an expiry', async () => {
   const watch = await new Watch({ all: [certificate(365, 5 * second)] }).run(4)
   watch.chains = {}
   expect((await watch.run(4)).actions).toEqual([])

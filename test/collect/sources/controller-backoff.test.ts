@@ -67,7 +67,7 @@ describe('settings that do not fit', () => {
     expect((await controller.pollUntil(205)).probes.at(-1)).toBe(200)
   })
 
-  it('are blamed for a controller that has responded before only at its third rejection', async () => {
+  it('are blamed only at the third rejection if the controller has responded before', async () => {
     const controller = Object.assign(new Controller(closed), { hasAnswered: true })
     expect((await controller.pollUntil(10)).text).toBeUndefined()
     expect((await controller.pollUntil(45)).text).toContain('do not fit')

@@ -6,7 +6,7 @@ import { loadedMetadataVersion, probeController } from '../../../src/collect/sou
 
 const featuresAt = (level: number) => ({ zkMigrationReady: true, finalized: new Map([['metadata.version', level]]) })
 
-it('does not take the placeholder of a starting controller for its metadata.version', () => {
+it('does not mistake the placeholder of a starting controller for its metadata.version', () => {
   expect([1, 7, 21].map((level) => loadedMetadataVersion(featuresAt(level)))).toEqual([undefined, '3.3-IV3', '3.9-IV0'])
 })
 

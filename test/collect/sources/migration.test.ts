@@ -72,11 +72,11 @@ describe('a broker in ZooKeeper mode', () => {
     expect(await probe(false, () => 1)).toEqual({ results: [false, false, false], requests: 1 })
   })
 
-  it('shows a KRaft controller by naming random brokers', async () => {
+  it('reveals a KRaft controller by naming random brokers as the controller', async () => {
     expect((await probe(true, (i) => 1 + (Math.floor(i / 2) % 3))).results).toEqual([true, true, true])
   })
 
-  it('does not show one by an election', async () => {
+  it('does not suggest a KRaft controller by a single controller election', async () => {
     expect((await probe(true, (i) => (i < 5 ? 1 : 2))).results).toEqual([false, false, false])
   })
 })

@@ -272,7 +272,7 @@ describe('a bulk source', () => {
     expect(seconds(await atAlertPace(polls).started(3_000))).toEqual([0, 2])
   })
 
-  it('still follows a change at once', async () => {
+  it('still polls at once after a trigger', async () => {
     const polls = await atAlertPace(costing(80)).started(1_000)
     polls.runner.trigger()
     expect(seconds(await polls.pass(100))).toEqual([0, 1])

@@ -72,7 +72,7 @@ describe('a regular scraper', () => {
     expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)
   })
 
-  it('that comes every 15 s costs one further poll, to get into step', async () => {
+  it('that comes every 15 s costs one extra poll, to align the polls with it', async () => {
     expect((await play(regular('a', 15_000, 3_217))).count).toBeLessThanOrEqual(usualCount + 1)
   })
 
@@ -118,7 +118,7 @@ describe('a regular scraper', () => {
     expect(agesOf(scrapes)).toEqual([1.5])
   })
 
-  it('displaces the health checks that were recognized before it', async () => {
+  it('takes priority over the health checks that were recognized before it', async () => {
     const scrapes = regular('a', 15_000, 63_217)
     const probes = [...regular('probe 1', 10_000, 100), ...regular('probe 2', 10_000, 2_500)]
     expect((await play([...scrapes, ...probes])).agesOf(scrapes)).toEqual([1.5])
@@ -129,7 +129,7 @@ describe('a regular scraper', () => {
     expect((await play(scrapes)).agesOf(scrapes)).toEqual([1.5])
   })
 
-  it('keeps its place among many other clients', async () => {
+  it('still gets fresh values among many other clients', async () => {
     const scrapes = regular('a', 15_000, 3_217)
     const others = Array.from({ length: 500 }, (_, i) => regular(`client ${i}`, 60_000, 100_000 + i * 97))
     expect((await play([...scrapes, ...others.flat()])).agesOf(scrapes).every((age) => age <= 3)).toBe(true)

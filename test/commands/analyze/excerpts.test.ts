@@ -91,7 +91,7 @@ describe('an expired session', () => {
     31,
     "ERROR Error while creating ephemeral at /brokers/ids/1, node already exists and owner '23'",
   )
-  it('is not the crash of the client that logs it', async () => {
+  it('is not reported as a crash of the client that logs it', async () => {
     const { incidents, verdict } = await analyzed(expired, session(31, '0x18'), conflict)
     expect(incidents).toEqual([])
     expect(verdict).toMatch(/^A node may have been lost/)
@@ -191,14 +191,14 @@ it.each([
   ['Ctrl-C, twice, under Compose', 'kafka-1  | ', '^C^C'],
   ['a prompt', '', 'admin@host:~/kafka$ '],
   ["root's prompt", '', '[root@host bin]# '],
-])('what a terminal puts before a line is no second node: %s', async (_what, prefix, echo) => {
+])('text that a terminal puts before a line is not mistaken for a second node: %s', async (_what, prefix, echo) => {
   const lines = [started(0), ...stopping, stopped].map((text) => `${text === signal ? echo : ''}${prefix}${text}`)
   const { files, incidents } = await analyzed(...lines)
   expect(files.map(({ node }) => node)).toEqual([1])
   expect(incidents[0]?.phases[0]?.proof[0]?.text).toContain('SIGTERM')
 })
 
-it("names the broker by a partition's prefix", async () => {
+it("identifies the broker by the prefix of a partition's log line", async () => {
   const stale = '[Partition a-0 broker=5] Cached zkVersion [12] not equal to that in zookeeper, skip updating ISR'
   const { files } = await analyzed(line(0, `INFO ${stale}`, 'kafka.cluster.Partition'))
   expect(files).toMatchObject([{ node: 5 }])

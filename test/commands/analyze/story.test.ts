@@ -11,7 +11,7 @@ describe('a failed directory and its repair, two crashes, and a pause of the onl
     reports = (await analyzeFiles(join(stories, 'disk-crashes-pause'))).incidentReports
   })
 
-  it('are named by their first causes, without repairs and consequences', () => {
+  it('are titled by their first causes, without repairs and consequences', () => {
     expect(reports.map(({ title }) => title)).toEqual([
       'Broker 1 became unreachable',
       'Broker 2 crashed; then broker 3 crashed',
@@ -50,7 +50,7 @@ it('calls a rolling restart maintenance, and two stops at once an outage (Kafka 
   expect(unrecognizedErrors.lines).toBe(0)
 })
 
-it('does not blame the brokers that a replaced controller with a hung disk fences (Kafka 4.1.1)', async () => {
+it('does not blame brokers that are fenced by a replaced controller with a hung disk (Kafka 4.1.1)', async () => {
   const { incidentReports } = await analyzeFiles(join(stories, 'hung-disk'))
   // Broker 2 was isolated a minute later.
   expect(incidentReports.at(-1)?.causes).toMatchObject([{ servers: [{ id: '3' }] }, { servers: [{ id: '2' }] }])
@@ -104,7 +104,7 @@ it('does not call a controlled shutdown a loss of contact', async () => {
 it.each([
   ['has been replaced', 8, 0],
   ['has just been elected again', 9, 1],
-])('counts a fencing only by the active controller, if its writer %s', async (_, last, losses) => {
+])('counts a fencing only by the active controller, if the one that logs it %s', async (_, last, losses) => {
   const elected = (second: number, id: number): string =>
     line(second, `[QuorumController id=${id}] Becoming the active controller at epoch ${second}, next write offset 1.`)
   const fencing = line(600, '[QuorumController id=9] Fencing broker 1 because its session has timed out.')

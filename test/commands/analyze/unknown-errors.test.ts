@@ -37,7 +37,7 @@ describe('an error that no rule knows', () => {
     const { unrecognizedErrors } = await analyzeInput(line(heartbeat(3)) + line(heartbeat(12), 'ERROR', '10:05:00'))
     expect(unrecognizedErrors.groups).toMatchObject([{ lines: 2, until: '2026-11-22T10:05:00.000Z' }])
   })
-  it('is counted beyond the limits, which never hide FATAL', async () => {
+  it('is still counted beyond the display limits, which never hide a FATAL line', async () => {
     const word = (index: number): string => String(index).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))
     const many = Array.from({ length: 5_100 }, (_, index) => line(`Kind ${word(index)}`)).join('')
     const { lines, groups } = (await analyzeInput(many + line('The last', 'FATAL'))).unrecognizedErrors

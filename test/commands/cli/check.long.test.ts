@@ -316,7 +316,7 @@ describe('late facts', () => {
     expect(await json(server)).toMatchObject({ exitCode: 0, late: [], refused: ['configs'] })
   })
 
-  it('are not the same as denied facts', async () => {
+  it('do not include facts that ACLs deny', async () => {
     const { server } = await fakeCluster({ deniesTopicConfigs: true })
     expect(await json(server)).toMatchObject({ level: 'ok', late: [], denied: ['topic_configs'] })
     expect((await run(server)).text).toContain('ACLs hide topic configs')

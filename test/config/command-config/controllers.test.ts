@@ -33,7 +33,7 @@ it("without the file, the controllers get the brokers' settings", () => {
   expect(access.controllers).toBe(access.brokers)
 })
 
-it("the brokers' credentials never complete the file", () => {
+it("credentials that the file lacks are never taken from the brokers' settings", () => {
   const env = { SASL_USER_PASSWORD: 'p', KAFKA_OPTS: '-Djava.security.auth.login.config=jaas' }
   const jaas =
     'KafkaClient { org.apache.kafka.common.security.scram.ScramLoginModule required username="u" password="p"; };'

@@ -94,7 +94,7 @@ describe('a damaged JKS store', () => {
     fc.assert(property, runs(200))
   })
 
-  it('is judged quickly and never gives another key, even if its checksum is skipped', () => {
+  it('is handled quickly and never yields a wrong key, even if its checksum is skipped', () => {
     const property = fc.property(damaged, (store) => {
       const before = process.cpuUsage()
       const opened = openStore(store, { store: undefined, keys: ['geheim'] })

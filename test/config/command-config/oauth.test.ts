@@ -62,7 +62,7 @@ describe('a client secret', () => {
     await expect.poll(() => requests).toHaveLength(attempts + 1)
   })
 
-  it('that is wrong is tried in all styles only now and then', async () => {
+  it('that is wrong is retried in all authentication styles only after a pause', async () => {
     const now = vi.spyOn(performance, 'now')
     const { token } = login(jaas(client), `${endpoint.url}/none`)
     for (const [ms, total] of [

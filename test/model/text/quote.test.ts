@@ -27,7 +27,7 @@ it('keeps no part of a quoted instruction, wherever the sentence is truncated', 
   for (let length = 1; length < text.length; length++) expect(truncateQuoting(text, length)).not.toContain('R')
 })
 
-it('keeps the words of an exit cause that are after the cut', () => {
+it('keeps the words that name an exit cause even if they come after the cut', () => {
   expect(shortened(`Cannot write /${'x'.repeat(99)}: No space left on device`, 17)).toBe(
     'Cannot write /xx… No space left on device',
   )

@@ -94,7 +94,7 @@ describe('a decision', () => {
     expect(both(downFor(285).pass(30, short))).toEqual([0, 1])
   })
 
-  it('holds a page without steps while another page of the outage fires, for at most 75 s', () => {
+  it('keeps a page firing, without steps, for at most 75 s while another page of the outage fires', () => {
     const ledBy = (leader: number): Found => ({
       minIsr: { orders: 2 },
       topics: {
@@ -204,11 +204,11 @@ describe('the text of a firing alert', () => {
     ['3 partitions lag', '300 partitions lag', false],
     ['Brokers 1 and 2 are slow', 'Brokers 1 and 3 are slow', false],
     ['orders-v1-0 is offline', 'orders-v2-0 is offline', false],
-  ])('"%s" may stand for "%s": %s', (kept, current, isSame) => {
+  ])('the text "%s" may be kept in place of "%s": %s', (kept, current, isSame) => {
     expect(withoutFigures(kept) === withoutFigures(current)).toBe(isSame)
   })
 
-  it('gets a new id with new steps, announces them, and stays under its old id for a minute', () => {
+  it('gets a new id when its steps change, announces them, and stays under its old id for a minute', () => {
     const exporter = new Exporter().pass(10).pass(50, { dead: [2, 3] })
     const id = exporter.valueOf('text_id', broker2)
     const ofId = () => exporter.text.split('\n').filter((line) => line.includes(`text_id="${id}"`))

@@ -168,7 +168,7 @@ describe('the causes', () => {
     expect(followed(`${log}\n`).newest.map(messageOf)).toEqual(['it failed: in between: the root'])
   })
 
-  it('do not overtake their line if they are events too', () => {
+  it('are reported after their line if they are events too', () => {
     const { newest } = followed(failedStart([...chain, 'java.lang.OutOfMemoryError: Metaspace']))
     expect(newest.map(({ event }) => event)).toEqual(['kafka_fatal', 'kafka_oom'])
   })

@@ -110,7 +110,7 @@ it('entries with the same labels share an alert, and each team gets its own text
   expect(sender.section.write()?.parts).toMatchObject({ alerts: [{ labels: { team: 'b' } }] })
 })
 
-it('a flood crowds out neither a critical alert nor a team, and Prometheus gets the rest', async () => {
+it("a flood of alerts displaces neither a critical alert nor a team's alert, and the rest is left to Prometheus", async () => {
   const { pass, sender, series } = await exporter(
     '{group: pay, wait: 0, severity: critical}, {group: z, wait: 0, labels: {team: b}}, {wait: 0}',
   )
@@ -217,7 +217,7 @@ it.each([
   expect(ofGroup.map(({ value }) => value)).toEqual(states)
 })
 
-it('new labels resolve nothing while the lag is unknown', async () => {
+it('a change of labels resolves no alert while the lag is unknown', async () => {
   const { pass, reload, sender } = await exporter(urgent)
   await pass(5, behind)
   reload('')

@@ -122,7 +122,7 @@ it.each(outages)('in the outage "%s", the first steps keep every caution about s
   }
 })
 
-it('a flood of alerts with long names costs neither the caution nor a link', () => {
+it('a flood of alerts with long names pushes neither the caution nor a link out of the message', () => {
   const { state } = scenes['quorum-lost']()
   const flood = Array.from({ length: 300 }, (_, i) =>
     alertOf('KafkaConsumerGroupBehind', [true, false, undefined][i % 3], { consumergroup: `${i}${'&_'.repeat(200)}` }),

@@ -63,7 +63,7 @@ it('a message names a new fault before the steps that it changed, even before it
   expect(text).toMatch(/^pay: \w+: Now: .*rokers 2 and 3 do not answer\.\nNew next step/)
 })
 
-it('a further alert repeats neither the earlier one nor who is affected', async () => {
+it('the message for a further alert repeats neither the earlier alert nor who is affected', async () => {
   const { pass } = await webhook()
   const [first] = await pass(200, oneDown)
   const [second] = await pass(400, { ...oneDown, disk: { usableBytes: 2 ** 20 } })
@@ -157,7 +157,7 @@ describe('"no partition is unavailable"', () => {
   const textOf = (name: AlertName): string =>
     messageText({ open: firing(name), resolved: [], page: statusSummaryOf(state) })
 
-  it('is not said beside an alert about writes that outlasts its stall', () => {
+  it('is not said in a message with an alert about stalled writes, even if the stall is over', () => {
     expect(textOf('KafkaBrokerDown')).toContain('Affected: no partition is unavailable.')
     expect(textOf('KafkaAcksAllWritesStalled')).not.toContain('no partition is unavailable')
   })

@@ -48,7 +48,7 @@ describe('a paused follower', () => {
 })
 
 describe('a leader whose port has closed', () => {
-  it('makes the margin for writes negative only while metadata from after the close still names it', () => {
+  it('makes the margin for writes negative only while metadata read after the close still names it as leader', () => {
     const store = healthyStore([led(2)]).receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
     const forWrites = () => shown(store).all(margin)?.['guarantee=acks_all,scope=all']
     expect(forWrites()).toBe(0)

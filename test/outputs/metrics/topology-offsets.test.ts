@@ -91,7 +91,7 @@ describe('an offset', () => {
     expect(ends(storeWithOffsets().receives('topology', topology({ topics: { u: [rf2(1)] } })))).toEqual({})
   })
 
-  it('stays while only another leader’s offsets are fresh', () => {
+  it('is held while only the offsets of another leader are fresh', () => {
     const store = storeWithOffsets().tick(10_000).receives('topology', before)
     const renewed = offsets(before, store.now.mono)
     renewed.observedAt[1] = store.now.mono - 10_000
@@ -100,7 +100,7 @@ describe('an offset', () => {
     expect(ends(store.tick(110_001))).toEqual({ 't-0': 100, 't-1': 101 })
   })
 
-  it('that a new leader does not know (NaN) is held; 0 is shown', () => {
+  it('is held if a new leader does not know it (NaN), but 0 is shown', () => {
     const store = storeWithOffsets()
     const columns = offsets(before, store.now.mono)
     columns.latest[0] = Number.NaN

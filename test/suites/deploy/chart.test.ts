@@ -619,7 +619,7 @@ describe('drain protection', () => {
       ],
       true,
     ],
-  ])('keeps groups apart only as far as addresses with %s show', (_, eu, us, expected, isNoted) => {
+  ])('separates groups only as far as addresses with %s allow', (_, eu, us, expected, isNoted) => {
     const group = (host: string) => ({ config: { clusters: { main: at(host) } } })
     const values = { ...withEvictions({ namespaces: [a, b] }), config: {}, groups: { eu: group(eu), us: group(us) } }
     const judged = webhooksOf(values).map(({ namespaceSelector, matchConditions }) => [

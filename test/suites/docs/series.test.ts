@@ -62,7 +62,7 @@ it.each(Object.entries(settings))('%s leaves the stated series', async (flag, ch
   )
 })
 
-it('fewer series cost only the stated alerts and panels', () => {
+it('the settings for fewer series affect only the stated alerts and panels', () => {
   const panels = JSON.stringify([...dashboards().values()])
   const ruleTexts = [ruleFile, canarySloFile, lagExportersFile].map((file) => readFileSync(file, 'utf8'))
   expect(unread.exec([panels, ...ruleTexts].join())?.[0]).toBeUndefined()

@@ -109,7 +109,7 @@ describe('a plan', { timeout: 900_000 }, () => {
     expect(receivers()).toEqual(new Set([1, 2, 3]))
   })
 
-  it('copies as much as it says, and not much sooner than it says', async () => {
+  it('copies as many bytes as it predicts, and does not finish much sooner than predicted', async () => {
     const value = Buffer.alloc(500_000)
     for (let i = 0; i < 124; i++)
       await producer.send({ topic: 'big', messages: [0, 1, 2].map((partition) => ({ partition, value })) })

@@ -180,7 +180,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     expect(await admin.fetchTopicOffsets('events')).toMatchObject([{ low: '0' }])
   })
 
-  it('sees no loss when a broker returns empty, and only waits for it', async () => {
+  it('reports no data loss when a broker returns with an empty disk, and only advises waiting for it', async () => {
     await cluster.act('stop', 'kafka2')
     for (const name of readdirSync(dataOf(2)))
       if (name !== 'meta.properties') rmSync(join(dataOf(2), name), { recursive: true })

@@ -112,7 +112,7 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
   })
 })
 
-it('a link with 450 ms does not make the exporter ask for the quorum without a pause', async () => {
+it('a link with 450 ms of latency does not make the exporter query the quorum without a pause', async () => {
   const cluster = await slowCluster('kraft')
   let requests = 0
   cluster.delay(all, ({ api }) => {

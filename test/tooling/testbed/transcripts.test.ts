@@ -119,7 +119,7 @@ describe('one message', () => {
     expect(checkMessage(sent(6, 'direct', text, [offline], [quorum]), 'shop')).toMatchObject([{ check: 'done' }])
   })
 
-  it('may resolve another broker than the one to start, but not the same', () => {
+  it('may resolve the alert of another broker, but not of the one that it says to start', () => {
     const resolving = (broker: string) =>
       checkMessage(sent(6, 'direct', outage, [offline], [{ ...down, broker }]), 'shop')
     expect(resolving('2')).toEqual([])
@@ -213,7 +213,7 @@ describe('a route through Alertmanager', () => {
     expect(faultsWith({ earlier, again: end(9, '10:08:30') })).toContain('resolves while')
   })
 
-  it('counts a message that orders a repair which was done before it arrived', () => {
+  it('counts a message that asks for a repair that was done before the message arrived', () => {
     const [early, late] = [19.9, 20.1].map((at) => ({ ...right.page, at: minute(at) })) as [Message, Message]
     expect(withOutdatedOrders([early, late, right.pageEnd], facts)).toEqual([late])
   })

@@ -6,7 +6,7 @@ const nowMs = Date.UTC(2026, 10, 27, 12)
 const hourMs = 3_600_000
 
 describe('the newest events', () => {
-  it("are limited to 3,000 and the writer's last before them, in reading order", () => {
+  it('are the last 3,000 and the last earlier event of their writer, in reading order', () => {
     const tallies = new Tallies([])
     const names = (): readonly string[] => tallies.newest.map(({ text }) => text)
     const expected = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => `line ${from + i}`)

@@ -342,7 +342,7 @@ describe('the topic', () => {
     expect(creations()).toBe(1)
   })
 
-  it('is requested again without a refused assignment, from any broker if no controller is named', async () => {
+  it('is requested again without the replica assignment if that is refused, from any broker if no controller is named', async () => {
     const bodyOf = one.broker.bodyOf
     one.broker.bodyOf = (request, connection) => {
       // One topic, its name, three partitions, three replicas, no assignments.

@@ -39,7 +39,7 @@ describe('a broker that has not answered a request for topic configs', () => {
     expect(askable()).toBe('13')
   })
 
-  it('delays no other broker while ZooKeeper has a quorum, unless it is the second', async () => {
+  it('delays no other broker while ZooKeeper has a quorum, unless it is the second such broker', async () => {
     const { all, block, askable } = await withFirstBlocked()
     expect(askable(0, { hasQuorum: true })).toBe('23')
     await block(all[1])

@@ -634,7 +634,7 @@ it('an expected group is absent only while its own coordinator confirms that', a
   expect(await isAbsent({ liveness: seen(allBut(a, [a, b])) })).toBe(false)
 })
 
-it("a broker's list from before it led an offsets partition says nothing about that partition", async () => {
+it("a broker's list of groups says nothing about an offsets partition that it did not lead yet", async () => {
   const [a, b] = [await coordinator({ listed: [], commits: [] }), await coordinator({ listed: [], commits: [] })]
   const setup = new Setup([a, b])
   await setup.poll({ topology: seen(topologyOf({ __consumer_offsets: [{ leader: -1 }, { leader: 2 }] })) })

@@ -44,7 +44,7 @@ it('notices within a poll that a stuck group passes its limit, and then sends no
   expect(asked.length).toBeLessThanOrEqual(14)
 })
 
-it('shares its answers among 2,000 groups', () => {
+it('shares the results of its lookups among 2,000 groups', () => {
   const hours = Array.from({ length: 2_000 }, (_, i) => 24 - i / 100)
   const { hoursAt, asked } = logOf(hours)
   for (const offset of hours.keys()) hoursAt(offset)

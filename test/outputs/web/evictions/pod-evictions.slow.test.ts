@@ -78,7 +78,7 @@ describe('a terminating pod', () => {
     expect(await evict('kafka1')).toContain('is terminating')
   })
 
-  it('still counts for some seconds after a forced deletion', async () => {
+  it('still blocks other stops for some seconds after a forced deletion', async () => {
     const { cluster, reader, pass } = scene()
     reader.table.set(pod('kafka2', { uid: 'new' }))
     await pass(14)
@@ -138,7 +138,7 @@ describe('the turn of an eviction', () => {
     expect(seconds).toBeLessThanOrEqual(within)
   })
 
-  it('is granted again after the pod has yielded', async () => {
+  it('is granted again after the pod has had to give it up', async () => {
     const { evict, pass } = scene()
     await evict('kafka1')
     await pass(14)
@@ -149,7 +149,7 @@ describe('the turn of an eviction', () => {
 })
 
 describe('missing knowledge', () => {
-  it('allows no stop while the pods cannot be read, but lets applications go', async () => {
+  it('allows no stop while the pods cannot be read, but allows the eviction of application pods', async () => {
     const { cluster, reader, evict, pass } = scene()
     Object.assign(reader, { state: 'failing', responds: false })
     await pass(1)
@@ -207,7 +207,7 @@ describe('missing knowledge', () => {
     expect(await evict(name, '/api/v1/shared-evictions')).toMatch(/^Not known/)
   })
 
-  it('takes a turn behind a shared webhook only with a Lease', async () => {
+  it('grants a turn through a shared webhook only if it has a Lease', async () => {
     const path = '/api/v1/shared-evictions/moving'
     expect(await scene().evict('kafka1', path)).toContain('cannot use its Lease')
     expect(await scene(undefined, { sharesTurns: () => true }).evict('kafka1', path)).toBe('allowed')

@@ -83,7 +83,7 @@ const forbidden = admitted.map(() => 403)
 const openPort = 'any client that reaches this port can take a turn to stop a server'
 
 describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
-  it('let only admins make changes, and keep users and certificates of one name apart', async () => {
+  it('let only admins make changes, and distinguish a user from a certificate of the same name', async () => {
     const web = { config: { file: webFile({ ...users, ...verified }) }, admin: ['user:alice', 'cert:deployer'] }
     const { change, base, logged } = await exporter(web, { isFleet, scheme: 'https' })
     expect(await change({ user: 'alice' })).toEqual(admitted)
@@ -94,7 +94,7 @@ describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
     expect(logged(openPort)).toEqual([])
   })
 
-  it('are open by default, which is said once, and change with a reload', async () => {
+  it('allow everyone by default, which is logged once, and change with a reload', async () => {
     const { change, base, logged, reload } = await exporter({}, { isFleet })
     expect(await change()).toEqual(admitted)
     expect((await send(`${base}/exporter`, 'GET')).text).toContain('set --web.admin')
@@ -203,7 +203,7 @@ describe('a command without permission', () => {
   })
 
   it.each(['verify_if_given', 'require_and_verify'] as const)(
-    'tells a rejected certificate from a lost connection: %s',
+    'distinguishes a rejected certificate from a lost connection: %s',
     async (clientAuth) => {
       const web = createWebServer({
         listen: { host: '127.0.0.1', port: 0 },
@@ -226,7 +226,7 @@ describe('a command without permission', () => {
 })
 
 describe('--evictions.client-ca-file', () => {
-  it('refuses evictions of unverified callers with a review, which no failurePolicy overrides', async () => {
+  it("refuses an unverified caller's eviction in an AdmissionReview, which no failurePolicy overrides", async () => {
     const webhook = createWebServer({
       listen: { host: '127.0.0.1', port: 0 },
       tls: { ...pem(server), ca, clientAuth: 'request' },

@@ -168,7 +168,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
   })
 
   // https://github.com/banzaicloud/koperator/issues/769
-  it('a budget that is too wide during a scale-down does no harm, and the removed broker blocks nothing', async (context) => {
+  it('a disruption budget that is too lax in a scale-down does no harm, and the removed broker blocks nothing', async (context) => {
     const world = await createWorld(context, 'scale-down')
     const kafka = await protectedKafka(world, {}, { brokers: 4 })
     await addBudget(world, 3)

@@ -58,7 +58,7 @@ describe('a reaction', () => {
     expect(watch.checks()).toMatchObject([{ ok: false, detail: 'never shown: missing has 0 series, expected 1' }])
   })
 
-  it('fails as a set-up if its act never happens', () => {
+  it('counts as a set-up failure if its act never happens', () => {
     expect(new ReactionWatch(reaction).checks()).toMatchObject([{ ok: false, isSetup: true }])
   })
 

@@ -37,7 +37,7 @@ describe('rules', () => {
     expect(holds('its leader has died', moments)).toBe(true)
   })
 
-  it('hold up the drill until a violation in the last scrape is confirmed', () => {
+  it('keep the drill running until a violation in the last scrape is confirmed', () => {
     const wrong = (one: Moment) => (one.at === 0 ? 'a wrong value' : undefined)
     const watch = new RuleWatch({ name: 'a rule', wrong })
     for (const one of at([0, 400], truth())) watch.step(one)

@@ -149,7 +149,7 @@ describe('the alert for failing clients', () => {
     expect(judge(scene(served().act('kill', 'kafka1')))).toEqual(expected)
   })
 
-  test('is not due for accepted impact, but for any other', () => {
+  test('is not required for impact that was accepted, but is for any other', () => {
     const accepted = (): NightBuilder => served().allowedStop('kafka1', ['single-replica'])
     expect(judge(failing(accepted(), 20, 'audit-0'))).toEqual([])
     expect(judge(failing(accepted(), 20))).toEqual(['violated'])
