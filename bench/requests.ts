@@ -6,7 +6,7 @@ import type { Exporter } from '../testbed/exporter/exporter.ts'
 
 const deadlineMs = 60_000
 
-/** `endAt` is on the clock of `performance.now`. */
+/** Runs `work` at a fixed rate until `endAt`, which is on the clock of `performance.now`. */
 export async function repeat(everyMs: number, endAt: number, work: () => unknown): Promise<void> {
   for (let due = performance.now(); due < endAt && performance.now() < endAt; due += everyMs) {
     await work()

@@ -13,7 +13,10 @@ import { parseExposition } from '../testbed/drills/exposition.ts'
 import { startMonitoring } from '../testbed/monitoring/monitoring.ts'
 import { findPrograms } from '../testbed/monitoring/programs.ts'
 
-/** Range queries cost more as the history grows, up to 5 minutes for the rules that run most often. */
+/**
+ * The warm-up lets the history grow first: range queries cost more as it grows, up to 5 minutes for the rules that run
+ * most often.
+ */
 const [warmUpSeconds, measuredSeconds] = [Number(process.argv[2] ?? 300), 60]
 const files = { '1.0.0': resolve('test/fixtures/rules/1.0.0-last.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
 

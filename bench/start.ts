@@ -37,7 +37,7 @@ const options = readOptions(
 )
 const deadlineMs = 120_000
 const connectEveryMs = 20
-/** More frequent probes would take a noticeable share of the limit. */
+/** The pause between probes. More frequent ones would take a noticeable share of the CPU limit. */
 const probePauseMs = 250
 
 interface Start {
@@ -120,7 +120,7 @@ async function observe(exporter: Exporter, origin: string): Promise<Start> {
   return { healthyMs, slowestProbeMs: Math.max(...probesMs), scrapedMs: healthyMs + scrapeMs, rssMiB }
 }
 
-/** Uses a new connection, as the kubelet does. Rejects unless the status is 200. */
+/** Times one request on a new connection, as the kubelet makes it. Rejects unless the status is 200. */
 function timeOf(url: string): Promise<number> {
   const get = url.startsWith('https:') ? httpsGet : httpGet
   const sentAt = performance.now()

@@ -1,4 +1,7 @@
-/** `npm run bench -- without-read`: what it costs to date the old lag of many groups with the ACL Describe alone. */
+/**
+ * `npm run bench -- without-read`: what it costs to estimate the age of many groups' old lag with only the Describe
+ * ACL.
+ */
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { z } from 'zod'
 import { startCluster } from '../testbed/cluster.ts'

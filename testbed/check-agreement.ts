@@ -7,7 +7,7 @@ type Step = Verdict['nextSteps'][number]
 /** `less`: without a history, `check` names less of the fault, but nothing that the exporter contradicts. */
 export type Agreement = 'same' | 'less' | 'different'
 
-/** A check has just read the configs, so it needs no such proviso. */
+/** The status' caveat about the age of the configs. `check` has just read the configs, so it lacks this caveat. */
 const configAge = /, if min\.insync\.replicas has not changed in [^.]+/
 
 export function firstWordsOf({ level, summary, advice, brief, nextSteps: [first] }: Verdict): string {
@@ -28,7 +28,10 @@ function isLevelCovered(status: Verdict, check: Verdict): boolean {
   return check.level === status.level || check.level === 'unknown'
 }
 
-/** A broker that works again after repeated failures has no fault that a check could see. */
+/**
+ * Whether the status is only about a broker that works again after repeated failures. `check` has no history, so it
+ * cannot see that.
+ */
 function isAboutPastFailures({ summary, nextSteps }: Verdict): boolean {
   return nextSteps.length === 0 && /^Serving, but broker \d+ has failed \d+ times in [^,]+$/.test(summary)
 }
@@ -36,7 +39,10 @@ function isAboutPastFailures({ summary, nextSteps }: Verdict): boolean {
 const recovers = ({ action }: Step): boolean => ['start', 'resume', 'bring_back'].includes(action)
 const restoresQuorum = (step: Step): boolean => recovers(step) && ['quorum', 'no_failover'].includes(step.reason)
 
-/** A look does no harm. Any other step must be one of the exporter's. */
+/**
+ * Whether the exporter's steps cover a step of `check`. A step that only inspects something is harmless and always
+ * passes. Any other must match one of the exporter's.
+ */
 function isStepCovered(step: Step, { nextSteps }: Verdict): boolean {
   if (step.action.startsWith('check_') || step.reason === 'out_of_sync') return true
   // Without a quorum, a check may know a combined node only by its controller's address.

@@ -47,7 +47,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 
 /** The JVM options with which servers load their classes from an archive. */
 export async function archiveOptions(kafka: string, mode: Mode): ReturnType<typeof classArchives> {
-  // A missing tool or a failed download is an error of its own, and not a failed archive.
+  // Get the distribution first, so that a missing tool or a failed download is reported as such, and not as a failed
+  // archive.
   await getDistribution(kafka)
   return classArchives(kafka, mode, (jvmOptions) => launch({ kafka, mode, nodes: 1, quickStart: true, jvmOptions }))
 }

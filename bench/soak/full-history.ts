@@ -9,7 +9,7 @@ import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
 
 const recording = new URL('./incidents.json', import.meta.url)
 const intervalMs = 3_600_000
-/** No duration or count in a record comes near this. */
+/** A number in a record from this value up is a Unix time in ms, because no duration or count comes near it. */
 const minUnixMs = 1e12
 
 export function fullHistory(now: number): { version: 1; writtenAt: number; incidents: readonly IncidentRecord[] } {

@@ -10,8 +10,9 @@ import { mebibyte } from '../usage.ts'
 type TimedSample = Sample & { readonly seconds: number }
 
 /**
- * A history may grow for the whole run: the failovers fill in about 40 minutes, a timeline in 100, and deleted topics stay
- * for 30 days. It leaks if it passes its bound, or if its entries grow. Whatever is not listed here must be flat.
+ * The histories in a state file that may grow for the whole run, each with its bound. The failovers fill in about 40
+ * minutes, a timeline in 100, and deleted topics stay for 30 days. A history leaks if it passes its bound, or if its
+ * entries grow. Whatever is not listed here must be flat.
  */
 const histories = [
   ['incidents', maxIncidentRecords],

@@ -9,7 +9,10 @@ export interface Sample extends Probed {
   readonly kind: 'sample' | 'renewed'
   readonly rssBytes: number
   readonly openFiles: number
-  /** Of the clusters that are watched now. The file of a removed cluster stays on the disk. */
+  /**
+   * The sizes of the state files of the clusters that are watched now. The file of a removed cluster stays on the disk,
+   * and is not counted.
+   */
   readonly state: StateSizes
   readonly cpuSeconds: number
   readonly load: number

@@ -18,7 +18,7 @@ import { cpuSeconds, memoryOf } from '../usage.ts'
 const scrapeEveryMs = 15_000
 /** Long and short faults alternate. A long one lasts until its alerts fire. */
 const faultLastsMs = [8_000, 50_000]
-/** Generous, because bench/fleet.ts measures how soon a fault is shown. */
+/** How soon a fault must show. This is generous, because bench/fleet.ts measures the real time. */
 const shownWithinMs = 20_000
 const recoveredWithinMs = 120_000
 /** How long a cluster may be unknown after a reload has started or restarted it. */
@@ -229,7 +229,7 @@ class Soak {
     })
   }
 
-  /** A cluster that has just started has no file yet. */
+  /** The paths of the state files. A cluster that has just started may have none yet. */
   #stateFiles(): readonly string[] {
     return Object.keys(this.#clusters).flatMap((name) => {
       const path = stateFileOf(this.#directory, name)

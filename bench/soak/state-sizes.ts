@@ -4,16 +4,16 @@ import { readFileSync } from 'node:fs'
 export interface HistorySize {
   readonly bytes: number
   readonly entries: number
-  /** The entries of the longest list: of one cluster, or for segments of one lane. */
+  /** The number of entries in the longest list: of one cluster, or for segments of one timeline row. */
   readonly longest: number
 }
 
 export interface StateSizes {
   readonly bytes: number
-  /** Their bytes include the open incidents, which come and go. */
+  /** The incidents. Their bytes include the open ones, which come and go. */
   readonly incidents: HistorySize
   readonly failovers: HistorySize
-  /** Of the last day's timeline. */
+  /** The segments of the last day's timeline. */
   readonly segments: HistorySize
   /** The topics with a figure for their availability, deleted ones included. */
   readonly topics: HistorySize

@@ -19,7 +19,7 @@ export interface Outcome {
 }
 
 export interface Resources {
-  /** After a full garbage collection. */
+  /** The heap in use after a full garbage collection. */
   readonly heapBytes: number
   readonly externalBytes: number
   readonly handles: number
@@ -59,7 +59,8 @@ function verdictOf(
   if (limit !== undefined)
     return values.every((value) => value <= limit) ? [true, `within ${limit}`] : [false, `EXCEEDS ${limit}`]
   if (tolerance === undefined) return [true, '']
-  // Dead brokers have no sockets, so a part with many faults is a dip, and the return from it is no growth.
+  // Compare with the higher of the two previous parts. Dead brokers have no sockets, so a part with many faults is a
+  // dip, and the return from a dip is not growth.
   const [before, last = 0] = [Math.max(...medians.slice(-3, -1)), medians.at(-1)]
   const isFlat = last <= before * (1 + tolerance)
   const percent = last === before ? 0 : (last / before - 1) * 100

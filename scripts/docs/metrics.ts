@@ -87,7 +87,10 @@ function sourceRow(name: FactName): readonly string[] {
   return [`\`${name}\``, polls, interval, seconds(maxAgeMs) + stale]
 }
 
-/** The page chooses the section and the order of the families that it lists. */
+/**
+ * Throws if the page lists an unknown metric family, or lists one twice. The page itself chooses the section and the
+ * order of the families that it lists.
+ */
 function checkListed(listed: readonly string[]): void {
   const problems = [
     ...listed.filter((name) => !families.has(name)).map((name) => `${name} is not a metric family`),

@@ -10,10 +10,10 @@ export type ClientProcess = ChildProcessWithoutNullStreams
 interface Options {
   /** The process exits with this cluster. */
   readonly cluster: Cluster
-  /** Gets stderr. */
+  /** The file that receives stderr. */
   readonly logFile: string
   readonly onReport: (report: unknown) => void
-  /** Also called if the process cannot be started or written to. */
+  /** Called when the process exits, and also if it cannot be started or written to. */
   readonly onExit: () => void
 }
 

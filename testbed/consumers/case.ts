@@ -3,14 +3,17 @@
 export const BEHIND = 'KafkaConsumerGroupBehind'
 export const LOST = 'KafkaRecordsLost'
 export const LIMIT_SECONDS = 60
-/** For groups whose commits are more than a minute apart. */
+/** A longer lag limit, for groups whose commits are more than a minute apart. */
 export const LONG_LIMIT = { 'max-lag': '10m' }
 
 /** `classic` and `consumer` are the Java client's values of `group.protocol`. */
 export type Client = 'classic' | 'consumer' | 'librdkafka' | 'streams' | 'share'
 type Config = Readonly<Record<string, string>>
 
-/** Streams follows only `hangs`, a share consumer also `workMs`, and librdkafka none of these. */
+/**
+ * How a consumer behaves. Streams supports only `hangs`, a share consumer also `workMs`, and librdkafka none of these
+ * fields.
+ */
 interface Behaviour {
   /** Never returns from processing a record, while its heartbeats go on. */
   readonly hangs?: boolean
@@ -59,17 +62,17 @@ export type Act = Readonly<
   )
 >
 
-/** Steps at 0 come before the exporter's start. */
+/** An act, and the second at which it happens. Steps at 0 come before the exporter's start. */
 export type Step = readonly [at: number, act: Act]
 
-/** The exporter must reach one of these diagnoses, and keep to them until the next phase. */
+/** From this second on, the exporter must reach one of these diagnoses, and keep to them until the next phase. */
 export type Phase = readonly [from: number, ...diagnoses: string[]]
 
 export interface Case {
   readonly group: string
   readonly client: Client
   readonly truth: string
-  /** The address of the public report that describes it. */
+  /** The URL of the public report that describes this case. */
   readonly report?: string
   /** Also played in the short trial. */
   readonly isShort?: boolean
@@ -77,22 +80,27 @@ export interface Case {
   readonly needsFailover?: boolean
   readonly setUp: readonly Act[]
   readonly steps?: readonly Step[]
-  /** By default the group's entry has a wildcard, so the group is not expected. */
+  /**
+   * Settings for the group's entry in `group.limits`. By default the entry has a wildcard, so the exporter does not
+   * expect the group to exist.
+   */
   readonly entry?: { readonly group?: string; readonly topic?: readonly string[]; readonly 'max-lag'?: string }
-  /** Before the first phase, the group is healthy. */
+  /** The diagnoses that are expected over time. Before the first phase, the group is healthy. */
   readonly phases?: readonly Phase[]
   /** The diagnoses that are true of the healthy group. Default: `keeping_up`. */
   readonly healthy?: readonly string[]
-  /** By diagnosis, what its text must include: above all the other truth that looks the same from outside. */
+  /**
+   * For each diagnosis, what its text must include: above all the other explanation that looks the same from outside.
+   */
   readonly says?: Readonly<Record<string, RegExp>>
   /** The diagnosis must name this partition, with its offset and member. */
   readonly partition?: number
-  /** Without it, any alert for the group is false. */
+  /** The alert that must fire. If it is absent, any alert for the group other than `mayAlert` is false. */
   readonly alert?: {
     readonly name: string
-    /** Default: when the clients' lag passes the limit, or they skip a record. */
+    /** When the alert becomes true. Default: when the clients' lag passes the limit, or they skip a record. */
     readonly dueAt?: number
-    /** Counted from the first phase. */
+    /** The time within which the alert must fire, counted from the first phase. */
     readonly within?: number
     readonly resolvesAfter?: number
   }
@@ -113,7 +121,7 @@ export const START: Act = { do: 'start' }
 export const STOP: Act = { do: 'stop' }
 export const RUNNING: readonly Act[] = [...busyTopic(), START]
 
-/** After its first commit, such a consumer commits only at the steps of `commitsAt`. */
+/** Starts a consumer that, after its first commit, commits only at the steps of `commitsAt`. */
 export const START_RARE = { do: 'start', commitEveryMs: 3_600_000 } as const
 
 export function commitsAt(times: readonly number[], only: { partition?: number } = {}): Step[] {
@@ -121,14 +129,17 @@ export function commitsAt(times: readonly number[], only: { partition?: number }
 }
 
 const HANGS_OR_WORKS = /^(?=.*(hang|stuck|stopped))(?=.*(checkpoint|batch))/
-/** A pause in the commits can be a consumer that hangs, or one that works and commits later. */
+/** What the texts about a pause in the commits must say: the consumer may hang, or may work and commit later. */
 export const PAUSE_TEXTS = { behind: HANGS_OR_WORKS, not_committing: HANGS_OR_WORKS }
-/** A lag of one can be a record that fails, or a commit that is one too low. */
+/** What the text about a lag of one must say: a record may be failing, or the commit may be one too low. */
 export const OFF_BY_ONE_TEXTS = {
   unknown: /^(?=.*(stuck|has not processed))(?=.*commits the last offset instead of the next)/,
 }
 
-/** Streams would create its repartition topic on any broker, also on the one that is killed. */
+/**
+ * The topics of a Streams case. The repartition topic is created in advance, because Streams could put it on the broker
+ * that is killed.
+ */
 export const STREAMS_TOPICS: readonly Act[] = [
   ...busyTopic({ partitions: 2 }),
   { do: 'create topic', topic: 'keyed-repartition', brokers: [1, 1], config: { 'retention.ms': '-1' } },

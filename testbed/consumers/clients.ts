@@ -21,7 +21,7 @@ const DEADLINE_MS = 180_000
 
 const line = z.union([clientEvent, z.object({ type: z.literal('done'), id: z.number() })])
 
-/** Returns the JVM's arguments. */
+/** Checks for kcat, downloads Kafka Streams and compiles the clients. Returns the JVM's arguments. */
 export async function prepareClients(version: string): Promise<string[]> {
   if (findProgram(['kcat']) === undefined) throw new MissingTool('Install kcat. On Debian: sudo apt install kcat')
   const libs = join(cacheRoot(), `streams-${version}`)

@@ -1,7 +1,10 @@
 /** Broker 2 coordinates about half of the groups until the trial kills it. Broker 1 then takes them over. */
 import type { Cluster } from '../types.ts'
 
-/** Late, because the exporter polls faster in an outage, which would shorten the cases' delays. */
+/**
+ * The second at which broker 2 is killed. It is late, because the exporter polls faster in an outage, which would
+ * shorten the cases' delays.
+ */
 export const KILL_AT = 260
 
 /** The replicas of each partition of `__consumer_offsets`, with the leader first. */
@@ -16,7 +19,10 @@ export async function placeCoordinators(cluster: Cluster): Promise<void> {
   ])
 }
 
-/** Kafka chooses a group's partition by Java's `String.hashCode`. */
+/**
+ * Whether broker 2 coordinates the group. Kafka chooses a group's partition of `__consumer_offsets` by Java's
+ * `String.hashCode`.
+ */
 export function losesCoordinator(group: string): boolean {
   let hash = 0
   for (let i = 0; i < group.length; i++) hash = (Math.imul(31, hash) + group.charCodeAt(i)) | 0

@@ -9,11 +9,17 @@ import { diagnosisOf, PATHS, teamOf, type Path, type Sample, type TrialRecord } 
 const POLL_SECONDS = 15
 /** After its start the exporter needs two polls to see progress. */
 const WARM_UP_SECONDS = 2 * POLL_SECONDS + 5
-/** Kafka fences a killed broker after 9 s. Then the new coordinator loads the groups, and the exporter polls it. */
+/**
+ * How long a coordinator failover may hide a group. Kafka fences a killed broker after 9 s. Then the new coordinator
+ * loads the groups, and the exporter polls it.
+ */
 const FAILOVER_SECONDS = 15 + POLL_SECONDS
 const NO_DIAGNOSIS = ['unknown', 'absent']
 
-/** `silent`: something true was not said. `wrong`: something false was. `not played`: the clients missed the case. */
+/**
+ * The kinds of failure. `silent`: the exporter omitted something true. `wrong`: it said something false. `not played`:
+ * the clients did not produce the case.
+ */
 const FAILURES = ['not played', 'wrong', 'silent'] as const
 export type Finding = readonly [kind: (typeof FAILURES)[number], text: string]
 
@@ -65,7 +71,7 @@ function isExcusedGap(sample: Sample, { restartedAt, killedAt }: TrialRecord): b
 function* judgeDiagnoses(played: Case, samples: readonly Sample[], record: TrialRecord): Generator<Finding> {
   const { phases = [], healthy = ['keeping_up'] } = played
   const between = (from: number, until = Infinity): Sample[] => samples.filter(({ at }) => at >= from && at < until)
-  // On a busy machine a healthy consumer does fall behind for a while.
+  // On a busy machine a healthy consumer does fall behind for a while, so the short trial checks only the last sample.
   const whileHealthy = record.isShort ? samples.slice(-1).filter(() => phases.length === 0) : between(0, phases[0]?.[0])
   yield* judgeDepartures(whileHealthy, healthy)
   for (const [index, [from, ...expected]] of phases.entries()) {
@@ -106,7 +112,10 @@ function* judgeAdvice({ says = {} }: Case, samples: readonly Sample[]): Generato
   if (offered !== undefined) yield ['wrong', `offers to skip a record at ${offered.at} s`]
 }
 
-/** Prometheus takes a counter that falls as reset, and would count the same records again. */
+/**
+ * Checks the counter of skipped records. It must not fall, because Prometheus takes that as a reset and would count the
+ * same records again.
+ */
 function* judgeCounter(
   { alert, mayAlert }: Case,
   samples: readonly Sample[],

@@ -16,7 +16,9 @@ const KAFKA = DEFAULT_VERSIONS.kraft
 const SAMPLE_MS = 2_000
 const RESTART_AT = 160
 const END_AT = 304
-/** From here on, a short trial ends as soon as all is right. A false alarm has had the time to fire. */
+/**
+ * From this second on, a short trial ends as soon as every case is right. By then a false alarm has had time to fire.
+ */
 const SHORT_END_AT = 90
 
 export interface TrialOptions extends WatcherOptions {

@@ -19,7 +19,10 @@ export interface GroupTruth {
 
 interface Log {
   readonly records: { readonly id: number; readonly offset: number; readonly atMs: number }[]
-  /** Outlasts the expiry of the offset, after which the same records are still unread. */
+  /**
+   * The last committed offset. It is kept after Kafka has expired the offset, because the same records are still
+   * unread.
+   */
   lastCommit: number
 }
 

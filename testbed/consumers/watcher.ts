@@ -119,7 +119,7 @@ function firingAtWebhook({ deliveries }: Webhook): Labels[] {
 
 async function firingInPrometheus(prometheus: string): Promise<Labels[]> {
   let alerts: readonly Alert[] = []
-  // One request has 2 s, which a busy machine can exceed.
+  // Retry, because one request has a deadline of 2 s, which a busy machine can exceed.
   const responds = async (): Promise<boolean> => {
     alerts = await activeAlerts(prometheus)
     return true

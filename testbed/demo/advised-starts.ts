@@ -7,7 +7,8 @@ type Step = Pick<StepStatus, 'action' | 'kind' | 'targets' | 'notBeforeSeconds'>
 export function advisedStarts(steps: readonly Step[], down: readonly number[]): number[] {
   const namedBy = ({ kind, targets }: Step): number[] =>
     down.filter((id) => kind === 'broker' && targets.includes(`${id}`))
-  // The tour has already corrected the setting, and a step to start the broker follows each repair.
+  // Skip `repair` steps: the tour has already corrected the setting, and a step to start the broker follows each of
+  // them.
   const first = steps.find((step) => step.action !== 'repair' && namedBy(step).length > 0)
   return first?.action === 'start' && first.notBeforeSeconds === undefined ? namedBy(first) : []
 }

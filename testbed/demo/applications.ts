@@ -22,11 +22,14 @@ export interface Lag {
 export type Lags = Readonly<Partial<Record<Group, Lag>>>
 
 export interface Applications {
-  /** Why they are not running. The rest of the demo works without them, as it must on a Java without a compiler. */
+  /**
+   * Why the applications are not running, if so. The rest of the demo works without them, as it must on a Java without
+   * a compiler.
+   */
   failure(): string | undefined
-  /** Throws if they are not running. */
+  /** Breaks or repairs a group. Throws if the applications are not running. */
   act(act: 'break' | 'repair', group: Group): void
-  /** As the applications themselves count them, twice a second. */
+  /** Each group's lag, as the applications themselves count it twice a second. */
   lags(): Lags
 }
 

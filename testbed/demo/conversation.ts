@@ -26,7 +26,7 @@ export interface Conversation {
  */
 export function openConversation({ input, output }: Terminal, run = perform): Conversation {
   const isTerminal = input.isTTY === true
-  // Opened only by `hold`: until then, it would swallow input and Ctrl-C.
+  // The line reader is opened only by `hold`, because before that it would swallow input and Ctrl-C.
   let opened: Interface | undefined
   let silence: NodeJS.Timeout | undefined
   const say = (line: string): void => {
@@ -79,7 +79,7 @@ export function openConversation({ input, output }: Terminal, run = perform): Co
           return
         }
         tourIfSilent()
-        // The verdict on the last command comes after that command is done.
+        // Wait for the verdict on the last command, which comes only after that command is done.
         void queue.then(() => session.watch.settle()).then(resolve)
       })
       if (isTerminal) lines.prompt()

@@ -19,7 +19,10 @@ export async function readDiagnoses(metricsUrl: string, deadlineMs: number): Pro
   return new Map(response.parse(JSON.parse(text)).groups.map((group) => [group.id, group]))
 }
 
-/** One line for each group that has a new diagnosis or has crossed its limit. The figures in a text change all the time. */
+/**
+ * One line for each group that has a new diagnosis or has crossed its limit. Texts are not compared, because their
+ * figures change all the time.
+ */
 export function diagnosisChanges(before: Diagnoses, after: Diagnoses): string[] {
   return [...after.values()]
     .filter(({ id, diagnosis, isOverLimit }) => {

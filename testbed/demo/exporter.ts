@@ -21,7 +21,8 @@ export async function startExporter(
   further: readonly string[] = [],
   webhook?: string,
 ): Promise<Exporter> {
-  // All nodes share one host, so only the ids in the logs' first lines tell their servers apart.
+  // Read the logs from their start: all nodes share one host, so only the ids in the first lines distinguish their
+  // servers.
   const sidecars = await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, ['--logs.from-start'])))
   const logs = sidecars.map(({ url }) => `--logs.sidecar=${url}`)
   return launchExporter(cluster, program, [...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further], webhook)
@@ -39,7 +40,7 @@ export async function launchExporter(
     port: (await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : undefined,
     output: exporterLogOf(cluster),
     ledger: cluster.directory,
-    // A webhook's URL is a secret, and other users can read a command line.
+    // Pass the webhook in the environment: its URL is a secret, and other users can read a command line.
     env: { KAFKA_HA_ALERT_WEBHOOK: webhook },
   })
   // On a busy machine fetch can outlast its abort signal.

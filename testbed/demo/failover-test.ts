@@ -28,7 +28,8 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
     faultAndUndo().then(
       () => (state = { kind: 'succeeded' }),
       (error: unknown) => {
-        // The error of a server that did not start goes on with the end of its log. The first line names that file.
+        // Keep only the error's first line. For a server that did not start, it names the log file, and the end of that
+        // log follows.
         const [reason = ''] = (error instanceof Error ? error.message : String(error)).split('\n')
         state = { kind: 'failed', text: `failed: ${reason.replace(/; the end of (.*):$/, '; see $1')}` }
       },

@@ -27,7 +27,10 @@ import { perform, type Session } from './session.ts'
 import { Watch } from './watch.ts'
 
 const CANARY_FLAGS = ['--canary.topic=canary', '--canary.create-topic']
-/** Every topic that Kafka creates for a client survives the loss of a broker. The testbed's default is one replica. */
+/**
+ * Settings with which every topic that Kafka creates for a client survives a broker failure. The testbed's default is
+ * one replica.
+ */
 const BROKER_CONFIG = {
   'default.replication.factor': '2',
   'offsets.topic.replication.factor': '3',

@@ -13,7 +13,7 @@ import { GROUPS } from './groups.ts'
 import type { Session } from './session.ts'
 
 const STAGE_DEADLINE_MS = 120_000
-/** Enough to switch to the browser, and to read the verdict and the next steps. */
+/** The pause in which the user can switch to the browser, and read the verdict and the next steps. */
 const LOOK_S = 12
 const KILLED = [2, 1] as const
 const GROUP = 'checkout'

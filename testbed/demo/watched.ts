@@ -65,7 +65,10 @@ function isNoState(key: string, before: number | undefined, after: number | unde
   return STATES.includes(key.split('{')[0] ?? '') && (before ?? 0) === 0 && (after ?? 0) === 0
 }
 
-/** The partitions of the internal topics and of the demo's producer would drown the rest. */
+/**
+ * Whether changes of the series are printed. The internal topics and the demo producer's topic are left out, because
+ * they would drown the rest.
+ */
 function isWatched({ family, labels }: Series): boolean {
   const { topic = '' } = labels
   return WATCHED_FAMILIES.includes(family) && !topic.startsWith('__') && topic !== ORDERS_TOPIC

@@ -33,9 +33,9 @@ export function runSubcommand(args: readonly string[], deadlineMs = 60_000): Pro
 }
 
 export interface LaunchOptions {
-  /** For messages and reports. */
+  /** The name in messages and reports. */
   readonly name?: string
-  /** What comes before the flags. A wrapper must `exec` the exporter, so that the pid is the exporter's. */
+  /** The command that precedes the flags. A wrapper must `exec` the exporter, so that the pid is the exporter's. */
   readonly command?: readonly string[] | undefined
   /** A port of 127.0.0.1. Default: a free one. */
   readonly port?: number | undefined
@@ -146,7 +146,7 @@ export class Exporter {
     return text
   }
 
-  /** Accepts any status, because may-stop's "no" has an error status. */
+  /** Returns the JSON body whatever the HTTP status, because may-stop's "no" has an error status. */
   async json(path: string): Promise<unknown> {
     return (await this.#get(path, REQUEST_DEADLINE_MS)).json()
   }

@@ -12,7 +12,7 @@ export interface Sidecar {
   readonly process: Exporter
 }
 
-/** In a network namespace it has its default port. It ends with the cluster. */
+/** Starts a node's sidecar, which ends with the cluster. In a network namespace it listens on its default port. */
 export async function startSidecar(
   cluster: Cluster,
   node: number,

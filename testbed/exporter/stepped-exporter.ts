@@ -20,7 +20,10 @@ export interface SteppedSetup extends Pick<ClusterDeps, 'onJournal' | 'salt'> {
 
 export const build = { version: '0.0.0', revision: 'replay', node: 'replay' }
 const webhookFlags = ['--alert.webhook=http://webhook.invalid/', '--web.external-url=http://exporter.invalid']
-/** The product's deadlines for the disk run in real time, and a busy machine must not change a result. */
+/**
+ * A generous deadline for disk operations: those deadlines run in real time, and a busy machine must not change a
+ * result.
+ */
 const diskDeadlineMs = 60_000
 
 /** Adds a webhook to the flags. `configFile` is the text of the file that `--config.file` names. */
@@ -64,7 +67,7 @@ export class SteppedExporter {
     this.#throwIfFailed()
   }
 
-  /** Takes effect at once, because no source has to restart. */
+  /** Applies a new configuration. It takes effect at once, because no source has to restart. */
   reload(config: Config): void {
     void this.cluster.reconfigure(config)
     this.#interceptWebhook()
@@ -98,7 +101,10 @@ export class SteppedExporter {
     return answer
   }
 
-  /** Judges once for all that `read` asks. Each may-stop query would judge again, which is a third of a replay's time. */
+  /**
+   * Runs `read` against a single judgement. Otherwise each may-stop query would judge again, which takes a third of a
+   * replay's time.
+   */
   atOneInstant<Result>(read: () => Result): Result {
     const { store } = this
     const tick = Reflect.get(store, 'tick')

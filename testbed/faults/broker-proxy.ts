@@ -17,7 +17,7 @@ export class BrokerProxy {
   readonly brokerPort: number
   /** `cut` and `heal` affect new connections too. */
   readonly link = new Link()
-  /** In each direction. It can be changed at any time. */
+  /** The delay in each direction. It can be changed at any time. */
   delayMs = 0
   readonly #server = new FrameServer((client) => this.#accept(client))
   #loss: { readonly apiKey: number; readonly onLost: () => void } | undefined
@@ -37,7 +37,7 @@ export class BrokerProxy {
     return `${HOST}:${this.port}`
   }
 
-  /** For `configOfBroker`, with the loopback plan. */
+  /** The broker's settings for the listener behind the proxy. Pass them to `configOfBroker`, with the loopback plan. */
   settingsOf({ host, port }: Pick<Server, 'host' | 'port'>): Settings {
     return {
       listeners: `PROXIED://${HOST}:${this.brokerPort}`,
@@ -59,7 +59,7 @@ export class BrokerProxy {
     for (const client of this.#server.open) client.resetAndDestroy()
   }
 
-  /** The open connections stay open, and never carry anything again. */
+  /** Silently drops the open connections: they stay open, and never carry anything again. */
   drop(): void {
     this.link.drop(this.#server.open)
   }

@@ -7,7 +7,7 @@ import { delayAuthorizer } from './slow-authorizer.ts'
 const HANDLERS = 8
 /** How long each request of the load keeps a handler. */
 const HANDLER_MS = 250
-/** The topic does not exist, so no other client's Metadata request is delayed by the authorizer. */
+/** The topic that the load asks for. It does not exist, so the authorizer delays no other client's Metadata request. */
 const TOPIC = 'load'
 
 export class Overload {
@@ -33,7 +33,7 @@ export class Overload {
     return this.#responseMs.toSorted((a, b) => a - b)[this.#responseMs.length >> 1] ?? 0
   }
 
-  /** The brokers still serve the requests that are in their queues. */
+  /** Ends the load. The brokers still serve the requests that are in their queues. */
   end(): void {
     for (const socket of this.#sockets) socket.destroy()
   }

@@ -7,7 +7,7 @@ import type { Cluster, ClusterOptions } from '../types.ts'
 
 const SOURCE = join(import.meta.dirname, 'SlowAuthorizer.java')
 
-/** The authorizer is prompt until `delayAuthorizer` is called. */
+/** Adds the authorizer to a cluster's options. It adds no delay until `delayAuthorizer` is called. */
 export async function withSlowAuthorizer(options: ClusterOptions): Promise<ClusterOptions> {
   const { classes } = await compileClasses(SOURCE, { version: options.kafka })
   return {

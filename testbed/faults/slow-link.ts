@@ -92,7 +92,7 @@ export async function openSlowLink(servers: readonly Endpoint[], delayMs: number
       }
       const server = connect({ host, port, noDelay: true })
       for (const socket of [client, server]) sockets.add(socket.once('close', () => sockets.delete(socket)))
-      // A socket that is shutting down cannot be reset.
+      // Track only fully open clients, because a socket that is shutting down cannot be reset.
       relay.clients.add(client)
       for (const event of ['end', 'close']) client.once(event, () => relay.clients.delete(client))
       server.once('close', () => relay.clients.delete(client))

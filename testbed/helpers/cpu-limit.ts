@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The kubelet's default. */
+/** The period of the CPU quota, at the kubelet's default. */
 const periodMicroseconds = 100_000
 
 /** Returns the function that removes the control group, once the process has exited. */

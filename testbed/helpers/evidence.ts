@@ -5,7 +5,7 @@ import { basename, join } from 'node:path'
 
 export const stepDirectory = process.env['TESTBED_EVIDENCE']
 
-/** Logs, also rotated ones, settings and records. Keys and disk images are left out. */
+/** The files that are kept: logs, also rotated ones, settings and records. Keys and disk images are left out. */
 const WANTED = /\.(log(\..+)?|txt|jsonl?|properties|cfg)$/
 
 /** A new directory for what a drill or trial observes. */
@@ -13,7 +13,10 @@ export function evidenceDirectory(name: string): string {
   return mkdtempSync(join(stepDirectory ?? tmpdir(), `kafka-ha-${name}-`))
 }
 
-/** Skips the servers' `data`, which is large, and whose segments are also called `.log`. Never throws. */
+/**
+ * Copies the evidence, and never throws. Skips the servers' `data`, which is large, and whose segments are also called
+ * `.log`.
+ */
 export function copyLogs(from: string, to: string): void {
   // A running server may rotate a file away, and a full disk must not prevent the clean-up that follows.
   const attempt = (work: () => void): void => {
@@ -34,7 +37,10 @@ export function copyLogs(from: string, to: string): void {
   })
 }
 
-/** Servers are cleaned up before the result of their test is known, so a step keeps the logs of all of them. */
+/**
+ * Removes a server's directory. In a CI step the logs are always copied first, because servers are cleaned up before
+ * the result of their test is known.
+ */
 export function removeServerDirectory(directory: string): void {
   if (stepDirectory !== undefined && existsSync(directory))
     copyLogs(directory, join(stepDirectory, basename(directory)))

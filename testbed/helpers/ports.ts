@@ -27,7 +27,10 @@ export async function freePorts(count: number): Promise<number[]> {
   return [...found]
 }
 
-/** Two steps of .ci/run run at a time, and each has its own half, because neither knows the other's stopped servers. */
+/**
+ * The range of ports that this process may use. Two steps of .ci/run run at a time, and each gets its own half, because
+ * neither knows the ports of the other's stopped servers.
+ */
 function range(): readonly [bottom: number, top: number] {
   const top = firstEphemeralPort()
   const bottom = Math.max(1_024, top - 16_000)

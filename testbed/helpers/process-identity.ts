@@ -6,7 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** A pid can be reused, but a pid and a start time identify one process. */
 export interface ProcessIdentity {
   readonly pid: number
-  /** Only for comparison. Undefined if the process had exited, or if neither /proc nor `ps` shows it. */
+  /**
+   * The process's start time, only for comparison. Undefined if the process had exited, or if neither /proc nor `ps`
+   * shows it.
+   */
   readonly startTime: string | undefined
 }
 
@@ -89,7 +92,7 @@ function statusFromProc(pid: number): Status | undefined {
   }
 }
 
-/** For systems without /proc, such as macOS. */
+/** Reads a process's status from `ps`, for systems without /proc such as macOS. */
 function statusFromPs(pid: number): Status | undefined {
   const { status, stdout } = spawnSync('ps', ['-o', 'state=', '-o', 'ppid=', '-o', 'lstart=', '-p', `${pid}`], {
     encoding: 'utf8',

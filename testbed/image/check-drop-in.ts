@@ -47,7 +47,10 @@ async function startLimited([program = '', ...enter]: readonly string[], command
   return { pid, log: () => log, isRunning, exitCode, removeCpuLimit }
 }
 
-/** Joins the exporter's mount namespace, as a runtime does. The absent file keeps the check from guessing an address. */
+/**
+ * Runs the image's health check in the exporter's mount namespace, as a container runtime does. Naming an absent config
+ * file keeps the check from guessing an address.
+ */
 async function healthCheck(pid: number): Promise<number | null> {
   const enter = ['nsenter', `--target=${pid}`, '--mount', '--root', '--wd', '--setuid=65534', '--setgid=65534']
   const env = ['/bin/env', '-i', ...config.Env, 'KAFKA_HA_CONFIG_FILE=/absent']
@@ -108,7 +111,7 @@ async function checkOutage(kafka: RunningFake, pid: number): Promise<void> {
 }
 
 async function checkExporter(kafka: RunningFake, kafkaFlag: string): Promise<void> {
-  // Pages that are already cached would be charged to another cgroup.
+  // Evict Node's files from the page cache, because pages that are already cached would be charged to another cgroup.
   const node = `${await buildah('mount', container)}/nodejs`
   execFileSync('sync', ['--file-system', node], { timeout: timeoutMs })
   const evict = ['-exec', 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none', ';']
@@ -141,7 +144,10 @@ async function checkExporter(kafka: RunningFake, kafkaFlag: string): Promise<voi
   }
 }
 
-/** Checks the order, and only prints the time, which depends on the machine. */
+/**
+ * Checks that /healthz responds before the exporter logs "listening". The time is only printed, because it depends on
+ * the machine.
+ */
 async function checkStartUnderCpuLimit(kafkaFlag: string): Promise<void> {
   const exporter = await startLimited(['buildah', 'run', container, '--'], [...config.Entrypoint, kafkaFlag], 0.1)
   const startedAt = performance.now()

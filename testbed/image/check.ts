@@ -59,7 +59,7 @@ async function checkExporter(container: string, { Entrypoint, Healthcheck }: Ima
     await healthCheck()
     passed('the runbook and the health check')
     assert.ok(exporter.pid !== undefined)
-    // buildah would turn the signal into SIGKILL.
+    // Signal the exporter directly, because buildah would turn the signal into SIGKILL.
     process.kill(lastDescendantOf(exporter.pid), 'SIGTERM')
     await once(exporter, 'close', { signal: AbortSignal.timeout(timeoutMs) })
     assert.equal(exporter.exitCode, 0)

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { API_PORT, GATEWAY } from './network.ts'
 import type { KubeObject } from './objects.ts'
 
-/** Longer than any pause of the API server. */
+/** The deadline of a request, which is longer than any pause of the API server. */
 const REQUEST_DEADLINE_MS = 90_000
 const WATCH_DEADLINE_MS = 3_600_000
 

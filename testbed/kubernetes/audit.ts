@@ -18,7 +18,7 @@ export interface AuditedRequest {
   readonly user: string
   readonly verb: string
   readonly uri: string
-  /** With its subresource, as in `pods/eviction`. */
+  /** The resource with its subresource, as in `pods/eviction`. */
   readonly resource: string
   readonly namespace: string
   readonly name: string
@@ -26,12 +26,12 @@ export interface AuditedRequest {
   readonly message: string
   /** Milliseconds since the epoch. */
   readonly receivedAt: number
-  /** For a watch, when its response began. */
+  /** When the request completed or, for a watch, when its response began. */
   readonly completedAt: number
   readonly isDryRun: boolean
   /** A webhook gave no answer, and `failurePolicy: Ignore` admitted the request. */
   readonly hasFailedOpen: boolean
-  /** How many webhooks that applies to. */
+  /** How many webhooks gave no answer and were ignored. */
   readonly silentWebhooks: number
 }
 

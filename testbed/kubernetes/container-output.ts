@@ -2,7 +2,10 @@
 import { EventEmitter } from 'node:events'
 import type { ServerResponse } from 'node:http'
 
-/** A rotation then drops what a new request can read, and an open stream goes on. */
+/**
+ * The number of lines at which the log rotates. A new request cannot read the earlier lines, while an open stream goes
+ * on.
+ */
 const ROTATE_AT_LINES = 100_000
 const MAX_UNSENT_BYTES = 16 << 20
 

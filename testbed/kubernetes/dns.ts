@@ -38,7 +38,7 @@ export function startNameServer(pods: ReadonlyMap<string, Pod>, services: Readon
     head.writeUInt16BE(answers.length, 6)
     head.writeUInt32BE(0, 8)
     const records = answers.map((address) => Buffer.from([...RECORD_START, ...address.split('.').map(Number)]))
-    // The pod that asked may be gone.
+    // Ignore errors, because the pod that asked may be gone.
     socket.send([head, ...records], sender.port, sender.address, () => undefined)
   })
   return socket.bind(53, GATEWAY)

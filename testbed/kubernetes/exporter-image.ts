@@ -14,9 +14,12 @@ import { expand, PodInputs } from './volumes.ts'
 
 const NODE = '/nodejs/bin/node'
 const ENTRYPOINT = [NODE, '/app/dist/main.js']
-/** A kubelet takes a minute or two. */
+/** How often the volumes are updated. A real kubelet takes a minute or two. */
 const SYNC_VOLUMES_EVERY_MS = 10_000
-/** The mounts exist only in the container's mount namespace. Changing the user clears the parent-death signal. */
+/**
+ * The script that enters the container. The mounts exist only in its mount namespace. Changing the user clears the
+ * parent-death signal, so the script sets it again.
+ */
 const enter = `echo "$HOSTNAME" >/proc/sys/kernel/hostname
 mount --all --fstab fstab
 exec unshare --root=root --wd=/app setpriv --reuid=65532 --regid=65532 --clear-groups --pdeathsig=KILL "$@"`
@@ -55,7 +58,10 @@ export function exporterImage(api: Api, checkout: string, directory: string): Im
   }
 }
 
-/** The files belong to root, so the container's user can write only to its volumes. */
+/**
+ * Prepares the container's root directory. Its files belong to root, so the container's user can write only to its
+ * volumes.
+ */
 function prepareRoot(home: string, { metadata }: Pod, ip: string, mounts: readonly Mount[]): void {
   const inRoot = (path: string): string => join(home, 'root', path)
   const files = {

@@ -10,17 +10,17 @@ import type { ServerPod, World } from './world.ts'
 const PORT = 9092
 const REPLICAS = 3
 /**
- * Like a JVM's start, this outlasts a probe's interval and deadline. After a faster start, the probe may simply reconnect
- * to the next pod, so that the exporter misses the restart and keeps the turn.
+ * How long a broker takes to start. Like a JVM's start, this outlasts a probe's interval and deadline. After a faster
+ * start, the probe may simply reconnect to the next pod, so that the exporter misses the restart and keeps the turn.
  */
 const START_MS = 5_000
 
 export interface Timing {
-  /** Until the broker listens, and its pod is ready. */
+  /** The time until the broker listens and its pod is ready. */
   readonly startMs: number
-  /** From then until it is in the ISRs. */
+  /** The time from listening until the broker is in the ISRs. */
   readonly catchUpMs: number
-  /** From SIGTERM until it leaves the ISRs and exits. */
+  /** The time from SIGTERM until the broker leaves the ISRs and exits. */
   readonly shutdownMs: number
 }
 

@@ -34,13 +34,13 @@ export type Removal = Pick<
 
 const isEviction = ({ resource }: Removal): boolean => resource === 'pods/eviction'
 const isDeletion = ({ resource, verb }: Removal): boolean => resource === 'pods' && verb === 'delete'
-/** A request that times out after its admission may still take effect. */
+/** Whether a failed request may still take effect, as one that times out after its admission can. */
 const isInDoubt = ({ code, message }: Removal): boolean => code >= 500 && !message.includes('failed calling webhook')
 
 /**
- * A broker whose pod is terminating counts as lost, even if luck lets another return first. Of two evictions, the later
- * is to blame, however close they are. A deletion or a crash asks nobody, so it counts only against the evictions that
- * reached the API server after it.
+ * Finds the evictions that took a partition below its min ISR. A broker whose pod is terminating counts as down, even
+ * if another one happens to return first. Of two evictions, the later is to blame, however close they are. A deletion
+ * or a crash does not pass the webhook, so it counts only against the evictions that reached the API server after it.
  */
 export function unsafeEvictions(
   runs: readonly BrokerRun[],
@@ -81,8 +81,8 @@ export interface Pause {
 const ANSWER_MS = 5_000
 
 /**
- * Whether `failurePolicy: Ignore` admitted the eviction only because the API server slept through its own timeout. That is
- * not so if any webhook said yes, or if the API server ran long enough to hear an answer.
+ * Whether `failurePolicy: Ignore` admitted the eviction only because the API server was paused during its own webhook
+ * timeout. This is false if any webhook said yes, or if the API server ran long enough to receive an answer.
  */
 export function wasUnheard(
   { receivedAt, completedAt, silentWebhooks }: Removal,

@@ -13,7 +13,7 @@ import { PodWorker, type Image } from './pod-worker.ts'
 export const KUBELET_PORT = 10_250
 
 export class Kubelet {
-  /** By name, without a tag. A pod with any other image stays Pending. */
+  /** The runnable images, by name without a tag. A pod with any other image stays Pending. */
   readonly images = new Map<string, Image>()
   readonly #api: Api
   readonly #logs: string
@@ -47,7 +47,10 @@ export class Kubelet {
     this.#workers.get(pod.metadata.uid)?.process?.signal(signal)
   }
 
-  /** There are no cgroups here, so this only reports what the container runtime would. */
+  /**
+   * Kills the pod's process and reports it as OOMKilled, as the container runtime would. There are no real cgroups
+   * here.
+   */
   killForMemory(pod: Pod): void {
     const worker = this.#workers.get(pod.metadata.uid)
     if (worker !== undefined) worker.exitReason = 'OOMKilled'
@@ -76,7 +79,7 @@ export class Kubelet {
     await Promise.all([...this.#workers.values()].map((worker) => worker.abandon()))
   }
 
-  /** Only a pod's first container runs. */
+  /** Serves a container's log. Only a pod's first container runs, so only that one has a log. */
   #serveLog({ url = '' }: IncomingMessage, response: ServerResponse): void {
     const { pathname, searchParams } = new URL(url, 'https://kubelet')
     const [namespace = '', name, container] = pathname.split('/').slice(2)
@@ -103,7 +106,10 @@ export class Kubelet {
     return join(this.#logs, `${metadata.namespace}_${metadata.name}.log`)
   }
 
-  /** The volume only lets the scheduler place the pod: volumes.ts keeps the files. Repeating this is a harmless conflict. */
+  /**
+   * Creates a PersistentVolume for the claim, only so that the scheduler can place the pod: volumes.ts keeps the files.
+   * Repeating this is a harmless conflict.
+   */
   async #provision({ metadata: { name, namespace, uid }, spec }: Claim): Promise<void> {
     await this.#api.send('POST', '/api/v1/persistentvolumes', {
       metadata: { name: uid },

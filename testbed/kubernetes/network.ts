@@ -30,7 +30,10 @@ nft 'add table ip cuts
   add rule ip cuts out ip daddr @pods tcp sport ${API_PORT} drop'
 export TESTBED_POD_NETWORK="$(readlink /proc/self/ns/net)"`
 
-/** kube-proxy and the kubelet's stand-in must never change the machine's own network. */
+/**
+ * Throws outside the namespace of isolate.ts, because kube-proxy and the kubelet's stand-in must never change the
+ * machine's own network.
+ */
 export function requireIsolation(): void {
   if (process.env['TESTBED_POD_NETWORK'] !== readlinkSync('/proc/self/ns/net'))
     throw new Error('start this through testbed/kubernetes/isolate.ts, as `npm run suite -- kubernetes` does')
@@ -73,7 +76,10 @@ export async function addNamespace(): Promise<PodNetwork> {
   return { ip, remove: () => batch([`link del ${link}`, `netns del ${ip}`]) }
 }
 
-/** Silently drops a pod's connections to the API server, which still reaches the pod. Returns the remedy. */
+/**
+ * Silently drops a pod's connections to the API server, which still reaches the pod. Returns the function that ends the
+ * cut.
+ */
 export async function cutFromApiServer(ip: string): Promise<() => Promise<void>> {
   const change = (verb: string) => feed('nft', [`${verb} element ip cuts pods { ${ip} }`])
   await change('add')

@@ -44,12 +44,12 @@ const flagsOf = {
     '--audit-log-maxsize=2000',
     // Keeps the pods of a world on its nodes.
     '--enable-admission-plugins=PodNodeSelector',
-    // Only the node lifecycle controller would remove a new node's taint.
+    // Do not taint new nodes: only the node lifecycle controller, which is off, would remove the taint.
     '--disable-admission-plugins=TaintNodesByCondition',
   ],
   'kube-controller-manager': [
     ...controllerFlags,
-    // The nodes send no heartbeats.
+    // The nodes send no heartbeats, so the node lifecycle controller is off.
     '--controllers=*,-node-lifecycle-controller',
     '--service-account-private-key-file=tls.key',
     '--root-ca-file=tls.crt',
@@ -60,14 +60,14 @@ const flagsOf = {
     '--kubeconfig=kubeconfig',
     '--proxy-mode=nftables',
     `--hostname-override=${PROXY_NODE}`,
-    // These two would reach beyond the network namespace.
+    // With their defaults, these two settings would reach beyond the network namespace.
     '--conntrack-max-per-core=0',
     '--oom-score-adj=0',
   ],
 }
 
 export class Plane {
-  /** Has the logs of all programs and pods. KEEP_TESTBED=1 keeps it. */
+  /** The directory with the logs of all programs and pods. KEEP_TESTBED=1 keeps it. */
   readonly directory: string
   readonly api: Api
   readonly audit: AuditLog
@@ -147,7 +147,10 @@ export class Plane {
     }
   }
 
-  /** Repeats work that failed during a pause, such as another world's: Helm and kubectl wait only 10 s for a handshake. */
+  /**
+   * Repeats work that failed while the API server was paused, for example by another world. Helm and kubectl wait only
+   * 10 s for a handshake.
+   */
   async despitePauses<T>(work: () => Promise<T>): Promise<T> {
     const before = this.pauses.length
     try {

@@ -22,7 +22,7 @@ export interface Image {
 }
 
 const READINESS_EVERY_MS = 200
-/** Like a kubelet, but the delay does not grow beyond the second restart's. */
+/** The delay before a container's restart. Unlike a kubelet's, it does not grow beyond that of the second restart. */
 const BACK_OFF_MS = 10_000
 
 /** Resolves after the time, or as soon as the signal aborts. */
@@ -49,7 +49,10 @@ export class PodWorker {
   #restarts = 0
   #ip: string | undefined
   #startedAt: Date | undefined
-  /** Writes are sent in order, and a paused API server does not hold up the container. */
+  /**
+   * The queue of writes to the API server. It keeps them in order, without a paused API server holding up the
+   * container.
+   */
   #writes = Promise.resolve()
 
   constructor(api: Api, pod: Pod, image: Image | undefined, log: string) {

@@ -25,7 +25,10 @@ const JVM = [
   '-Dsun.net.inetaddr.negative.ttl=0',
 ]
 const CLUSTER_ID = 'dGVzdGJlZC1pbi1wb2RzLg'
-/** Like Strimzi's start script, it prints the configuration and runs the storage tool before each start. "$@" is the JVM. */
+/**
+ * The start script of a KRaft server. Like Strimzi's, it prints the configuration and runs the storage tool before each
+ * start. "$@" is the JVM.
+ */
 const KRAFT_SCRIPT = `
 cat "$CONFIG"
 setpriv --pdeathsig=KILL "$@" kafka.tools.StorageTool format -t="$CLUSTER_ID" -c="$CONFIG" --ignore-formatted

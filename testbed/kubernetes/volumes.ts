@@ -23,7 +23,7 @@ export class PodInputs {
     this.#directory = directory
   }
 
-  /** A claim's directory outlives the pod. */
+  /** The directory of a volume. That of a claim outlives the pod. */
   pathOf(volume: string): string {
     const { metadata, spec } = this.#pod
     const claim = spec.volumes?.find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName

@@ -26,7 +26,7 @@ export interface ServerPod {
 }
 
 export interface Servers {
-  /** Of the StatefulSet, and the value of its pods' label `app`. */
+  /** The name of the StatefulSet, and the value of its pods' label `app`. */
   readonly name: string
   readonly replicas: number
   /** Replaces fields of the pods' spec. By default the pods prefer different nodes. */
@@ -91,7 +91,7 @@ export class World {
     return this.plane.kubelet.pods(this.namespace)
   }
 
-  /** Includes pods that are pending or terminating. */
+  /** The exporters' pods, including those that are pending or terminating. */
   exporters(): readonly Pod[] {
     return this.plane.kubelet.pods(this.exporterNamespace)
   }
@@ -173,13 +173,13 @@ export class World {
         throw new Error(
           `${late.metadata.name} is ${late.status.phase}\n${this.plane.kubelet.logOf(late).slice(-2_000)}`,
         )
-      // kube-proxy updates its rules at most once a second.
+      // Require several checks in a row, because kube-proxy updates its rules at most once a second.
       return readyChecks > 3
     }
     await waitUntil(`the exporters of ${this.namespace}`, check, deadlineMs, 500)
   }
 
-  /** In the servers' namespace, unless the arguments name another. */
+  /** Runs kubectl in the servers' namespace, unless the arguments name another. */
   kubectl(...args: string[]): Promise<Finished> {
     return this.plane.runClient(toolPath('kubectl'), [`--namespace=${this.namespace}`, ...args], DEADLINE_MS)
   }
@@ -188,7 +188,7 @@ export class World {
     return this.plane.runClient(helmPath(version), [`--namespace=${this.exporterNamespace}`, ...args], DEADLINE_MS)
   }
 
-  /** An object that names no namespace goes to the servers'. */
+  /** Applies the objects. One that names no namespace goes into the servers' namespace. */
   async apply(...objects: (Fields & { readonly metadata: Fields })[]): Promise<void> {
     const items = objects.map((object) => ({ ...object, metadata: { namespace: this.namespace, ...object.metadata } }))
     const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
@@ -219,7 +219,7 @@ export class World {
     await this.plane.api.patch(`/api/v1/nodes/${node}`, { spec: { unschedulable: false } })
   }
 
-  /** One attempt, without the retries of a drain. */
+  /** Makes one attempt to evict a pod, without the retries of a drain. */
   async evict(name: string, { namespace = this.namespace, isDryRun = false } = {}): Promise<EvictionReply> {
     const path = `${podPath({ namespace, name })}/eviction${isDryRun ? '?dryRun=All' : ''}`
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } }

@@ -9,7 +9,7 @@ const JAAS =
 
 export const SASL_FLAGS = ['--sasl.enabled', '--sasl.username=exporter', '--sasl.password=testbed']
 
-/** ZooKeeper's AdminServer is off, so its port is free. */
+/** The address of a node's SASL listener. It uses the port of ZooKeeper's AdminServer, which is off. */
 export const saslAddressOf = ({ host, adminPort }: Node): string => `${host}:${adminPort}`
 
 export function aclSettings(node: Node, isOnZookeeper: boolean): Settings {

@@ -25,7 +25,7 @@ const DEADLINE_MS = 90_000
 const REQUEST_DEADLINE_MS = 10_000
 const SHUTDOWN_MS = 40_000
 const GAUGED_CONTROLLER = fileURLToPath(new URL('GaugedController.java', import.meta.url))
-/** By the gauges ActiveControllerCount and ZkMigrationState. */
+/** The migration state, by the values of the gauges ActiveControllerCount and ZkMigrationState. */
 const STATES: Readonly<Record<string, string>> = { '1 2': 'PRE_MIGRATION', '1 1': 'MIGRATION', '1 3': 'POST_MIGRATION' }
 
 export const kindOf = (id: number): 'broker' | 'controller' => (BROKERS.includes(id) ? 'broker' : 'controller')
@@ -116,7 +116,7 @@ export class MigratingCluster {
       .find(Boolean)
   }
 
-  /** undefined unless the server is running. */
+  /** The mode in which a server runs, or undefined if it is not running. */
   modeOf(id: number): ServerMode | undefined {
     const { server, mode } = this.#member(id)
     return server.isRunning ? mode : undefined
@@ -141,7 +141,7 @@ export class MigratingCluster {
     this.#timeline.note(`TRUTH ${kindOf(id)} ${id} responds`)
   }
 
-  /** Kills a server whose shutdown hangs, as a service manager would. */
+  /** Stops or kills a server. One whose shutdown hangs is killed, as a service manager would do. */
   async stop(id: number, verb: 'stop' | 'kill' = 'stop'): Promise<void> {
     const member = this.#member(id)
     this.#timeline.note(`ACT ${verb} ${kindOf(id)} ${id}`)
@@ -205,7 +205,10 @@ export class MigratingCluster {
     await waitUntil('the controller copies the metadata', isCopied, DEADLINE_MS, 500)
   }
 
-  /** As any broker reports them to the testbed's own client. All brokers must be running. */
+  /**
+   * The partitions that any broker reports as under-replicated to the testbed's own client. All brokers must be
+   * running.
+   */
   async underReplicated(): Promise<readonly Partition[]> {
     const views = await Promise.all(
       this.layout.nodes.map(({ host, kafkaPort }) => fetchMetadata({ host, port: kafkaPort }, REQUEST_DEADLINE_MS)),

@@ -56,7 +56,7 @@ export function brokerConfig(layout: Layout, node: Node, mode: ServerMode): Sett
   }
 }
 
-/** As bare as the sample in Kafka's manual. */
+/** A controller's config, as minimal as the sample in Kafka's manual. */
 export function controllerConfig(layout: Layout, node: Node, mode: ServerMode): Settings {
   return {
     ...common(layout, mode),

@@ -44,7 +44,7 @@ export function wrongPhases(samples: readonly Sample[]): readonly string[] {
   return [...new Set(found)]
 }
 
-/** The alerts of a migration go by their problem. */
+/** The name by which an alert is judged: the label `problem` for a migration alert, and otherwise `alertname`. */
 export const nameOf = ({ labels }: Pick<Delivery, 'labels'>): string =>
   (labels['alertname']?.startsWith('KafkaMigration') === true ? labels['problem'] : labels['alertname']) ?? ''
 

@@ -11,7 +11,7 @@ import { SETUPS, Watcher, type Setup } from './watcher.ts'
 const POLL_MS = 500
 const STATUS_DEADLINE_MS = 120_000
 const ALERT_DEADLINE_MS = 240_000
-/** An alert resolves 75 s after its fault. */
+/** How long to wait for the alerts to resolve. An alert resolves 75 s after its fault. */
 const CALM_DEADLINE_MS = 240_000
 
 export class Observers {
@@ -59,7 +59,7 @@ export class Observers {
     )
   }
 
-  /** `next` is the instruction that the trial is about to carry out. */
+  /** Expects each exporter to report the phase. `next` is the instruction that the trial is about to carry out. */
   async expectPhase(phase: string, next: RegExp, setups: readonly Setup[] = SETUPS): Promise<void> {
     await this.expect(
       `phase ${phase} with ${next.source}`,
@@ -158,7 +158,10 @@ export class Observers {
     }
   }
 
-  /** A problem is not false just because the exporter has yet to see its cure. It is false if it then returns. */
+  /**
+   * The fault windows, each extended until this exporter saw the cure. A problem is not false just because the exporter
+   * has yet to see its cure, but it is false if it returns afterwards.
+   */
   #faultsSeenBy(setup: Setup): readonly FaultWindow[] {
     return this.#faults.map(({ names, from, until }) => {
       const cured = this.#samples[setup].find(

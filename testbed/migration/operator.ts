@@ -1,4 +1,7 @@
-/** Restarts servers behind the gate of all three exporters. A real producer decides whether a yes was right. */
+/**
+ * Restarts servers only after may-stop of all three exporters has been asked. A real producer decides whether a yes was
+ * right.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { StopAnswer } from '../../src/answers/may-stop/answers.ts'
@@ -15,7 +18,7 @@ import { SETUPS, type Setup, type Watcher } from './watcher.ts'
 
 const GATE_DEADLINE_MS = 120_000
 const RECOVERY_DEADLINE_MS = 180_000
-/** A restarted broker is usually in sync within 2 s. */
+/** How long to wait for complete ISRs. A restarted broker is usually in sync within 2 s. */
 const CATCH_UP_MS = 20_000
 /** How long writes must fail to show that a stop is harmful. */
 const MIN_STALL_MS = 12_000
@@ -43,7 +46,10 @@ export class Operator {
     this.#site = site
   }
 
-  /** The server stays down until every partition has taken a write without it. Otherwise the yes was wrong. */
+  /**
+   * Restarts a server after a yes. It stays down until every partition has taken a write without it. If one does not,
+   * the yes was wrong.
+   */
   async restart(id: number, mode: ServerMode, { settings, caution }: Restart = {}): Promise<void> {
     const { cluster, producer, timeline } = this.#site
     const agreed = await this.gate(id, SETUPS, caution)
@@ -90,7 +96,7 @@ export class Operator {
     })
   }
 
-  /** Shows that a refusal was right. */
+  /** Checks that writes are stalled, which shows that a refusal was right. */
   async expectStall(): Promise<void> {
     if (await this.#takesWrites(MIN_STALL_MS)) this.#site.timeline.find('the refused stop did no harm')
     else this.#site.timeline.note('TRUTH writes are stalled')

@@ -18,14 +18,14 @@ export class Timeline {
     console.log(line)
   }
 
-  /** Leaves out a text in which only durations and counts of records have changed. */
+  /** Notes a subject's text if it has changed in more than durations and counts of records. */
   noteChange(subject: string, text: string): void {
     const gist = text.replace(/[\d,.]+ (s|min|records?)\b/g, '')
     if (this.#last.get(subject) !== gist) this.note(`${subject}: ${text}`)
     this.#last.set(subject, gist)
   }
 
-  /** The trial goes on, so that one run shows every finding. */
+  /** Records a finding. The trial goes on, so that one run shows every finding. */
   find(text: string): void {
     this.findings.push(text)
     this.note(`FINDING ${text}`)

@@ -12,7 +12,7 @@ export interface Trial {
   readonly controllers: number
   /** The controllers get only the settings that `check --migration` prints. */
   readonly pastesSettings?: true
-  /** The short cut to the first state, before the topic exists and the exporters start. */
+  /** Brings the cluster straight into the trial's first state, before the topic exists and the exporters start. */
   prepare(cluster: MigratingCluster): Promise<unknown>
   play(site: Site, operator: Operator): Promise<void>
 }
@@ -46,7 +46,10 @@ async function finishRollback({ observers }: Site, operator: Operator): Promise<
   await observers.expectCheck({ old: 0 })
 }
 
-/** A broker with the flag follows the metadata log, and exits if that log is replaced. */
+/**
+ * Begins the migration again with new controllers. Brokers with the migration flag first go back to ZooKeeper mode,
+ * because they follow the metadata log and exit if it is replaced.
+ */
 async function beginAnew(site: Site, operator: Operator): Promise<void> {
   const { cluster } = site
   for (const id of BROKERS) if (cluster.modeOf(id) === 'migrating') await operator.restart(id, 'zookeeper')

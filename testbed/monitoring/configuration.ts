@@ -5,7 +5,7 @@ import { parse, stringify } from 'yaml'
 
 /** The default scrape and evaluation interval. It is short, so that only the rules' own waits delay an alert. */
 const EVERY = '1s'
-/** Past this limit, Prometheus drops the whole scrape. */
+/** Scrape limits. If a label value exceeds this length, Prometheus drops the whole scrape. */
 const LIMITS = { label_value_length_limit: 200 }
 const ALERTMANAGER = fileURLToPath(new URL('../../alerts/alertmanager.yaml', import.meta.url))
 

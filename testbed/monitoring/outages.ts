@@ -12,7 +12,10 @@ export interface Expected {
   readonly after: string
   /** The alert must fire within this many seconds, with a scrape interval of 15 s. */
   readonly withinS: number
-  /** The exporter does not send it directly, because its cause fires. Alertmanager mutes no alert across groups. */
+  /**
+   * The alert follows from another that fires, so the exporter does not send it directly. Alertmanager mutes no alert
+   * across groups.
+   */
   readonly isConsequence?: true
 }
 

@@ -29,10 +29,13 @@ and both exporters get the same flags and state file. Takes about 10 minutes.
 Exit code: 1 if the upgrade or the rollback changes an answer, an alert or a panel.`
 
 const DEADLINE_MS = 300_000
-/** Long enough for a wrongly ended alert to resolve in Prometheus. */
+/** How long each state is held: long enough for a wrongly ended alert to resolve in Prometheus. */
 const HOLD_MS = 120_000
 
-/** The rules keep an alert for 5 minutes after its series have vanished, so a firing alert does not prove these. */
+/**
+ * The series that must exist, by the finding that their absence means. A firing alert does not prove them, because the
+ * rules keep an alert for 5 minutes after its series have vanished.
+ */
 const requiredSeries = {
   'the exporter does not fire the alert': 'kafka_ha_alert_state{alertname="KafkaPartitionsLeaderless"} == 2',
   'the rules find no text for the alert': 'kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"} > 0',

@@ -14,7 +14,7 @@ export type { Input, Poll } from './inputs.ts'
 export const RECORDINGS = fileURLToPath(new URL('../../test/fixtures/recordings', import.meta.url))
 const EXTENSION = '.jsonl.br'
 
-/** `name` may be a path. */
+/** The file of a recording. `name` may also be a path. */
 export const fileOf = (name: string): string => resolve(RECORDINGS, `${name}${EXTENSION}`)
 
 export function recordingNames(): readonly string[] {

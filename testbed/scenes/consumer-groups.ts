@@ -76,8 +76,8 @@ export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Parti
 }
 
 /**
- * Gives the store a poll, and the past that the specs describe. By default a group has been watched for an hour, commits
- * in each poll, and has just done so.
+ * Gives the store a poll, and the commit history that the specs describe. By default a group has been watched for an
+ * hour, commits in each poll, and has just done so.
  */
 export function withGroups(store: TestStore, specs: readonly GroupSpec[], more: Partial<Groups> = {}): TestStore {
   const value = groupsOf(specs, store.now.mono, more)

@@ -10,10 +10,13 @@ type Start = (jvmOptions: JvmOptions) => Promise<Cluster>
 
 const FIRST_JAVA_WITH_ARCHIVES = 13
 
-/** By file. Clusters that start together share one attempt. */
+/** The attempts to build an archive, by its file. Clusters that start together share one attempt. */
 const attempts = new Map<string, Promise<void>>()
 
-/** The first call for a version and mode runs `startOneNode`, whose servers write the archives as they exit. */
+/**
+ * Returns the JVM options that use the archives. The first call for a version and mode runs `startOneNode`, whose
+ * servers write the archives as they exit.
+ */
 export async function classArchives(kafka: string, mode: Mode, startOneNode: Start): Promise<JvmOptions> {
   const java = (await javaVersion()) ?? 0
   if (java < FIRST_JAVA_WITH_ARCHIVES) return {}

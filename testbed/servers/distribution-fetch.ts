@@ -10,7 +10,10 @@ import { waitUntil } from '../helpers/wait.ts'
 import { MAVEN_DEADLINES, runMaven } from './maven.ts'
 
 const POM = fileURLToPath(new URL('../distribution/pom.xml', import.meta.url))
-/** With only the prefix `dependency`, Maven reports an unreachable repository as an unknown plugin. */
+/**
+ * The plugin's full name. With only the prefix `dependency`, Maven reports an unreachable repository as an unknown
+ * plugin.
+ */
 const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin'
 const PROGRESS_MS = 10_000
 

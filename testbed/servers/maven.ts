@@ -5,7 +5,10 @@ import { stripVTControlCharacters } from 'node:util'
 import { atExit } from '../helpers/at-exit.ts'
 
 export interface MavenDeadlines {
-  /** Maven itself waits 30 minutes for a silent repository. */
+  /**
+   * How long Maven may print nothing before it is stopped. Maven itself waits 30 minutes for an unresponsive
+   * repository.
+   */
   readonly silenceMs: number
   readonly totalMs: number
 }
@@ -55,7 +58,10 @@ export async function runMaven(args: readonly string[], deadlines = MAVEN_DEADLI
   }
 }
 
-/** Maven's first error is a chain of causes, whose end names the repository and the network error. */
+/**
+ * The cause of a failure in Maven's output. Its first error is a chain of causes, whose end names the repository and
+ * the network error.
+ */
 export function causeIn(output: string): string | undefined {
   const lines = stripVTControlCharacters(output)
     .split(/[\r\n]+/)

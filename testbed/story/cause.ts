@@ -26,7 +26,10 @@ const WORDS: Readonly<Record<Injection['type'], readonly RegExp[]>> = {
   'min ISR': [/min isr|min\.insync/],
 }
 
-/** A voter's address or id ends with the number of its node: `127.0.0.12:2181`, `zk2:2181`, `102`. */
+/**
+ * The servers that a clause names. A voter's address or id ends with the number of its node: `127.0.0.12:2181`,
+ * `zk2:2181`, `102`.
+ */
 function serversIn(clause: string): string[] {
   const lists = clause.matchAll(
     /(broker|controller|zookeeper|host)s? (?:servers? |on )?((?:[\w.-]*\d[\w.:-]*(?:, | and )?)+)/g,
@@ -62,7 +65,10 @@ function isHarmlessRestart(stop: Injection, all: readonly Injection[], { certain
   return stop.type === 'stop' && stop.until < Infinity && isAlone && !certain.some((failure) => overlaps(failure, stop))
 }
 
-/** Faults that came before the first one had to show cannot be put in order, so each of them may be named. */
+/**
+ * Checks the cause in an incident's title. Faults that began before the first one had to show cannot be put in order,
+ * so any of them may be named.
+ */
 export function checkCause(told: Told, truth: StoryTruth): Verdict | undefined {
   const injected = injectedIn(told, truth)
   if (injected.length === 0) return undefined

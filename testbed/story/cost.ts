@@ -2,9 +2,12 @@
 import { coveredMs, overlaps, union, widened, type Period } from '../nights/oracle/periods.ts'
 import { verdictOf, type StoryTruth, type Told, type Verdict } from './truth.ts'
 
-/** As for a topic's time without writes, for each period. */
+/** The tolerance for each period, the same as for a topic's time without writes. */
 const TOLERANCE_MS = 3_000
-/** Two stretches of similar cost may be ranked either way, for example if one of them also stopped reads. */
+/**
+ * The share of the highest cost that the stated worst moment must reach. Two intervals of similar cost may be ranked
+ * either way, for example if one of them also stopped reads.
+ */
 const WORST_SHARE = 0.5
 
 /** A summary calls this share of the impact the whole time. */
@@ -12,7 +15,7 @@ const WHOLE_SHARE = 0.9
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
 
-/** The stretch with the greatest product of its length and the partitions that failed throughout it. */
+/** The interval with the greatest product of its length and the partitions that failed throughout it. */
 function costliest(failures: readonly Period[]): { partitions: number; ms: number } {
   let worst = { partitions: 0, ms: 0 }
   for (const { from } of failures) {
@@ -48,7 +51,7 @@ function msOf(duration: string): number {
   return (60 * (minutes ?? 0) + (rest ?? 0)) * 1_000
 }
 
-/** For how long at least so many of the periods overlapped. */
+/** For how long at least `partitions` of the failures overlapped. */
 function msWithAtLeast(partitions: number, failures: readonly Period[]): number {
   const edges = failures.flatMap(({ from, until }) => [from, until]).sort((a, b) => a - b)
   return edges.reduce((sum, at, index) => {

@@ -5,16 +5,22 @@ import { verdictOf, type Told, type Verdict } from './truth.ts'
 type Message = EventOf<'message'>
 type Incident = Pick<Told, 'id' | 'from' | 'until'>
 
-/** An incident is dated back to its first sign, so it may not have been listed yet this long after its start. */
+/** How long after its start an incident may still be unlisted, because its start is backdated to its first symptom. */
 const BACKDATED_MS = 10_000
 
-/** An id is a start in UTC. The later steps of a rolling restart have ids that lead to the joined incident. */
+/**
+ * The incident that an id leads to. An id is a start time in UTC. The later steps of a rolling restart have ids that
+ * lead to the joined incident.
+ */
 function incidentOf(id: string, incidents: readonly Incident[]): Incident | undefined {
   const at = Date.parse(id.replace(/^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d).*/, '$1-$2-$3T$4:$5:$6Z'))
   return incidents.find((each) => each.id === id) ?? incidents.find(({ from, until }) => from <= at && at <= until)
 }
 
-/** A message is about the alerts that have begun to fire. If none has, it is about any of its alerts. Both lists are oldest first. */
+/**
+ * Checks that a message links to the incident that it is about. A message is about the alerts that have begun to fire
+ * or, if none has, about any of its alerts. Both lists are oldest first.
+ */
 export function checkLink(
   message: Message,
   earlier: readonly Message[],

@@ -18,7 +18,10 @@ export interface Injection extends Period {
     | 'min ISR'
   /** Such as `broker 2` and `voter 2`. A combined node has both names, and a link has both ends. */
   readonly servers: readonly string[]
-  /** By then the exporter must have seen it, if it still lasts. Infinity: it may have no symptom. */
+  /**
+   * The time by which the exporter must have seen the fault, if it still lasts. Infinity: the fault may have no
+   * symptom.
+   */
   readonly shownBy: number
   readonly hasTurn: boolean
 }
@@ -26,13 +29,15 @@ export interface Injection extends Period {
 export interface StoryTruth {
   /** The earliest first. */
   readonly injections: readonly Injection[]
-  /** Each period is of one partition. In these it failed, and the exporter must have counted that. */
+  /**
+   * The periods in which a partition failed, and which the exporter must have counted. Each period is of one partition.
+   */
   readonly certain: readonly Period[]
-  /** In these it failed, or the exporter may rightly think so. */
+  /** The periods in which a partition failed, or in which the exporter may rightly think so. */
   readonly possible: readonly Period[]
 }
 
-/** An incident as the product tells it. */
+/** An incident as the product reports it. */
 export interface Told extends Period {
   readonly id: string
   readonly kind: string

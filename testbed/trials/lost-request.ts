@@ -19,7 +19,10 @@ an alert fires, or a step would take a server down.
   npm run trial -- lost-request [--kafka VERSION] [--checkout BUILT_DIR]`
 
 const TOPIC = 'orders'
-/** Longer than the wait of an alert on a degraded broker, and shorter than the pause before a second repeat. */
+/**
+ * The deadline for the recovery. It is longer than the wait of an alert on a degraded broker, and shorter than the
+ * pause before a second retry.
+ */
 const DEADLINE_MS = 90_000
 const SAMPLE_EVERY_MS = 250
 /** Long enough for the first poll of every source, so that the loss hits a regular request. */

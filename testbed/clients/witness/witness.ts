@@ -66,7 +66,7 @@ export class Witness {
     this.#producer = this.#newProducer()
   }
 
-  /** A client with retries must connect before its first write. */
+  /** Connects the producer. A client with retries must do this before its first write. */
   connect(): Promise<void> {
     return withDeadline('witness: connect', this.#producer.connect(), CONNECT_DEADLINE_MS)
   }

@@ -28,7 +28,10 @@ const UNTIL_RESTART: NonNullable<Case['phases']> = [
   [185, 'offsets_expired'],
 ]
 
-/** A static member does not leave its group, so Kafka waits for its session to expire, as after a crash. */
+/**
+ * Imitates a crash with a static member: it does not leave its group when it stops, so Kafka waits for its session to
+ * expire.
+ */
 function crashAt(at: number): Step[] {
   const member = `${at}`
   const config = { 'group.instance.id': member, 'session.timeout.ms': '15000' }

@@ -1,4 +1,4 @@
-/** Groups in trouble. Kafka deletes offsets 180 s after their last use, and the exporter restarts at 160 s. */
+/** Groups with a fault. Kafka deletes offsets 180 s after their last use, and the exporter restarts at 160 s. */
 import { BEHIND, busyTopic, LOST, RUNNING, START, STOP, STREAMS_TOPICS, withClients, type Case } from '../case.ts'
 import { KILL_AT } from '../failover.ts'
 
@@ -115,7 +115,7 @@ export const FAULTS: readonly Case[] = [
     group: 'added-partitions',
     client: 'classic',
     truth: 'assign() misses two added partitions',
-    // It has no members, so only a second poll can show it at work.
+    // With `assign()` the group has no members, so only a second poll can show that it is consuming.
     healthy: ['keeping_up', 'no_consumers'],
     setUp: [...busyTopic(), { do: 'start', assign: [0] }],
     steps: [

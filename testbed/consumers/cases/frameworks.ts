@@ -53,7 +53,7 @@ export const FRAMEWORKS: readonly Case[] = [
       [50, { do: 'burst', records: 3, transaction: 'committed' }],
       [55, { do: 'burst', records: 3, transaction: 'aborted' }],
     ],
-    // Without members or new records, nothing shows that it runs.
+    // Without members or new records, nothing shows that the application runs, so `no_consumers` is accepted.
     healthy: ['keeping_up', 'no_consumers'],
   },
   {

@@ -3,7 +3,7 @@ import { BEHIND, EMPTY_TOPIC, RUNNING, START, STOP, STREAMS_TOPICS, type Act, ty
 
 const alert = { name: BEHIND }
 const JOBS: Act = { do: 'burst', records: 10 }
-/** Once all are acknowledged, Kafka's stored start offset stays before the last batch. */
+/** Further batches of jobs. Once all are acknowledged, Kafka's stored start offset stays before the last batch. */
 const MORE_JOBS = [10, 25].map((at): Step => [at, JOBS])
 const START_STREAMS = { do: 'start', config: { 'group.protocol': 'streams' } } as const
 

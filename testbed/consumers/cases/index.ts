@@ -18,7 +18,10 @@ export const CASES: readonly Case[] = [
   ...APPLICATIONS,
 ]
 
-/** Only the first phase of each, so that the result does not depend on the machine's speed. */
+/**
+ * The cases of the short trial. Each keeps only its first phase, so that the result does not depend on the machine's
+ * speed.
+ */
 export const SHORT_CASES: readonly Case[] = CASES.filter(({ isShort }) => isShort).map((full) => ({
   ...full,
   phases: full.phases?.slice(0, 1) ?? [],

@@ -32,7 +32,7 @@ export const RARE_COMMITS: readonly Case[] = [
     group: 'purged-assigned',
     truth: 'uses assign(); its topic is purged between two commits',
     setUp: [...busyTopic(), { ...START_RARE, assign: [0] }],
-    // It has no members, so only a commit can show it at work.
+    // With `assign()` the group has no members, so only a commit can show that it is consuming.
     healthy: [...IN_FIRST_PAUSE, 'no_consumers'],
   },
   {

@@ -37,7 +37,7 @@ export async function startSimulation() {
     order: 'stable',
     port: 0,
   })
-  // The tour kills the other two, and the loss of the controller is another story.
+  // Make broker 3 the controller, because the tour kills the other two and is not about a controller failure.
   cluster.state.controllerId = 3
   const brokers = cluster.brokers.map(({ id, listener }) => new Broker(id, listener))
   const tick = (): void => {

@@ -4,12 +4,12 @@ import type { Timing } from '../fake-kafka.ts'
 
 export type Act =
   | { readonly do: 'drain'; readonly nodeOf: 'broker' | 'exporter'; readonly index: number }
-  /** One attempt for every broker, all at once. */
+  /** `evict-all` makes one attempt to evict every broker, all at once. */
   | { readonly do: 'evict-all' | 'roll-exporters' }
   | { readonly do: 'delete-broker' | 'unready-broker' | 'delete-exporter' | 'kill-exporter'; readonly index: number }
-  /** `cut-exporter` cuts it off from the API server. */
+  /** Cuts an exporter off from the API server. */
   | { readonly do: 'cut-exporter'; readonly index: number; readonly forMs: number }
-  /** Without `forMs`, it stays until all drains have ended. */
+  /** A PodDisruptionBudget. Without `forMs`, it stays until all drains have ended. */
   | { readonly do: 'budget'; readonly maxUnavailable: number; readonly forMs?: number }
   | { readonly do: 'pause-api-server'; readonly forMs: number }
 

@@ -9,7 +9,10 @@ import { isTerminating, type Pod } from '../objects.ts'
 import type { World } from '../world.ts'
 import type { Act, Sequence } from './draw.ts'
 
-/** Together shorter than a turn, so that a drain that only a turn's expiry would end counts as hung. */
+/**
+ * These two deadlines are together shorter than a turn, so that a drain that only a turn's expiry would end counts as
+ * hung.
+ */
 const DRAIN_DEADLINE_MS = 150_000
 const SETTLE_DEADLINE_MS = 90_000
 
@@ -55,7 +58,8 @@ export async function settle({ world, kafka }: Site): Promise<void> {
     const mayEvict = async (): Promise<boolean> => {
       const { code, message } = await world.evict(metadata.name, { isDryRun: true })
       if (code >= 300) throw new Error(message)
-      // One replica's yes, or a webhook that fails open, would hide a replica that is stuck.
+      // Ask every replica too, because one replica's yes, or a webhook that fails open, would hide a replica that is
+      // stuck.
       for (const { status } of world.exporters()) {
         const url = `http://${status.podIP ?? ''}:10308/api/v1/may-stop?broker=${ordinal + 1}`
         const response = await fetch(url, { signal: AbortSignal.timeout(10_000) })
@@ -144,7 +148,10 @@ class Player {
     }
   }
 
-  /** kubectl retries a refusal, but exits if a webhook cannot be reached. An operator then runs it again. */
+  /**
+   * Drains a node. kubectl retries a refusal, but exits if a webhook cannot be reached. It is then run again, as an
+   * operator would.
+   */
   async #drain(node: string): Promise<void> {
     if (this.#draining.has(node)) return
     this.#draining.add(node)
@@ -165,7 +172,10 @@ class Player {
     this.#draining.delete(node)
   }
 
-  /** Only its replacement cures the pod, so a budget blocks the other brokers until this one is evicted. */
+  /**
+   * Makes a broker's pod unready, and drains its node until the pod is gone. Only a replacement cures the pod, so a
+   * budget blocks the other brokers until this one is evicted.
+   */
   async #drainUnready({ metadata, spec }: Pod): Promise<void> {
     const { world, kafka } = this.#site
     kafka.unready.add(metadata.name)
@@ -193,7 +203,7 @@ class Player {
     })
   }
 
-  /** An earlier step may just have removed the pod. */
+  /** Waits for the pod that a step needs, because an earlier step may just have removed it. */
   async #find(look: () => Pod | undefined): Promise<Pod> {
     await waitUntil('the pod of a step', () => look() !== undefined, SETTLE_DEADLINE_MS)
     const pod = look()

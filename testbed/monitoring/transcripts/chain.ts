@@ -1,4 +1,4 @@
-/** One build's ways from the cluster to the receivers: one exporter, and for each route the build's own files. */
+/** One build's paths from the cluster to the receivers: one exporter, and for each route the build's own files. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, stringify } from 'yaml'

@@ -1,4 +1,7 @@
-/** What was true during a story, from the acts, Kafka's own metadata and the applications. The exporter has no say. */
+/**
+ * What was true during a story, from the acts, Kafka's own metadata and the applications. Nothing here comes from the
+ * exporter.
+ */
 import { ORDERS_TOPIC } from '../../demo/groups.ts'
 import type { Partition } from '../../drills/kafka.ts'
 import type { Unit } from '../../types.ts'
@@ -19,7 +22,7 @@ export interface Moment extends Sample, Pick<Facts, 'servers' | 'minIsr'> {
 
 export const isRepair = ({ act }: PlayedAct): boolean => ['start', 'resume', 'repair'].includes(act.do)
 
-/** A fault counts from the beginning of its act, and a repair from the end. */
+/** The facts at the time of a sample. A fault counts from the beginning of its act, and a repair from the end. */
 export function momentOf(sample: Sample, { acts, servers, minIsr }: Facts): Moment {
   const done = acts.filter((played) => (isRepair(played) ? played.doneAt : played.beganAt) <= sample.at)
   const broken = new Set<string>()
@@ -49,11 +52,14 @@ export function isQuorumLost({ servers, down }: Moment): boolean {
 export const leaderless = ({ partitions }: Moment): readonly Partition[] =>
   partitions.filter(({ leader }) => leader < 0)
 
-/** Kafka still lists the leader, because its session has not expired or the quorum is lost. */
+/** The partitions whose leader is down but still listed, because its session has not expired or the quorum is lost. */
 export const withDeadLeader = (moment: Moment): readonly Partition[] =>
   moment.partitions.filter(({ leader }) => isBrokerDown(moment, leader))
 
-/** Includes partitions without a leader. Kafka never asks for more in-sync replicas than a partition has replicas. */
+/**
+ * The partitions under min ISR, including those without a leader. Kafka never asks for more in-sync replicas than a
+ * partition has replicas.
+ */
 export const underMinIsr = ({ partitions, minIsr }: Moment): readonly Partition[] =>
   partitions.filter(({ isr, replicas }) => isr.length < Math.min(minIsr, replicas.length))
 
@@ -63,7 +69,10 @@ export function unwritable(moment: Moment): readonly Partition[] {
   return [...leaderless(moment), ...underMinIsr(moment), ...stalled]
 }
 
-/** All groups read the same topic. Any partition of the offsets topic may be a group's. */
+/**
+ * Whether a fault of Kafka may be holding up the groups. All groups read the same topic, and any partition of the
+ * offsets topic may be a group's.
+ */
 export const isKafkaHoldingGroups = (moment: Moment): boolean =>
   isUnreachable(moment) || unwritable(moment).some(({ topic }) => [ORDERS_TOPIC, '__consumer_offsets'].includes(topic))
 

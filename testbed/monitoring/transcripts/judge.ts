@@ -18,9 +18,9 @@ import { SERVERS, unitsIn } from './servers.ts'
 import { statementsIn } from './statements.ts'
 import { CLUSTER_NAME, type UrgentAlert } from './stories.ts'
 
-/** A change needs a poll, a scrape and an evaluation to reach an alert. */
+/** How long a change may take to reach an alert: a poll, a scrape and an evaluation. */
 const NOTICED_MS = 30_000
-/** Prometheus sends an alert's new annotations only with its next resend. */
+/** How long new annotations may take to arrive, because Prometheus sends them only with the alert's next resend. */
 const RESENT_MS = 75_000
 /** The exporter keeps an alert firing for this long after its fact has ended. */
 const HELD_MS = 75_000
@@ -44,7 +44,7 @@ const URGENT: Readonly<Record<UrgentAlert, RegExp>> = {
 const seconds = (ms: number): string => `${Math.round(ms / 1_000)} s`
 const fires = ({ firing }: Message, alert: string): boolean => firing.some(({ alertname }) => alertname === alert)
 
-/** The last such time of day before the message, in Unix ms. */
+/** The time that a line states, in Unix ms: the last occurrence of that time of day before the message. */
 function statedAt(line: string, { at }: Message): number | undefined {
   const time = statedTimeIn(line)
   return time === undefined ? undefined : at - ((at - Date.parse(`1970-01-01T${time}Z`)) % DAY_MS)
@@ -76,15 +76,15 @@ function* missingPageLinks(messages: readonly Message[], page: string): Iterable
       yield { check: 'link', text: "no link leads to the exporter's page", message }
 }
 
-/** Leaves out the cautions. */
+/** The servers that a message's steps name, apart from those in cautions ("Do not", "Keep"). */
 function unitsInSteps(message: Message, { servers }: Facts): readonly Unit[] {
   const steps = STEPS.exec(proseOf(message))?.[0].replaceAll(/(?:Do not|Keep) .*?\.(?=\s|$)/g, '') ?? ''
   return [...steps.matchAll(new RegExp(SERVERS, 'gi'))].flatMap(({ groups = {} }) => unitsIn(groups, servers))
 }
 
 /**
- * A person who reads only the direct webhook must have been told of each broker's repair. A repair that the exporter chose
- * must stand in the newest steps that name a server.
+ * Checks that the direct webhook's messages alone asked for each broker's repair. A repair that the exporter chose must
+ * be in the newest steps that name a server.
  */
 function* missingSteps(messages: readonly Message[], facts: Facts): Iterable<Finding> {
   for (const { act, beganAt, advice } of facts.acts.filter(isRepair)) {
@@ -146,7 +146,7 @@ function* unannouncedFaults(messages: readonly Message[], { acts, servers }: Fac
   }
 }
 
-/** An urgent alert's incident states that alert's fact, and ends with it. */
+/** Checks that an urgent alert's PagerDuty incident states that alert's fact, and closes when the fact has ended. */
 function* incidentFaults(messages: readonly Message[], facts: Facts): Iterable<Finding> {
   for (const [alertname, wording] of Object.entries(URGENT)) {
     for (const message of messages)
@@ -201,8 +201,8 @@ function* lifeCycleFaults(receiver: string, messages: readonly Message[], facts:
 }
 
 /**
- * An alert that one receiver knows as resolved must not fire again, unless something was broken since. That can be
- * shortly before the end arrives, because the end was already on its way.
+ * An alert that a receiver has seen resolved must not fire again, unless something was broken since. The new fault may
+ * begin shortly before the resolution arrives, because that message was already on its way.
  */
 function* returnsAfterEnd(messages: readonly Message[], { acts }: Facts): Iterable<Finding> {
   const faults = acts.filter((played) => !isRepair(played))
@@ -272,7 +272,7 @@ function newEndsIn(message: Message, messages: readonly Message[]): readonly Lab
   return message.resolved.filter(({ alertname, broker }) => !repeated.includes([alertname, broker].join(' ').trim()))
 }
 
-/** `page` is the URL of the exporter's page. */
+/** Judges all messages of one route. `page` is the URL of the exporter's page. */
 export function judge(messages: readonly Message[], facts: Facts, route: Route, page: string): readonly Finding[] {
   const byReceiver = groupBy(messages, ({ receiver }) => receiver)
   const isDirect = route === 'webhook'
@@ -284,7 +284,8 @@ export function judge(messages: readonly Message[], facts: Facts, route: Route, 
       ...returnsAfterEnd(own, facts),
     ]),
   ]
-  // A stranger has chosen the layout, the links and the routes, so only truth, arrival and resolution are judged.
+  // On this route a third party has chosen the layout, the links and the routing, so only truth, arrival and resolution
+  // are judged.
   if (route === 'stranger') return ofAlerts
   return [
     ...messages.flatMap((message) => checkMessage(message, CLUSTER_NAME)),

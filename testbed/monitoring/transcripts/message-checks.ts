@@ -54,7 +54,10 @@ function describes(line: string, { alertname = '', consumergroup, topic, broker 
   return hasFigure
 }
 
-/** Alertmanager also notifies of a group whose alerts only outlast their faults. Such a message reports no fault. */
+/**
+ * Whether a message reports no fault. Alertmanager also sends one for a group whose alerts are only still firing after
+ * their faults have ended.
+ */
 export const isRecovering = ({ receiver, text, firing }: Message): boolean =>
   receiver !== DIRECT && (text.match(/(?<!\[resolved\].*)No longer seen/g) ?? []).length >= firing.length
 
@@ -133,7 +136,7 @@ function withoutFigures(text: string): string {
   return text.replaceAll(serversOrFigure, (_, servers?: string) => servers ?? '#')
 }
 
-/** The cluster's name and the level come before it. */
+/** The first sentence of a message, without the cluster's name and the level that precede it. */
 const firstSentenceOf = ({ firstLine }: Message): string =>
   firstLine.replace(/^\S+: (?:[A-Z]+: )?/, '').split(/(?<=\.) /)[0] ?? ''
 

@@ -34,7 +34,7 @@ export interface Message {
   readonly receiver: string
   /** What a locked phone shows. */
   readonly firstLine: string
-  /** With its links. */
+  /** The whole text, with its links. */
   readonly text: string
   readonly firing: readonly Labels[]
   readonly resolved: readonly Labels[]
@@ -73,14 +73,14 @@ export function messageOf({ at, path, body }: Received): Message {
 
 const LINK = /https?:\/\/[^\s|>]+/g
 
-/** A link to example.com is a placeholder, and leads nowhere. */
+/** The links in a message. Those to example.com are placeholders, and are left out. */
 export const linksOf = ({ text }: Message): readonly URL[] =>
   (text.match(LINK) ?? []).map((link) => new URL(link)).filter(({ hostname }) => !/\bexample\.com$/.test(hostname))
 
 /** The text without its links. */
 export const proseOf = ({ text }: Message): string => text.replaceAll(/<http[^>]*>/g, '').replaceAll(LINK, '')
 
-/** PagerDuty shows nothing of the event that closes an incident. */
+/** Whether a person sees the message. PagerDuty shows nothing of the event that closes an incident. */
 export const isShown = ({ dedupKey, firing }: Message): boolean => dedupKey === undefined || firing.length > 0
 
 /** The messages that open an incident at PagerDuty, and so wake a person. */

@@ -15,7 +15,10 @@ import { ROUTES, type PlayedAct, type Route, type Sample, type StoryRecord } fro
 import { downAfter, serversOf, unitOf } from './servers.ts'
 import { FOLLOW, type Act, type Story } from './stories.ts'
 
-/** An alert can outlast its fault by 2 minutes. The stranger's `group_interval` is 5 minutes, and ours are under 2. */
+/**
+ * How long to wait for the last messages after the recovery. An alert can outlast its fault by 2 minutes. The
+ * `group_interval` of the route `stranger` is 5 minutes, and ours are under 2.
+ */
 const afterRecoveryMs = (routes: readonly Route[]): number => (routes.includes('stranger') ? 7 : 4) * 60_000
 const RECOVERY_DEADLINE_MS = 180_000
 const SAMPLE_EVERY_MS = 2_000
@@ -97,7 +100,10 @@ async function playScript({ script }: Story, stage: Stage): Promise<void> {
   }
 }
 
-/** Asks no paused broker, because the connections would fill its accept queue and so change what the exporter sees. */
+/**
+ * The partitions according to the broker with the newest metadata. Paused brokers are not asked, because the
+ * connections would fill their accept queues and so change what the exporter sees.
+ */
 async function newestPartitions({ cluster, acts }: Stage): Promise<readonly Partition[]> {
   const down = downAfter(acts.entries)
   const running = cluster.brokers.filter(({ id }) => !down.has(`kafka${id}`))

@@ -56,7 +56,10 @@ const ALERTS = [
 /** Slack's counterpart to PagerDuty's dedup key. */
 const GROUP = '{{ .GroupLabels.SortedPairs }}'
 
-/** Keeps the templates. The alerts and their group travel in fields that the shipped receivers do not use. */
+/**
+ * Points a receiver at `url`, and keeps its templates. The alerts and their group travel in fields that the shipped
+ * receivers do not use.
+ */
 export function redirected({ name, pagerduty_configs, slack_configs }: Receiver, url: string): Receiver {
   return {
     name,

@@ -42,7 +42,10 @@ function isOneOf(
   return moment.partitions.length === 0 || sets.some(fits)
 }
 
-/** A count may include the partitions that have no working leader, or leave them to their own sentence. */
+/**
+ * Whether a stated count of partitions under min ISR is right. It may include the partitions that have no working
+ * leader, or leave them to their own sentence.
+ */
 function isUnderMinIsr(found: Found, moment: Moment): boolean {
   const all = underMinIsr(moment)
   const withLeader = all.filter(({ leader }) => leader >= 0 && !isBrokerDown(moment, leader))
@@ -50,8 +53,8 @@ function isUnderMinIsr(found: Found, moment: Moment): boolean {
 }
 
 /**
- * Allows for rounding, and for the exporter's estimate from offsets. The applications count from their position, so the
- * figures of a healthy group that cannot commit are not comparable.
+ * Whether a stated lag is right, allowing for rounding and for the exporter's estimate from offsets. The applications
+ * count from their position, so the figures of a healthy group that cannot commit are not comparable.
  */
 function isLag({ group }: Found, moment: Moment, figure: 'ms' | 'records', stated: number, slack: number): boolean {
   if (group === undefined || (!moment.broken.has(group) && isKafkaHoldingGroups(moment))) return true
@@ -141,7 +144,10 @@ export interface Statement {
 /** A condition, a caution and a list of what has resolved say nothing about the present. */
 const NO_STATEMENT = /(?:\b(?:If|Once|Unless|Do not)\b|\b[Rr]esolved\b|\bNo longer\b).*?(?:\.(?= |$)|$)/g
 
-/** An alert keeps its fixed summary after its fault has ended. */
+/**
+ * Marks the text of an alert whose fault has ended. Such an alert keeps its fixed summary, which says nothing about the
+ * present.
+ */
 const ENDED = /^\[resolved\]|No longer seen/
 
 /** The group that the text has named last, or else the first that an alert is about. */

@@ -19,7 +19,10 @@ function playedText({ act, advice }: PlayedAct): string {
   return `> ${actText(act)}${advice === undefined ? '' : `, after the step "${advice.text}"`}`
 }
 
-/** A wording that the judge does not know passes unchecked, so the reader must see what it has compared. */
+/**
+ * Lists the statements that the judge has compared with the facts. The reader needs this, because a wording that the
+ * judge does not know passes unchecked.
+ */
 function comparedIn(message: Message): readonly string[] {
   const texts = statementsIn(message).map(({ text }) => `"${text}"`)
   return texts.length === 0 ? [] : [`(compared with the facts: ${texts.join(', ')})`]

@@ -199,7 +199,7 @@ export type Happening =
   | Message
   /** One response of the exporter that states that Kafka is serving. Unlike a status, it is recorded at every poll. */
   | { readonly kind: 'serving'; readonly askedAt: number }
-  /** A response of the exporter with the level `critical`. */
+  /** One response of the exporter with the level `critical`. It is recorded at every poll too. */
   | { readonly kind: 'critical'; readonly askedAt: number; readonly text: string }
   /** Recorded at every poll while workloads run. */
   | { readonly kind: 'signals'; readonly signals: readonly Signal[] }

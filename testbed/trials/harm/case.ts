@@ -3,18 +3,18 @@ import type { ClusterOptions, Unit, Verb } from '../../types.ts'
 
 /** The broker that stays up in every case, and whose threads are at risk. */
 export const BROKER = 3
-/** `BROKER` leads its one partition, which no fault touches. */
+/** A topic that no fault touches. `BROKER` leads its one partition. */
 export const HEALTHY = 'healthy'
 /** The topic that the fault hits. */
 export const AFFECTED = 'affected'
 
-/** Partitions are those of `AFFECTED`. */
+/** One step of a case. Partition numbers refer to the topic `AFFECTED`. */
 export type Step =
   | readonly [Verb, ...Unit[]]
   | readonly ['freeze disk' | 'thaw disk' | 'add healthy disk']
   | readonly ['create topic', name: string, replicaAssignment: string]
   | readonly ['write', partition: number, batches: number]
-  /** It is not retried, so that it holds one handler at most. */
+  /** A write that is expected to hang. It is not retried, so that it holds one handler at most. */
   | readonly ['write in vain', partition: number]
   /** A group without members commits this offset for partition 0. */
   | readonly ['commit', offset: number]

@@ -4,7 +4,10 @@ import { AFFECTED, HEALTHY, type Case, type Step } from './case.ts'
 
 const arms = ['none', 'one', 'two', 'late', 'check'] as const
 
-/** Broker 2 shares the affected topic and broker 1 the healthy one, so that no replica fetcher serves both. */
+/**
+ * Sets up the affected topic on the disk that hangs, and the healthy one on a second disk. Broker 2 replicates the
+ * former and broker 1 the latter, so that no replica fetcher serves both.
+ */
 const twoDisks = (...onHungDisk: readonly Step[]): readonly Step[] => [
   ['create topic', '__consumer_offsets', '1'],
   ['create topic', AFFECTED, '3:2,3:2,2:3'],

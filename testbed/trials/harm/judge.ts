@@ -8,17 +8,23 @@ const BROKER_HANDLERS = 8
 
 export interface Outcome {
   readonly writes: Writes
-  /** Of each running broker, at the end of the fault. */
+  /** The held threads of each running broker, at the end of the fault. */
   readonly held: readonly (HeldThreads & { readonly broker: number })[]
   /** The first lines of `status`, `may-stop` and `check`. They are printed, and not judged. */
   readonly answers: readonly string[]
   /** Whether the exporters showed the case's `newTopic` and fresh offsets in the fault. Absent if it has none. */
   readonly isReadInFault?: boolean | undefined
-  /** From the end of the repair. Infinity past the deadline, and undefined without an exporter. */
+  /**
+   * The time from the end of the repair until the exporters showed fresh offsets. Infinity past the deadline, and
+   * undefined without an exporter.
+   */
   readonly freshAfterSeconds: number | undefined
 }
 
-/** A stack does not name its client, so all but the case's own writes count as the exporter's. The control checks that. */
+/**
+ * The bounds that an outcome breaks. A stack does not name its client, so all held threads but those of the case's own
+ * writes count as the exporter's. The control arm checks that assumption.
+ */
 export function brokenBounds(
   { hungWrites }: Pick<Case, 'hungWrites'>,
   { maxHandlers }: Arm,

@@ -109,7 +109,8 @@ async function readsNewTopic(cluster: Cluster, exporters: Exporters, { newTopic 
 }
 
 async function secondsUntilFresh(cluster: Cluster, exporters: Exporters, { holdSeconds }: Run): Promise<number> {
-  // Once the broker has closed the waiting connections, no response announces the repair.
+  // Once the broker has closed the idle waiting connections, no response announces the repair. The exporter then needs
+  // its next retry.
   const deadlineMs = DEADLINE_MS + (holdSeconds >= IDLE_TIMEOUT_SECONDS ? REPEAT_PAUSE_MS : 0)
   const from = performance.now()
   const offset = await writeMarker(cluster, DEADLINE_MS)

@@ -63,7 +63,10 @@ async function performStep(cluster: Cluster, step: Step): Promise<void> {
   }
 }
 
-/** The existing partitions stay on the disk that can hang, and Kafka puts the next one on the emptier new disk. */
+/**
+ * Adds a second log directory to the broker. The existing partitions stay on the disk that can hang, and Kafka puts the
+ * next one on the emptier new disk.
+ */
 async function addHealthyDisk(cluster: Cluster): Promise<void> {
   const home = unitDirectoryOf(cluster.directory, UNIT)
   // A directory called `data` is left out of a failed step's evidence.
@@ -79,7 +82,7 @@ async function addHealthyDisk(cluster: Cluster): Promise<void> {
   await waitUntil('preferred leaders and full ISRs', isSettled, DEADLINE_MS)
 }
 
-/** The metadata log moves to the new disk, so that the broker keeps following the controller. */
+/** Formats the new disk for KRaft. The metadata log moves to it, so that the broker keeps following the controller. */
 function formatDisk(old: string, added: string): void {
   cpSync(join(old, '__cluster_metadata-0'), join(added, '__cluster_metadata-0'), { recursive: true })
   rmSync(join(old, '__cluster_metadata-0'), { recursive: true })

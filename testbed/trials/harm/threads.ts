@@ -9,7 +9,7 @@ export interface HeldThreads {
 }
 
 interface Thread {
-  /** Names are not unique: a combined node has two pools of handlers. */
+  /** Identifies the thread. Names are not unique, because a combined node has two pools of handlers. */
   readonly id: string
   readonly name: string
   /** Innermost first. */

@@ -29,7 +29,10 @@ function witnessOf(cluster: Cluster, topic: string, partition: number, timeoutMs
   })
 }
 
-/** The schedule is fixed, so that every arm has the same number of writes. A write counts if it is at most 10 s late. */
+/**
+ * Counts the acknowledged writes to the healthy topic. The schedule is fixed, so that every arm has the same number of
+ * writes. A write counts if it is at most 10 s late.
+ */
 export async function countHealthyWrites(cluster: Cluster, seconds: number): Promise<Writes> {
   const witness = witnessOf(cluster, HEALTHY, 0, TIMEOUT_MS)
   const due = Math.ceil((seconds * 1_000) / EVERY_MS)

@@ -163,8 +163,8 @@ class OverloadDrill {
   }
 
   /**
-   * A pause and a kill must still show: beside the slow broker, or right after an overload of all brokers. This uses a
-   * second overload, so that the report of the first has no real failure.
+   * Checks that a pause and a kill still show: beside the slow broker, or right after an overload of all brokers. This
+   * uses a second overload, so that the report of the first has no real failure.
    */
   async #checkRealFailures(): Promise<void> {
     const isBeside = this.#slow.length < this.#cluster.brokers.length

@@ -8,7 +8,7 @@ import { waitUntil } from '../../helpers/wait.ts'
 import { parseExposition, seriesKey } from '../../drills/exposition.ts'
 import { IDLE_GROUP, PARTITIONS, READING_GROUP, TOPIC, type Clients } from './clients.ts'
 
-/** Only ends a hang. */
+/** A generous deadline that only ends a hang. */
 export const DEADLINE_MS = 150_000
 const SAMPLE_EVERY_MS = 250
 /** The steps for a server that is down or hangs. */
@@ -45,7 +45,7 @@ export class Watcher {
   readonly #timelineFile: string
   readonly #startedAt = performance.now()
   #lastLine = ''
-  /** Set while the samples are judged. */
+  /** The overloaded brokers. Set only while the samples are judged. */
   #slowBrokers: readonly number[] | undefined
 
   constructor(exporter: Exporter, clients: Clients, timelineFile: string) {

@@ -1,7 +1,10 @@
 /** Draws the faults of an exporter's own connections, for the real trial and for the simulator. */
 import type { Prng } from '../../helpers/prng.ts'
 
-/** A `slow` response arrives before the probes' deadline, and a `late` one after it. Both count. */
+/**
+ * The faults of a connection. A `slow` response arrives before the probes' deadline, and a `late` one after it. Both
+ * count.
+ */
 export const faults = ['dropped', 'reset', 'refused', 'slow', 'late'] as const
 /** A `voter` is a ZooKeeper server or a controller, and `quorum` is all of them. A `host` has one server of each kind. */
 export const targets = ['broker', 'voter', 'host', 'quorum', 'sidecar'] as const
@@ -11,11 +14,14 @@ export interface Episode {
   readonly target: (typeof targets)[number]
   readonly node: number
   readonly seconds: number
-  /** In each direction, for `slow` and `late`. */
+  /** The delay in each direction, for `slow` and `late`. */
   readonly delayMs: number
 }
 
-/** Shorter than a session, longer than a session, and long enough for alerts. */
+/**
+ * The ranges of an episode's length in seconds: shorter than a session, longer than a session, and long enough for
+ * alerts.
+ */
 const lengths = [
   [5, 15],
   [25, 45],

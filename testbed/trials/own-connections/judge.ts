@@ -28,7 +28,10 @@ const PAGES_OF_A_HANG = new Set([
   'KafkaAcksAllWritesStalled',
   'KafkaControllerUnableToAct',
 ])
-/** The JSON has no key for this. If the wording changes, the trial fails instead of excusing more. */
+/**
+ * Recognizes a status that waits for an unanswered request. The JSON has no key for this. If the wording changes, the
+ * trial fails instead of exempting more.
+ */
 const UNANSWERED = /has not answered a request|request of the canary is unanswered/
 
 export interface Sample {
@@ -58,7 +61,10 @@ export class EpisodeJudge {
     ['steps', 'none'],
     ['alerts', 'none'],
   ])
-  /** An alert outlasts its condition, so these belong to an earlier episode. */
+  /**
+   * The alerts that were already firing when the episode began. An alert outlasts its condition, so they belong to an
+   * earlier episode.
+   */
   #inherited: readonly string[] | undefined
   #repairedAt = Infinity
   #okSince: number | undefined

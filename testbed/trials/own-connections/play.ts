@@ -105,7 +105,7 @@ async function playEpisode(
   const [judge, from] = [new EpisodeJudge(), performance.now()]
   const elapsedMs = (): number => performance.now() - from
   const sample = async (): Promise<void> => {
-    // A response that arrives late must not make the recovery look slow.
+    // Take the time before the request, so that a late response does not make the recovery look slow.
     const at = elapsedMs()
     judge.take({ at, status: await statusOf(exporter), firing: firingAlertsIn(await exporter.text('/metrics')) })
     await sleep(SAMPLE_EVERY_MS)

@@ -24,7 +24,7 @@ function routingOf(checkout: string, url: string): string {
   return stringify({ ...shipped, receivers: receivers.map((each) => redirected(each, url)) })
 }
 
-/** `exporters` has the `host:port` of each. */
+/** Starts the chat. `exporters` has the `host:port` of each exporter. */
 export async function startChat(
   { directory }: Cluster,
   checkout: string,

@@ -4,7 +4,7 @@ import { isSameVerdict } from '../../demo/watched.ts'
 import { linksOf, proseOf, type Message } from '../../monitoring/transcripts/message.ts'
 import type { Reader, Sample } from './reader.ts'
 
-/** The producer writes twice a second. */
+/** The shortest gap between writes that counts. The producer writes twice a second. */
 const MIN_GAP_MS = 3_000
 
 /** Times are milliseconds since 1970. */
@@ -30,7 +30,7 @@ const wordsIn = (text: string): number => text.match(/\S+/g)?.length ?? 0
 const timeIn = ({ from }: Phase, at: number): string => `+${((at - from) / 1_000).toFixed(1)} s`
 const isIn = ({ from, until }: Phase, at: number): boolean => from <= at && at < until
 
-/** A countdown is no change. */
+/** The changes of the headline, the first step or the alerts during a phase. A countdown is not a change. */
 function changesOf(
   phase: Phase,
   samples: readonly Sample[],

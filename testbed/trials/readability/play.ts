@@ -17,7 +17,7 @@ const DEADLINE_MS = 300_000
 const CLIENT_TIMEOUT_MS = 10_000
 /** Long enough for the first scrape, and for the preferred leaders to return. */
 const CALM_MS = 8_000
-/** Node 1 fails first in every chain, and node 3 never does. */
+/** The nodes on which the exporters run. Node 1 fails first in every chain, and node 3 never does. */
 const EXPORTER_NODES = [1, 3]
 
 export interface Settings {
@@ -121,7 +121,10 @@ export async function play(
   return rows
 }
 
-/** The group makes Kafka create `__consumer_offsets`, with the reference test's single replica. */
+/**
+ * Starts a consumer, and returns the function that stops it. Its group makes Kafka create `__consumer_offsets`, with
+ * the reference test's single replica.
+ */
 export async function startConsumer({ bootstrap }: Cluster): Promise<() => Promise<void>> {
   const retry = { retries: 30, maxRetryTime: 1_000 }
   const client = clientOf(bootstrap, { connectionTimeout: 2_000, requestTimeout: CLIENT_TIMEOUT_MS, retry })

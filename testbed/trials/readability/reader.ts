@@ -17,7 +17,9 @@ import { onNode, openConsole } from './console.ts'
 
 const DEADLINE_MS = 120_000
 const SAMPLE_EVERY_MS = 500
-/** A scrape costs more than the status, and alerts wait for many seconds. */
+/**
+ * The status is sampled this many times for each scrape, because a scrape costs more, and alerts wait for many seconds.
+ */
 const SAMPLES_PER_SCRAPE = 4
 const PHONE = { width: 390, height: 750 }
 const NODE_PORT = 9308

@@ -37,7 +37,7 @@ export class EagerOperator {
     await Promise.all(this.#acts.values())
   }
 
-  /** The controller of a combined node starts with its broker. */
+  /** The role and node of a step's target. The controller of a combined node starts with its broker. */
   #serverOf({ kind }: StepStatus, target: string) {
     const { zookeepers, controllers, brokers } = this.#cluster
     const servers = kind === 'zookeeper' ? zookeepers : kind === 'controller' ? controllers : brokers

@@ -17,7 +17,9 @@ import { EagerOperator } from './operator.ts'
 const PARTITIONS = [0, 1, 2]
 const DEADLINE_MS = 240_000
 const READ_EVERY_MS = 200
-/** The state file is written within this time, and a new exporter has read the brokers' configs. */
+/**
+ * The calm time before the fault. Within it the state file is written, and a new exporter reads the brokers' configs.
+ */
 const CALM_MS = 6_000
 
 export interface Outcome {
@@ -29,7 +31,10 @@ export interface Outcome {
   readonly repeatedErrors: readonly string[]
 }
 
-/** The testbed repeats a start that came too early, so only the logs show it. */
+/**
+ * Counts the failed starts in the brokers' logs. The testbed retries a start that came too early, so only the logs show
+ * it.
+ */
 function countFailedStarts({ directory, brokers }: Cluster): number {
   const logs = brokers.flatMap(({ id }) => {
     const folder = logsOf(directory, `kafka${id}`)

@@ -14,7 +14,7 @@ export const wrongPassword = 'former-one'
 type Repair = () => void
 
 export interface StartFault {
-  /** The words that explain it, which the first alert must have. */
+  /** The words that explain the fault, which the first alert must have. */
   readonly words: RegExp
   readonly isLogged: boolean
   readonly inject: (cluster: Cluster) => Repair | Promise<Repair>
@@ -45,7 +45,7 @@ async function addKeyStore(cluster: Cluster): Promise<Repair> {
   )
 }
 
-/** The other process accepts connections and says nothing, as a starting broker can. */
+/** Takes the broker's port with a listener that accepts connections and never responds, as a starting broker can. */
 async function takePort(cluster: Cluster): Promise<Repair> {
   const { host, port } = cluster.brokers[broker - 1] ?? {}
   const sockets: Socket[] = []
@@ -57,7 +57,7 @@ async function takePort(cluster: Cluster): Promise<Repair> {
   }
 }
 
-/** The servers inherit this process's environment. */
+/** Adds a missing Java agent to this process's environment, which the servers inherit. */
 function addMissingAgent(): Repair {
   const before = process.env['JAVA_TOOL_OPTIONS'] ?? ''
   process.env['JAVA_TOOL_OPTIONS'] = '-javaagent:missing.jar'

@@ -64,7 +64,7 @@ async function stopInTurn(exporter: Exporter, id: (typeof NODES)[number], startW
   await cluster.act('stop', `kafka${id}`)
 }
 
-/** Until the status is OK, and every alert has resolved. */
+/** Waits until the status is OK, and every alert has resolved. */
 async function recovery(exporter: Exporter): Promise<void> {
   const isOver = async (): Promise<boolean> => {
     const last = new Map(webhook.deliveries.map(({ labels, status }) => [labels['alertname'], status]))
@@ -95,7 +95,7 @@ async function startSlowly(exporter: Exporter): Promise<void> {
   await started
 }
 
-/** Starts the broker whenever it is not running, as systemd does after 100 ms. The result stops that. */
+/** Starts the broker whenever it is not running, as systemd does after 100 ms. Returns the function that ends this. */
 function supervise(): () => void {
   const timer = setInterval(() => {
     if (!cluster.isRunning(unit)) cluster.act('start', unit).catch(() => undefined)

@@ -45,13 +45,13 @@ const exitOf = (unit: Unit) => waitUntil(`the exit of ${unit}`, () => !cluster.i
 const fill = (disk: string) => spawnSync('dd', ['if=/dev/zero', `of=${join(disk, 'filler')}`, 'bs=4k'])
 const recovery = () => Promise.all(watchers.map((each) => each.isOk()))
 
-/** For a server that is stopped. */
+/** Moves a stopped server's data to another disk. */
 function moveToDisk(unit: Unit, disk: string, file: string, setting: string): void {
   execFileSync('cp', ['-a', '--sparse=always', join(cluster.directory, unit, 'data'), join(disk, unit)])
   appendFileSync(join(cluster.directory, unit, file), `\n${setting}=${join(disk, unit)}\n`)
 }
 
-/** Call as soon as the process has exited. */
+/** Expects every exporter to report this exit cause. Call this as soon as the process has exited. */
 async function expectCause(title: string, cause: RegExp, inAlert = cause): Promise<void> {
   const exitedAt = Date.now()
   console.log(`\n${title}`)

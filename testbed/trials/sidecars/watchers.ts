@@ -25,7 +25,7 @@ export class Watcher {
     return this.#exporter
   }
 
-  /** Without a state file, so that only the sidecars know the past. */
+  /** Restarts the exporter without a state file, so that only the sidecars know the past. */
   async restart(): Promise<void> {
     await this.#exporter?.stop()
     const withoutLogs = this.name !== 'local'

@@ -50,14 +50,19 @@ async function watch(cluster: Cluster, name: string, main: string, hasCanary = f
   return new Watcher(exporter)
 }
 
-/** The stop of a leader is the harder case, and Kafka takes minutes to move leaders back. */
+/**
+ * The partition's current leader. Stopping a leader is the harder case, and Kafka takes minutes to move leaders back.
+ */
 async function leaderOf(cluster: Cluster, partition: number): Promise<number> {
   const [broker] = cluster.brokers
   const metadata = broker && (await fetchMetadata(broker, DEADLINE_MS))
   return metadata?.partitions.get(`${TOPIC}/${partition}`)?.leader ?? 1
 }
 
-/** With combined KRaft nodes, so many restarts are an open fault: the quorum keeps losing its leader. */
+/**
+ * Waits for a yes, and accepts `open-fault`: with combined KRaft nodes, this many restarts count as one, because the
+ * quorum keeps losing its leader.
+ */
 async function mayStop({ exporter }: Watcher, broker: number, ...more: readonly string[]): Promise<void> {
   const { code, stdout } = await exporter.command([
     'may-stop',
@@ -95,7 +100,7 @@ async function restartBrokers(cluster: Cluster, gate: Watcher): Promise<readonly
   return times
 }
 
-/** Returns whether the producers felt everything that the exporter claimed. */
+/** Returns whether the producers saw a delay or an error in every outage that the exporter claimed. */
 async function judgeStops(watcher: Watcher, stops: readonly number[], writes: readonly Write[]): Promise<boolean> {
   const delayed = writes.filter(({ from, to = Date.now(), error }) => error !== undefined || to - from >= STALLED_MS)
   const wasFelt = (claim: Claim): boolean =>
