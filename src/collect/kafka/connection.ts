@@ -121,6 +121,8 @@ export class Connection extends RequestConnection {
   /** The API versions that the broker supports. */
   versions: ApiVersions = new Map()
   waiter: Waiter | undefined
+  /** The response to the latest keep-alive ping, while it is still awaited. */
+  keepAliveResponse: Promise<Result<unknown>> | undefined
   /** The server's IP address. */
   readonly peer: string | undefined
   /** Whether the server has the exporter's own IP address. Debian resolves a host's own name to a loopback address. */
@@ -277,7 +279,8 @@ export class Connection extends RequestConnection {
     if (isIdle || this.#login !== undefined) {
       this.#events.sent?.(apiVersionsCall.api)
       // Without a response, the connection stops `working` after `maxIdleMs`.
-      void this.exchange(keepAlive, Infinity, (id) => frame(apiVersionsCall, id, this.#options.clientId))
+      const response = this.exchange(keepAlive, Infinity, (id) => frame(apiVersionsCall, id, this.#options.clientId))
+      this.keepAliveResponse = response.finally(() => (this.keepAliveResponse = undefined))
     }
     this.#keepAliveTimer = setTimeout(() => this.#keepAlive(), leftMs > 0 ? leftMs : keepAliveMs).unref()
   }

@@ -5,10 +5,16 @@
  *
  * The request is not pipelined behind the ping, because a broker still handles pipelined requests after the connection
  * has closed.
+ *
+ * A connection whose ping is overdue is set aside, and is used again if its response comes before a replacement is
+ * ready. On an overloaded broker, a new connection with TLS and SCRAM takes five slow round trips, and the logins of all
+ * lanes wait for each other.
  */
+import { maxResponseDeadlineMs } from '../../../model/facts/response-times.ts'
 import { isThrottled } from '../../../model/facts/throttling.ts'
 import type { Address } from '../../../model/helpers/address.ts'
-import { success, type Result } from '../../../model/helpers/result.ts'
+import { failed, success, type Result } from '../../../model/helpers/result.ts'
+import { deadline } from '../../net/deadline.ts'
 import type { RequestCounters } from '../../net/network-failure.ts'
 import { apiVersionsCall } from '../api-versions.ts'
 import type { ApiName, Call } from '../api.ts'
@@ -60,6 +66,8 @@ export class LaneConnection {
   versions: Connection['versions'] | undefined
   readonly #address: Address
   #connection: Connection | undefined
+  /** The connection that was set aside. `adopted` resolves only if the lane takes that connection back. */
+  #overdue: { readonly connection: Connection; readonly adopted: Promise<undefined> } | undefined
   #confirmedMs = minConfirmedMs
   #isRetired = false
   #isClosed = false
@@ -110,9 +118,15 @@ export class LaneConnection {
     if (this.#isClosed) return closedByExporter
     const usable = this.#usable
     if (usable !== undefined) return success(usable)
+    this.disconnectIfIdle()
     if (this.#isRetired || this.#connection?.working === false) this.disconnect()
     this.#isRetired = false
-    const opened = await Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
+    const opening = Connection.open(this.#address, options, { sent: (api) => counters.sent(api) }, deadlineMs)
+    const opened = await Promise.race([opening, this.#overdue?.adopted ?? opening])
+    if (opened === undefined) {
+      void opening.then((unneeded) => unneeded.ok && unneeded.value.destroy())
+      return this.#connection === undefined ? closedByExporter : success(this.#connection)
+    }
     if (!opened.ok && isThrottled(opened.failure) && this.#connection?.working === true)
       return success(this.#connection)
     return this.#use(opened)
@@ -120,7 +134,13 @@ export class LaneConnection {
 
   async ping({ counters }: Sender, deadlineMs: number): Promise<Result<undefined>> {
     const sentAt = performance.now()
-    const pinged = (await this.#connection?.request(pingCall, deadlineMs, counters)) ?? closedByExporter
+    const response = this.#connection?.request(pingCall, Infinity, counters)
+    if (response === undefined) return closedByExporter
+    const pinged = await deadline(response, deadlineMs)
+    if (pinged === undefined) {
+      this.#setAside(response)
+      return failed('hung', `no answer to ${pingCall.api} within ${Math.round(deadlineMs)} ms`)
+    }
     if (!pinged.ok) this.disconnect()
     else this.#confirmedMs = performance.now() - sentAt < slowLink.pingMs ? minConfirmedMs : slowLink.confirmedMs
     return pinged
@@ -129,10 +149,14 @@ export class LaneConnection {
   /** Later requests get a new connection. */
   retire(): void {
     this.#isRetired = true
+    this.#closeOverdue()
   }
 
   disconnectIfIdle(): void {
-    if (this.#connection?.working === false && !this.#connection.hasPendingRequest) this.disconnect()
+    if (this.#connection?.working !== false || this.#connection.hasPendingRequest) return
+    const { keepAliveResponse } = this.#connection
+    if (keepAliveResponse === undefined) this.disconnect()
+    else this.#setAside(keepAliveResponse)
   }
 
   disconnect(): void {
@@ -143,11 +167,39 @@ export class LaneConnection {
   close(): void {
     this.#isClosed = true
     this.disconnect()
+    this.#closeOverdue()
+  }
+
+  /** Stops using the connection, but keeps it open for as long as a client would wait for the response to its ping. */
+  #setAside(response: Promise<Result<unknown>>): void {
+    if (this.#isRetired) this.disconnect()
+    const connection = this.#connection
+    if (connection === undefined) return
+    this.#closeOverdue()
+    this.#connection = undefined
+    const adopted = new Promise<undefined>((resolve) => {
+      void deadline(response, maxResponseDeadlineMs).then((late) => {
+        if (this.#overdue?.connection !== connection) return
+        this.#overdue = undefined
+        if (late?.ok === true && connection.usable && this.adopt(connection)) resolve(undefined)
+        else connection.destroy()
+      })
+    })
+    this.#overdue = { connection, adopted }
+  }
+
+  #closeOverdue(): void {
+    this.#overdue?.connection.destroy()
+    this.#overdue = undefined
   }
 
   #use(opened: Result<Connection>): Result<Connection> {
     this.disconnect()
-    if (opened.ok) [this.#connection, this.versions] = [opened.value, opened.value.versions]
+    if (opened.ok) {
+      this.#closeOverdue()
+      this.#connection = opened.value
+      this.versions = opened.value.versions
+    }
     if (!this.#isClosed) return opened
     this.disconnect()
     return closedByExporter
