@@ -1,4 +1,6 @@
 /** Turns the faults into the findings of the status page, sorts them by severity and chooses the headline. */
+import { unconfirmedBrokers } from '../../engine/questions/brokers/unconfirmed.ts'
+import { slowClause } from '../advice/replication-clauses.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { problemsOf, type ProblemKind } from '../advice/next-steps.ts'
 import { idsOf, type Step } from '../advice/recovery.ts'
@@ -36,13 +38,20 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
  * a broker that has just returned is unproven.
  */
 function lostMargin(state: State): readonly TypedFinding[] {
+  const unconfirmed = unconfirmedBrokers(state)
+  const slow = unconfirmed.flatMap((id) => {
+    const times = state.judgement.brokers.get(id)?.slowness?.times
+    return times === undefined ? [] : [{ id, times }]
+  })
+  const slowness = { ids: slow.map(({ id }) => id), times: slow.map(({ times }) => times) }
+  const butSlow = slow.length === 0 ? '' : `, but ${slowClause(slowness)}`
   return faultsOf(state, ['no_broker_margin'])
     .filter(({ holds }) => holds === true)
     .map(({ kind, severity }) => ({
       kind,
       severity,
-      text: `${servingText(state)}.${marginSuffix(state)}`,
-      advice: 'Do not restart brokers until the redundancy is back.',
+      text: `${servingText(state)}${butSlow}.${marginSuffix(state)}`,
+      advice: `Do not restart brokers until the redundancy is ${unconfirmed.length > 0 ? 'confirmed' : 'back'}.`,
       runbook: runbookOf(kind),
     }))
 }

@@ -4,7 +4,8 @@
  * - If may-stop would refuse a stop because of a partition or a quorum, the sentence does not suggest that a broker can
  *   be stopped.
  */
-import { count } from '../../model/text/text.ts'
+import { brokers, count } from '../../model/text/text.ts'
+import { unconfirmedBrokers } from '../../engine/questions/brokers/unconfirmed.ts'
 import { minIsrAge } from '../../engine/questions/partitions/min-isr-age.ts'
 import { hidesQuorum, quorumProofs } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -21,9 +22,13 @@ function marginText(situation: Situation): string | undefined {
   const { margins, failsOver } = situation.judgement
   if (margins?.leader.all === undefined) return undefined
   const { leader, acksAll, voters = Infinity } = margins
+  const unconfirmed = unconfirmedBrokers(situation)
   const noneLeft = 'No redundancy left: one more broker failure'
   if (leader.redundant === undefined) return 'Tolerates no broker failure: no partition has a second replica.'
   if (voters <= 0 && failsOver && leader.redundant >= 0) return `${noneLeft} costs the controllers their quorum.`
+  const isUsedUp = Math.min(leader.redundant, acksAll.redundant ?? Infinity) <= 0
+  if (isUsedUp && unconfirmed.length > 0)
+    return `Redundancy is not known: the ISRs have not been read since ${brokers(unconfirmed)} did not respond in time.`
   if (leader.redundant <= 0) return `${noneLeft} takes partitions offline.`
   if (acksAll.redundant !== undefined && acksAll.redundant <= 0) return `${noneLeft} stops writes with acks=all.`
   return toleranceText(situation, Math.min(leader.redundant, acksAll.redundant ?? Infinity))
