@@ -17,10 +17,21 @@ import type { Wording } from './finding.ts'
 import { failureText } from './servers.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 
-const closedListenerAdvice = (option: OptionName): string =>
-  `The listener may require TLS or authentication (${option('tls.enabled')}, ${option('sasl.enabled')}). It may also be another service, or a proxy whose brokers are down.`
+/** The advice for a listener that accepts connections and sends nothing. It names only the options that are not set. */
+function closedListenerAdvice(option: OptionName, files: ClientFiles | undefined): string {
+  const needs = { 'tls.enabled': 'TLS', 'sasl.enabled': 'authentication' }
+  const unset = (['tls.enabled', 'sasl.enabled'] as const).filter((name) => files?.enabled?.includes(name) !== true)
+  const other = 'another service, or a proxy whose brokers are down'
+  if (unset.length === 0) return `The listener may be ${other}.`
+  const [what, options] = [unset.map((name) => needs[name]), unset.map((name) => option(name))]
+  return `The listener may require ${what.join(' or ')} (${options.join(', ')}). It may also be ${other}.`
+}
 
-const remedies = (option: OptionName, { isManaged }: ServiceTraits): Readonly<Record<AccessCause, string>> => ({
+const remedies = (
+  option: OptionName,
+  { isManaged }: ServiceTraits,
+  files: ClientFiles | undefined,
+): Readonly<Record<AccessCause, string>> => ({
   controller_port: `This is a KRaft controller's port. Use a broker's port in ${option('kafka.server')}, and this port in ${option('kafka.controller')}.`,
   not_kafka: `This is not a Kafka listener: correct the port in ${option('kafka.server')}.`,
   tls_required: `Set ${option('tls.enabled')}, or use the port of a listener without TLS.`,
@@ -43,8 +54,8 @@ const remedies = (option: OptionName, { isManaged }: ServiceTraits): Readonly<Re
   aws_iam: "Check the AWS credentials and this host's clock, and that the IAM role allows kafka-cluster:Connect.",
   auth: `Check ${option('sasl.username')} and the password.`,
   closed_in_handshake: `Check whether the listener uses TLS (${option('tls.enabled')}) and accepts the client certificate (${option('tls.cert-file')}). It may also be a proxy whose brokers are down.`,
-  closed: closedListenerAdvice(option),
-  hung: closedListenerAdvice(option),
+  closed: closedListenerAdvice(option, files),
+  hung: `Check whether the broker is overloaded or paused. ${closedListenerAdvice(option, files)}`,
   protocol: `Check that the address in ${option('kafka.server')} belongs to a broker.`,
   unknown_host: `Correct the host name in ${option('kafka.server')}, or check that it resolves on this host.`,
   refused: `${isManaged ? "Check the cluster in the provider's console" : 'Start Kafka'}, or correct the address in ${option('kafka.server')}.`,
@@ -94,7 +105,7 @@ export function noAccessText(noAccess: NoAccess, option: OptionName, situation: 
   const mayHaveOldSessions = cause === 'refused' && mayHaveRegisteredBrokers(situation)
   const remedy = mayHaveOldSessions
     ? `Check the address in ${option('kafka.server')}. If the brokers have crashed, wait for their ZooKeeper sessions to expire: a broker that starts earlier exits again.`
-    : remedies(option, judgement.service)[cause] + storeHint(cause, clientFiles)
+    : remedies(option, judgement.service, clientFiles)[cause] + storeHint(cause, clientFiles)
   if (!isProof && reported !== undefined) {
     const them = reported.ids.length === 1 ? 'it' : 'them'
     return isAnyUnlisted

@@ -1,5 +1,6 @@
 /** Measures the network latency to a cluster, before any source runs. */
 import { Connection, type ConnectionOptions } from '../kafka/connection.ts'
+import { slowResponseMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
@@ -13,9 +14,17 @@ export interface NetworkLink {
   readonly slowness: number
   /** No bootstrap server responded, and at least one timed out. */
   readonly isSilent: boolean
+  /**
+   * How long the first response took, in ms, if that was slow. A TLS handshake that completes after the measurement
+   * sets it later.
+   */
+  slowMs?: number
 }
 
-/** Times the first response of any bootstrap server. */
+/**
+ * Times the first response of any bootstrap server. A slow TLS handshake counts as that response. A prompt one does
+ * not, because it may come from a proxy whose brokers hang.
+ */
 export async function measureLink(
   servers: readonly Address[],
   options: ConnectionOptions,
@@ -23,14 +32,26 @@ export async function measureLink(
 ): Promise<NetworkLink> {
   if (timeoutMs <= 0) return { slowness: 1, isSilent: true }
   const startedAt = unblockedNow()
+  const elapsedMs = (): number => unblockedNow() - startedAt
   let failures = 0
-  const greet = async (address: Address): Promise<Result<Connection>> => {
-    const opened = await Connection.open(address, options, {}, timeoutMs)
-    if (opened.ok) opened.value.destroy()
-    else if (!['timeout', 'hung'].includes(opened.failure.reason)) failures++
-    return opened
+  let link: NetworkLink | undefined = undefined
+  const securedLate = (): void => {
+    if (link?.isSilent === true) link.slowMs ??= elapsedMs()
+  }
+  const greet = async (address: Address): Promise<Result<unknown>> => {
+    const connected = await Connection.connect(address, options, { securedLate }, timeoutMs)
+    const hasResponded = options.tls !== undefined && elapsedMs() > slowResponseMs
+    const greeted = !connected.ok || hasResponded ? connected : await connected.value.handshake(timeoutMs - elapsedMs())
+    if (connected.ok) connected.value.destroy()
+    if (!greeted.ok && !['timeout', 'hung'].includes(greeted.failure.reason)) failures++
+    return greeted
   }
   const first = await deadline(firstAnswer(servers, 0, greet), timeoutMs)
-  const isSilent = first === undefined && failures < servers.length
-  return { isSilent, slowness: first === undefined ? 1 : Math.max(1, (unblockedNow() - startedAt) / nearbyMs) }
+  const tookMs = first === undefined ? 0 : elapsedMs()
+  link = {
+    isSilent: first === undefined && failures < servers.length,
+    slowness: Math.max(1, tookMs / nearbyMs),
+    ...(tookMs > slowResponseMs && { slowMs: tookMs }),
+  }
+  return link
 }

@@ -100,6 +100,8 @@ export interface CheckObservation {
   readonly refused: readonly FactName[]
   /** The time ran out while a verdict was still open. */
   readonly isCutShort: boolean
+  /** See `NetworkLink.slowMs`. */
+  readonly slowLinkMs?: number | undefined
 }
 
 /** Rejects after an internal error, because the state may then lack the fact that caused it. */
@@ -186,7 +188,10 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       // is unanswered any more, probe again before finishing.
       const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
       if (isOutdated) running.trigger('liveness')
-      isDone = !isOutdated && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
+      // A server that has responded slowly does not hang, so its probe gets the rest of the time.
+      const isOnlySlow = paces.link.slowMs !== undefined && seemsHung(state)
+      isDone =
+        !isOutdated && !isOnlySlow && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
       const isWatching = watchesReplicas && performance.now() < watchUntil && unexplainedFollowers(state).length > 0
       if (isDone && !isWatching) break
       onWait(late)
@@ -225,10 +230,16 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       late: missing.filter((name) => !refused.includes(name)),
       refused,
       isCutShort: !isDone,
+      slowLinkMs: paces.link.slowMs,
     }
   } finally {
     await deadline(running.stop(), closeMs)
   }
+}
+
+/** Whether no broker has answered a probe yet, and a bootstrap server accepts connections without responding in time. */
+export function seemsHung(state: State): boolean {
+  return faultsOf(state, ['no_access']).some(({ detail }) => detail.worst?.cause === 'hung')
 }
 
 function longestResponseMs({ sources }: State): number {

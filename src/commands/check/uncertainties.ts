@@ -17,11 +17,13 @@ import {
 } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
-import type { CheckObservation } from './observe.ts'
+import { seemsHung, type CheckObservation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
 import { idsOf } from '../../answers/advice/recovery.ts'
 import { slowClause } from '../../answers/advice/replication-clauses.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
+
+const longerTimeout = 'a longer --timeout, such as --timeout=5m'
 
 export function isIncomplete({ late, isCutShort }: CheckObservation): boolean {
   return late.length > 0 || isCutShort
@@ -131,7 +133,8 @@ export function finalFindings(
     ...unprovenQuorums(observation),
     ...[...findings, ...lateRequests(observation)]
       .filter((finding) => !isStarting(finding))
-      .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution)),
+      .map((finding) => withRerunCaution(asWarningIfUnwritable(finding), caution))
+      .map((finding) => withTimeoutAdvice(finding, observation)),
     ...(observation.isCutShort ? [] : missing),
     ...unprovenLeaders(observation),
     ...unresponsiveServers(observation),
@@ -159,12 +162,27 @@ export function missingFacts(observation: CheckObservation): TypedFinding {
     return unknown(text, 'KafkaHaBlind', grantAdvice('Describe and DescribeConfigs on all topics and on the cluster'))
   }
   const what = late.length === 0 ? 'its verdict was certain' : `it had read ${factsText(late)}`
-  const isSlow = [...state.judgement.brokers.values()].some(({ slowness }) => slowness !== undefined)
+  const slow = slowKafkaClause(observation)
   return unknown(
-    `The check ran out of time before ${what}.${isSlow ? ' Kafka responds slowly.' : ''}`,
+    `${slow === undefined ? 'The' : `${slow}, and the`} check ran out of time before ${what}.`,
     undefined,
-    rerunCaution(observation) ?? 'Run it again with a longer --timeout, such as --timeout=5m.',
+    rerunCaution(observation) ?? `Run it again with ${longerTimeout}.`,
   )
+}
+
+/** Says what is slow, with the measured time: the brokers' probes, or else the first response of a bootstrap server. */
+function slowKafkaClause({ state, slowLinkMs }: CheckObservation): string | undefined {
+  const slow = [...state.judgement.brokers].flatMap(([id, { slowness }]) => (slowness ? [{ id, ...slowness }] : []))
+  if (slow.length > 0)
+    return capitalize(slowClause({ ids: slow.map(({ id }) => id), times: slow.map(({ times }) => times) }))
+  if (slowLinkMs === undefined) return undefined
+  return `Kafka responds slowly (${Math.round(slowLinkMs / 100) / 10} s for its first response)`
+}
+
+/** A check waits only a few seconds for a first response, so it cannot distinguish a hung broker from a very slow one. */
+function withTimeoutAdvice(finding: TypedFinding, { state }: CheckObservation): TypedFinding {
+  if (finding.kind !== 'no_access' || !seemsHung(state)) return finding
+  return { ...finding, advice: `${finding.advice} To wait for an overloaded broker, use ${longerTimeout}.` }
 }
 
 function unprovenQuorums(observation: CheckObservation): readonly TypedFinding[] {

@@ -30,5 +30,8 @@ export function isForLibrdkafka(properties: ClientProperties): boolean {
  */
 export function clientFilesOf({ commandConfig, toolsNeedOwnConfig, tls, sasl }: KafkaConfig): ClientFiles {
   const hasJavaKeys = commandConfig !== undefined && !toolsNeedOwnConfig
-  return { ofExporter: commandConfig, hasJavaKeys, ofTools: (tls ?? sasl) && 'admin.properties' }
+  const enabled = [tls && ('tls.enabled' as const), sasl && ('sasl.enabled' as const)].filter(
+    (name) => name !== undefined,
+  )
+  return { ofExporter: commandConfig, hasJavaKeys, enabled, ofTools: (tls ?? sasl) && 'admin.properties' }
 }

@@ -4,6 +4,8 @@ export interface ClientFiles {
   readonly ofExporter: string | undefined
   /** Whether all TLS and SASL settings are in the exporter's file, in the syntax of Kafka's Java clients. */
   readonly hasJavaKeys?: boolean
+  /** The options for TLS and SASL that are already in effect, so that no advice asks for them. */
+  readonly enabled?: readonly ('tls.enabled' | 'sasl.enabled')[]
   /** The exporter's --controller-command-config. */
   readonly ofControllers?: string | undefined
   /** The name by which commands refer to an administrator's file. Undefined without TLS and SASL. */

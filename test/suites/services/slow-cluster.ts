@@ -15,8 +15,12 @@ const zookeeper: Service = {
 
 export const modes = { kraft: kafka, zookeeper }
 
-export async function slowCluster(mode: keyof typeof modes, flags: readonly string[] = []) {
-  const watched = await prepareWatch(modes[mode], flags)
+export async function slowCluster(
+  mode: keyof typeof modes,
+  flags: readonly string[] = [],
+  changes: Partial<Service> = {},
+) {
+  const watched = await prepareWatch({ ...modes[mode], ...changes }, flags)
   const { mock, view } = watched
   const brokers = [1, 2, 3].map((id) => new SlowResponses(mock.broker(id), () => mock.activity++))
   /** For each partition, its last offset and when that was first seen. */

@@ -130,7 +130,8 @@ export class ServiceMock {
     const versions = Object.entries(this.#service.versions).map(
       ([api, range]) => [keys[api as keyof Versions], range] as const,
     )
-    const broker = await FakeBroker.start({ versions: Object.fromEntries(versions) })
+    const { tls } = this.#service
+    const broker = await FakeBroker.start({ versions: Object.fromEntries(versions), ...(tls && { tls }) })
     broker.reassignments = { error: this.#refusal('ListPartitionReassignments'), listed: [] }
     broker.features = this.#service.versions.DescribeQuorum === undefined ? {} : { 'metadata.version': 21 }
     broker.connected = (socket) => {

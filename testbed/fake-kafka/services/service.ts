@@ -1,4 +1,5 @@
 /** What a mock of a Kafka service consists of, and the values of Apache Kafka from which the services differ. */
+import type { TlsOptions } from 'node:tls'
 import type { ApiName } from '../../../src/collect/kafka/api.ts'
 
 export type Versions = Readonly<Partial<Record<ApiName | 'LeaderAndIsr', readonly [number, number]>>>
@@ -28,6 +29,8 @@ export interface Service {
   readonly host?: (id: number) => string
   /** Default: a broker's host. */
   readonly bootstrapHost?: string
+  /** Default: the brokers listen without TLS. */
+  readonly tls?: TlsOptions
   readonly racks?: readonly string[]
   readonly versions: Versions
   /** Whether Metadata names the real controller. KRaft brokers name any broker. */
