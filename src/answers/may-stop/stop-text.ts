@@ -467,12 +467,20 @@ export function objectionText(state: State, objection: Objection): ObjectionSent
   return isOutOfReach ? { text: sentence.text } : sentence
 }
 
+/** Leaves out `quorum_needs_it` beside `quorum_lost`, because both say that the same quorum has no majority. */
+function withoutRepeats(objections: readonly Objection[]): readonly Objection[] {
+  const lost = objections.flatMap(({ cause, quorum = 'kraft' }) => (cause === 'quorum_lost' ? quorum : []))
+  return objections.filter(({ cause, quorum = 'kraft' }) => cause !== 'quorum_needs_it' || !lost.includes(quorum))
+}
+
 function listed(state: State, objections: readonly Objection[]): string {
-  return `${objections.map((objection) => objectionText(state, objection).text).join('; ')}.`
+  return `${withoutRepeats(objections)
+    .map((objection) => objectionText(state, objection).text)
+    .join('; ')}.`
 }
 
 function todos(state: State, objections: readonly Objection[]): readonly string[] {
-  return [...new Set(objections.flatMap((objection) => objectionText(state, objection).todo ?? []))]
+  return [...new Set(withoutRepeats(objections).flatMap((objection) => objectionText(state, objection).todo ?? []))]
 }
 
 /** The `--accept` values that cover these objections. undefined if any objection cannot be accepted. */

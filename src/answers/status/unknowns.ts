@@ -128,7 +128,7 @@ export function minIsrRestoredText(topics: number): Wording {
 }
 
 export function unprovenQuorumText(
-  { kind, cause, flag, isSuspect }: UnprovenQuorum,
+  { kind, cause, flag, isSuspect, closedPorts }: UnprovenQuorum,
   state: State,
   option: OptionName,
 ): Wording {
@@ -143,7 +143,9 @@ export function unprovenQuorumText(
     cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
   const why = cause === 'no_leader' ? 'no leader has a majority' : missingProof
   const advice = [`Check that ${servers} are running. Until then, do not restart brokers.`, ...watch].join(' ')
-  return { text: `${text}: ${why}.`, advice }
+  if (closedPorts === undefined) return { text: `${text}: ${why}.`, advice }
+  const refusing = `nothing listens at ${closedPorts.closed} of ${closedPorts.of} controller addresses`
+  return { text: `The controllers have probably lost their quorum: ${refusing}, and ${why}.`, advice }
 }
 
 export function votersUnconfirmedText(kind: ShownFault<'voters_unconfirmed'>['detail'], option: OptionName): Wording {

@@ -11,7 +11,7 @@ import { freshSince } from '../../../model/refresh.ts'
 import type { Situation } from '../../situation.ts'
 import { isRefused, isUnasked } from '../../subjects/quorum/kraft.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { hasLasted, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import { hasLasted, majorityOf, type QuorumKind } from '../../subjects/quorum/quorum.ts'
 
 /**
  * Why a quorum is neither proven to work nor known to be lost.
@@ -34,6 +34,11 @@ export type QuorumProof =
       readonly cause: UnprovenCause
       /** The flag that would make the exporter watch the servers, or undefined if it already does. */
       readonly flag: '--zookeeper.server' | '--kafka.controller' | undefined
+      /**
+       * Set if the quorum is suspect and most controller addresses refuse connections. That does not prove its loss,
+       * because an address that has never responded may be wrong.
+       */
+      readonly closedPorts?: { readonly closed: number; readonly of: number }
       /**
        * True if there is a symptom of a fault. False if a healthy cluster would look the same, and the status then
        * stays OK.
@@ -120,8 +125,19 @@ function kraftProof({ at, view, judgement, history }: Situation, since: number):
   if (verdict?.available === false) return { kind, state: 'lost' }
   const memory = history.quorums.kraft
   const isWatched = memory !== undefined && memory.answered.size > 0
+  const probed = [...(view.quorum?.value.controllers.values() ?? [])]
+  const closed = probed.filter((answer) => answer.kind === 'silent' && answer.reason === 'refused').length
   const unknown = (cause: UnprovenCause, isSuspect: boolean): QuorumProof => {
-    return { kind, state: 'unknown', cause, flag: isWatched ? undefined : '--kafka.controller', isSuspect }
+    const flag = isWatched || probed.length > 0 ? undefined : '--kafka.controller'
+    const isMajority = isSuspect && probed.length > 0 && closed >= majorityOf(probed.length)
+    return {
+      kind,
+      state: 'unknown',
+      cause,
+      flag,
+      isSuspect,
+      ...(isMajority && { closedPorts: { closed, of: probed.length } }),
+    }
   }
   if (view.quorum === undefined || (view.quorum.value.describedAt ?? view.quorum.at.mono) < since)
     return unknown('not_read', false)
