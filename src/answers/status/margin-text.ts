@@ -28,7 +28,7 @@ function marginText(situation: Situation): string | undefined {
   if (voters <= 0 && failsOver && leader.redundant >= 0) return `${noneLeft} costs the controllers their quorum.`
   const isUsedUp = Math.min(leader.redundant, acksAll.redundant ?? Infinity) <= 0
   if (isUsedUp && unconfirmed.length > 0)
-    return `Redundancy is not known: the ISRs have not been read since ${brokers(unconfirmed)} did not respond in time.`
+    return `Redundancy is not known: the ISRs have not been read since ${brokers(unconfirmed)} began to respond again.`
   if (leader.redundant <= 0) return `${noneLeft} takes partitions offline.`
   if (acksAll.redundant !== undefined && acksAll.redundant <= 0) return `${noneLeft} stops writes with acks=all.`
   return toleranceText(situation, Math.min(leader.redundant, acksAll.redundant ?? Infinity))

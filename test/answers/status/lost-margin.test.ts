@@ -8,7 +8,9 @@ it('is a warning if a broker has returned since the ISRs were last read', () => 
   const cluster = watchedCluster()
   const { store } = cluster
   store.receives('liveness', liveness({ 1: up(), 2: up(), 3: up({}, store.now.mono) }))
-  expect(headlineOf(store.state).summary).toContain('No redundancy left')
+  expect(headlineOf(store.state).summary).toBe(
+    'Serving. Redundancy is not known: the ISRs have not been read since broker 3 began to respond again.',
+  )
   expect(headlineOf(store.state).level).toBe('warning')
   expect(headlineOf(cluster.pass(2).store.state).level).toBe('ok')
 })

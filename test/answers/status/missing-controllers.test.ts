@@ -33,5 +33,5 @@ it('may-stop says once that the quorum has no majority', () => {
       .receives('quorum', kraftQuorum([notLeader, dead, dead]))
   const answer = ask(cluster, 'broker=1')
   expect(answer).toMatch(/^no: /)
-  expect(answer.match(/has no majority| first\./g)).toEqual(['has no majority', ' first.'])
+  expect(answer?.match(/has no majority| first\./g)).toEqual(['has no majority', ' first.'])
 })
