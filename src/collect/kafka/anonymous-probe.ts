@@ -1,6 +1,6 @@
 /**
- * Probes a broker without logging in, for the time in which its logins are withheld (logins.ts). This works because a
- * broker responds to ApiVersions before the authentication.
+ * Probes a broker without logging in, while the exporter sends it no logins because earlier ones are unanswered
+ * (logins.ts). This works because a broker responds to ApiVersions before the authentication.
  */
 import { loginWithheld } from '../../model/facts/throttling.ts'
 import type { Address } from '../../model/helpers/address.ts'
@@ -33,13 +33,16 @@ async function greet(address: Address, { connection, deadlineMs, sent }: Setup):
   return opened
 }
 
-/** Whether no network thread of the broker seems to be blocked. */
+/** Whether all network threads of the broker seem to respond. */
 export async function doAllThreadsRespond(address: Address, setup: Setup): Promise<boolean> {
   const greetings = await Promise.all(Array.from({ length: connectionsForAllThreads }, () => greet(address, setup)))
   return greetings.every(({ ok }) => ok)
 }
 
-/** Returns why the broker cannot be read: the withheld login if the broker responds, and otherwise its own failure. */
+/**
+ * Returns why the broker cannot be read. If the broker responds, the reason is that the exporter sends it no login.
+ * Otherwise it is the probe's failure.
+ */
 export async function probeAnonymously(address: Address, setup: Setup): Promise<Failure> {
   const failures: Failure[] = []
   const attempt = async (): Promise<Result<Connection>> => {

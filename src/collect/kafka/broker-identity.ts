@@ -1,7 +1,7 @@
 /**
  * Finds out which broker id is at the other end of a connection. No Kafka response identifies its sender, but a broker
- * answers DescribeConfigs only for its own id. That request needs neither ZooKeeper nor a controller,
- * but it can wait for a lock, so it passes the broker's gate.
+ * answers DescribeConfigs only for its own id. That request needs neither ZooKeeper nor a controller, but it can wait
+ * for a lock, so it goes through the broker's gate, which limits the requests that could block a thread.
  */
 import { parseAddressText } from '../../model/helpers/address.ts'
 import type { Result } from '../../model/helpers/result.ts'

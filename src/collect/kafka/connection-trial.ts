@@ -89,7 +89,8 @@ export class ConnectionTrial {
     } else {
       this.#noteFailure(opened.failure, startedAt)
     }
-    // Retry soon after a withheld login, because it has cost the broker nothing, and has tested nothing.
+    // Retry soon if the exporter did not send the login because an earlier one is unanswered (logins.ts). Such an
+    // attempt has cost the broker nothing, and has tested nothing.
     const isUntested = !opened.ok && isLoginWithheld(opened.failure)
     this.#dueAt = startedAt + (isUntested ? confirmAfterMs : this.#pauseMs)
   }
@@ -107,8 +108,8 @@ export class ConnectionTrial {
     }
     const isUnanswered = failure.reason === 'hung' || isLoginWithheld(failure)
     this.#unansweredSince = isUnanswered ? (this.#unansweredSince ?? startedAt) : undefined
-    // Report a hanging login without waiting for three failures. They may never come, because further logins are
-    // withheld while one hangs.
+    // Report a hanging login without waiting for three failures. They may never come, because the exporter sends no
+    // further login while one hangs.
     if (isUnanswered && this.#setup.connection.logins?.areHanging(this.#address) === true) this.failure = loginsHang
   }
 

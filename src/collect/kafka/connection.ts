@@ -59,7 +59,7 @@ export interface ConnectionOptions {
   readonly slowTls?: SlowSteps | undefined
   /** Set if brokers may limit the rate of new connections. */
   readonly limiter?: ConnectionLimiter | undefined
-  /** Shared by all connections to one cluster. */
+  /** Limits the unanswered logins. Shared by all connections to one cluster. */
   readonly logins?: Logins | undefined
   /** Largest frame accepted after the handshake, in bytes. Default: `frameLimit`. */
   readonly maxFrameBytes?: number
@@ -78,7 +78,10 @@ export interface ConnectionEvents {
   readonly securedLate?: () => void
 }
 
-/** Waits for the responses to some APIs in place of the connection, whose deadline then does not apply to them. */
+/**
+ * Takes over from the connection the wait for the responses to some APIs. The connection's deadline does not apply to
+ * those responses.
+ */
 export interface Waiter {
   readonly takes: (api: ApiName) => boolean
   readonly wait: (call: Call<unknown>, response: Promise<Result<Buffer>>) => Promise<Result<Buffer>>
@@ -199,8 +202,8 @@ export class Connection extends RequestConnection {
   }
 
   /**
-   * Negotiates the API versions and authenticates. `usualMs` is the deadline for each round trip. It stretches if the
-   * first one is slow, and a login is awaited beyond it.
+   * Negotiates the API versions and authenticates. `usualMs` is the deadline for each round trip. That deadline is
+   * extended if the first round trip is slow, and the connection keeps waiting for a login after the deadline.
    */
   async handshake(usualMs: number): Promise<Result<undefined>> {
     const startedAt = unblockedNow()

@@ -35,7 +35,7 @@ export interface Applicant {
    */
   readonly dueAt: number
   /**
-   * The usual deadline for the connection's own login, and for each login ahead of it in the queue. It stretches at
+   * The usual deadline for the connection's own login, and for each login ahead of it in the queue. It is extended at
    * addresses where logins are slow.
    */
   readonly deadlineMs: number
@@ -85,7 +85,7 @@ export class Logins {
     this.#isAlias = isAlias
   }
 
-  /** Whether no further login may be sent to this address, because earlier ones are overdue. */
+  /** Whether further logins to this address are held back, because earlier ones are overdue. */
   isWithholding(target: Address): boolean {
     return this.#isWithholding(addressText(target))
   }
@@ -101,7 +101,10 @@ export class Logins {
     return this.#overdueAt(addressText(target)).length > 0
   }
 
-  /** Whether a lost login cannot explain the hang, because a network thread is blocked or a second login is overdue. */
+  /**
+   * Whether the hang is confirmed: a network thread is blocked, or a second login is overdue. A login that the network
+   * has lost would explain neither.
+   */
   isHangConfirmed(target: Address): boolean {
     const overdue = this.#overdueAt(addressText(target))
     return overdue.length > 1 || overdue.some(({ threads }) => threads === 'blocked')

@@ -14,7 +14,7 @@ export interface TokenEndpoint {
   readonly ca?: () => string | undefined
   /** The endpoint's own TLS settings. If they have CA certificates, no others are trusted. */
   readonly tls?: ConnectionOptions | undefined
-  /** Both may be empty if `parameters` identify the client. */
+  /** The client's id and secret. Both may be empty if `parameters` identify the client. */
   readonly clientId: string
   readonly clientSecret: string
   readonly scopes: readonly string[]

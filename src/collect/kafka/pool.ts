@@ -1,7 +1,7 @@
 /**
- * Sends one source's requests to brokers. All requests except ApiVersions go through the broker's gate. For
- * ApiVersions, the pool has one connection of its own for each address, opened on demand and replaced when it times out
- * or expires.
+ * Sends one source's requests to brokers. All requests except ApiVersions go through the broker's gate, which limits
+ * the requests that could block the broker's threads. For ApiVersions, the pool has one connection of its own for each
+ * address, opened on demand and replaced when it times out or expires.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -26,7 +26,7 @@ interface Slot {
 export interface PoolSetup {
   readonly connection: ConnectionOptions
   readonly counters: RequestCounters
-  /** The cluster's gates. Only a source that runs alone, as in a test or a bench, may do without. */
+  /** The cluster's gates. Only a source that runs alone, as in a test or a bench, may omit them. */
   readonly gates?: Gates | undefined
   /** See `Sender.pollAgain`. */
   readonly pollAgain?: () => void
@@ -112,8 +112,8 @@ export class Pool {
   }
 
   /**
-   * Gives the metadata lane the connection that the pool opened to learn the API versions, which saves a login. This is
-   * needed for the first topology, which is read before any probe.
+   * Gives the gate's lane (request queue) for Metadata the connection that the pool opened to learn the API versions,
+   * which saves a login. This is needed for the first topology, which is read before any probe.
    */
   #handOver(address: Address, lane: Lane): void {
     const key = addressText(address)

@@ -23,7 +23,10 @@ interface WaitEvents {
 }
 
 export interface WaitsSetup {
-  /** Applies separately to connecting and to each round trip. It stretches with the address's response time. */
+  /**
+   * The usual deadline, which applies separately to connecting and to each round trip. It grows with the address's
+   * response time.
+   */
   readonly deadlineMs: number
   /** The response time in ms to expect until the address has responded once, such as that of the other brokers. */
   readonly expectedMs?: () => number
@@ -33,7 +36,9 @@ export interface WaitsSetup {
 
 export class ProbeWaits {
   readonly #responseTime = new ResponseTime()
-  /** Until when a quota keeps the broker from reading a connection (KIP-219), on the clock of `unblockedNow`. */
+  /**
+   * The time until which a quota keeps the broker from reading a connection (KIP-219), on the clock of `unblockedNow`.
+   */
   readonly #mutedUntil = new WeakMap<Connection, number>()
   readonly #setup: WaitsSetup
   #hasResponded = false
@@ -79,7 +84,7 @@ export class ProbeWaits {
 
   /**
    * Resolves with the deadline that the response has missed, or with undefined if it is in time. The deadline is read
-   * again when it has passed, because a late response on another connection may have stretched it.
+   * again when it has passed, because a late response on another connection may have extended it.
    */
   async #missedDeadlineMs(response: Promise<unknown>): Promise<number | undefined> {
     let waitedMs = 0

@@ -4,8 +4,8 @@
  * - The address is up whenever a probe gets a response, also after its deadline.
  * - It is down as soon as the connection closes and a new connection fails.
  * - It is `hung` if requests time out on both the existing connection and a new one.
- * - It is unknown if it responds, but the login for a new connection is unanswered or withheld, or if only
- *   the handshake has had a late response so far.
+ * - It is unknown if it responds, but the login for a new connection is unanswered or withheld (not sent, because
+ *   earlier logins are overdue), or if only the handshake has had a late response so far.
  *
  * A connection whose SASL session is about to expire stays in use until its replacement has authenticated.
  */
@@ -48,7 +48,10 @@ export interface ProberSetup<V> extends WaitsSetup {
    * show that the broker is down, because healthy brokers also close old connections.
    */
   readonly trigger: () => void
-  /** Requests an immediate probe and the alert pace, because a hung address responded or closed its connection. */
+  /**
+   * Requests an immediate probe and the alert pace (the shorter poll interval), because a hung address responded or
+   * closed its connection.
+   */
   readonly alert: () => void
   readonly sent: (api: string) => void
   readonly failed: (failure: Failure) => void
@@ -79,8 +82,8 @@ export class Prober<V> {
   readonly #setup: ProberSetup<V>
   #connection: Connection | undefined
   /**
-   * The connections with an overdue request -> since when, in `mono` ms. They stay open, because a late response or a
-   * reset is the earliest sign that the process is only slow, has resumed, or has exited.
+   * The connections with an overdue request -> when the wait began, in `mono` ms. They stay open, because a late
+   * response or a reset is the earliest sign that the process is only slow, has resumed, or has exited.
    */
   readonly #overdue = new Map<Connection, number>()
   /** The connections that have completed their handshake, and have been sent a probe. */
@@ -273,8 +276,8 @@ export class Prober<V> {
   }
 
   #options(): ConnectionOptions {
-    // While confirming a hang, do not stretch the deadline for an earlier slow TLS handshake. That would delay the
-    // report that the broker has stopped responding.
+    // While confirming a hang, do not extend the deadline because of an earlier slow TLS handshake. That would delay
+    // the report that the broker has stopped responding.
     const isConfirmingHang = this.state?.up === true && this.#hasProbeHung
     return { ...this.#setup.connection, maxFrameBytes, ...(isConfirmingHang && { slowTls: undefined }) }
   }

@@ -1,5 +1,5 @@
 /**
- * A client for the Kubernetes API, with the pod's service account. Failures are values.
+ * A client for the Kubernetes API, with the pod's service account. Failures are returned, and not thrown.
  * contributing/decisions/0028-turns-in-a-lease.md says why this is not the official client.
  */
 import { once } from 'node:events'
@@ -17,7 +17,7 @@ import { httpsRequest } from '../net/trust.ts'
 
 export interface ApiFailure {
   readonly ok: false
-  /** The HTTP status. Absent if there was no usable response: a write may then have been applied. */
+  /** The HTTP status. Absent if there was no usable response. A write may have been applied even so. */
   readonly status?: number | undefined
   readonly detail: string
   /** How long the API server has asked clients to wait. */
@@ -199,7 +199,7 @@ class Client implements KubernetesClient {
 
   /**
    * Updates the estimate of the API server's clock from a Date header. The header has only whole seconds, so the
-   * estimate moves only as far as the header proves it wrong.
+   * estimate is corrected only by as much as it contradicts the header.
    */
   #setTime(date: number, sentAt: Instant): void {
     if (Number.isNaN(date)) return

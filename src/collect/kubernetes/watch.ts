@@ -10,12 +10,12 @@ import { apiFailure, retryAfter, type ApiFailure, type ApiResult, type Kubernete
 export interface Watcher<Item> {
   /** Reduces an object to what is kept of it. Undefined skips the object. */
   select(object: unknown): Item | undefined
-  /** The whole collection. It replaces all that was reported before, and ends a failure. */
+  /** The whole collection. It replaces all that was reported before, and means that an earlier failure is over. */
   onList(items: readonly Item[]): void
   onEvent(item: Item, isDeleted: boolean): void
-  /** Changes are missed from now until the next `onList` or `onResumed`. */
+  /** Called when the list or the watch fails. Changes are missed until the next `onList` or `onResumed`. */
   onFailure(failure: ApiFailure): void
-  /** Ends a failure. The changes that were missed follow as events. */
+  /** Called when the watch continues after a failure. The changes that were missed follow as events. */
   onResumed?(): void
 }
 

@@ -81,8 +81,8 @@ export function ownChain(options: tls.ConnectionOptions): Chain {
 }
 
 /**
- * The exporter's chains that were invalid when a server still responded, as a server does that asks for no certificate.
- * A closed connection is not blamed on such a chain.
+ * The exporter's own chains that a server has accepted although they were invalid, which happens if the server asks for
+ * no certificate. A closed connection is not blamed on such a chain.
  */
 const tolerated = new WeakSet<Chain>()
 

@@ -3,7 +3,10 @@
  * must not be blamed for a response that the exporter could not read, or for a request that it could not send.
  */
 
-/** A wait checks this often whether the process was blocked, so a block of any length costs it at most this time. */
+/**
+ * A wait checks this often whether the process was blocked, so a block of any length uses up at most this much of the
+ * wait's deadline.
+ */
 const stepMs = 250
 /** A timer that is at most this late does not indicate that the process was blocked. */
 const usualDelayMs = 50
@@ -13,14 +16,17 @@ let blockedMs = 0
 let blockedUntil = -Infinity
 
 /**
- * `performance.now` without the blocks that waits have noticed. Use it to divide one deadline among several waits, and
- * never for the age of a fact.
+ * `performance.now` minus the time for which waits have found the process blocked. Use it to divide one deadline among
+ * several waits, and never for the age of polled data.
  */
 export function unblockedNow(): number {
   return performance.now() - blockedMs
 }
 
-/** Notes a block if a timer is overdue. Returns the part of its delay that is no block. */
+/**
+ * Records that the process was blocked if a timer is overdue. Returns the part of the timer's delay that does not count
+ * as blocked time.
+ */
 function noteDelay(dueAt: number): number {
   const now = performance.now()
   if (now - dueAt <= usualDelayMs) return Math.max(0, now - dueAt)

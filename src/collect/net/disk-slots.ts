@@ -7,7 +7,7 @@ export class DiskSlots {
   readonly #waiting: (() => void)[] = []
   readonly #within: DiskSlots | undefined
 
-  /** An operation also needs a slot of `within`. */
+  /** If `within` is given, an operation needs a slot there too. */
   constructor(slots: number, within?: DiskSlots) {
     this.#free = slots
     this.#within = within

@@ -17,7 +17,7 @@ interface TimeAccount {
 const sharedIterationMs = 5
 const maxSlicesPerIteration = 32
 
-/** Callers without an owner share one account. */
+/** The owner of the callers that name none. They share one account of used time. */
 const anyOwner = {}
 const accounts = new WeakMap<object, TimeAccount>()
 const waitingAccounts = new Set<TimeAccount>()
@@ -50,7 +50,8 @@ export async function runInSlice<T>(work: () => T, owner?: object): Promise<T> {
 
 async function serve(): Promise<void> {
   isServing = true
-  // Most work is one slice, so an iteration is prepared for more slices only while the queue does not empty.
+  // Most work is a single slice. So allow one slice in the first iteration, and more in each further iteration while
+  // slices are still waiting.
   for (let slices = 1; waitingAccounts.size > 0; slices = Math.min(4 * slices, maxSlicesPerIteration)) {
     await serveOneIteration(slices)
   }
@@ -110,7 +111,7 @@ let scrapedMs = 0
 /**
  * Returns the function that a large scrape awaits before each chunk. If other work has kept the scrape waiting, it is
  * owed `scrapeWeight` times that wait, during which it goes on without a pause. So the scrape gets most of the time,
- * even beside work that is not cut into slices, such as a judgement.
+ * even beside work that is not cut into slices, such as the evaluation of a cluster's state.
  */
 export function scrapeSlices(owner: object): () => Promise<void> {
   let owedMs = 0
@@ -122,8 +123,8 @@ export function scrapeSlices(owner: object): () => Promise<void> {
     // Count at most `maxScrapeSliceMs`, because a longer time was probably spent waiting for a slow client.
     scrapedMs += Math.min(tookMs, maxScrapeSliceMs)
     owedMs = Math.max(0, owedMs - tookMs)
-    // Count at most `minLongWorkMs` for a chunk. The first chunks are slow, because they judge every group, and a pause
-    // after each would let a long judgement in.
+    // Count at most `minLongWorkMs` for a chunk. The first chunks are slow, because they evaluate every consumer group,
+    // and a pause after each chunk would let a long evaluation of the cluster run in between.
     sliceMs += Math.min(tookMs, minLongWorkMs)
     if (owedMs === 0 || sliceMs >= maxScrapeSliceMs) {
       const scrapedBeforeMs = scrapedMs
@@ -143,17 +144,17 @@ export function isScraped(): boolean {
 /** Work that takes at least this long counts as long. Shorter work needs no rest after it: see `nextLongSlice`. */
 const minLongWorkMs = 25
 /**
- * The longest rest after a long slice. It is enough for another cluster to notice a closed connection, reconnect, judge
- * the result and serve it.
+ * The longest rest after a long slice. It is enough for another cluster to notice a closed connection, reconnect,
+ * evaluate the result and serve it.
  */
 const maxRestMs = 150
 
 let rested: Promise<void> = Promise.resolve()
 
 /**
- * Waits for one long slice, for work that cannot be cut up, such as judging a large cluster. Such work runs one piece at
- * a time, with a rest after each. Otherwise each of the iterations that another cluster needs to reach a verdict could
- * be a long one.
+ * Waits for one long slice, for work that cannot be cut up, such as evaluating a large cluster. Such work runs one
+ * piece at a time, with a rest after each. Another cluster needs several iterations of the event loop to detect a
+ * failure, and without the rests each of them could be a long one.
  */
 export function nextLongSlice(): Promise<void> {
   const begins = rested.then(() => nextIteration())

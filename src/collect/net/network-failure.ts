@@ -11,13 +11,13 @@ export interface RequestCounters {
   /** Called when one target fails. The poll continues with the other targets. */
   failed(target: string, failure: Failure): void
   /**
-   * Records the response time of a server that the poll waits for. The poll's deadline and the maximum age of its fact
-   * stretch with it.
+   * Records the response time of a server that the poll waits for. A longer response time extends the poll's deadline
+   * and the maximum age of the poll's result.
    */
   waitsFor?(responseMs: number): void
   /** Records a probed address's response time. Undefined removes the address. */
   probed?(target: string, responseMs: number | undefined): void
-  /** Records that the responses are larger than the exporter accepts. This holds until a poll produces a fact. */
+  /** Records that the responses are larger than the exporter accepts. This is reported until a poll succeeds. */
   overLimit?(excess: OverLimit): void
 }
 

@@ -110,7 +110,10 @@ export function dateErrorOf(code: string, presented: readonly X509Certificate[],
   return needed && (Date.parse(needed.validFrom) > Date.now() ? notYetValid : expired)
 }
 
-/** If the handshake fails for lack of a withheld CA, rewords its error before other listeners get it. */
+/**
+ * If the handshake fails because a CA was left out as not valid now (`Trust.withheld`), rewords the error before other
+ * listeners get it.
+ */
 export function reportDateErrors(socket: Socket, trust: Trust): void {
   if (trust.withheld.length === 0 || !(socket instanceof tls.TLSSocket)) return
   // Read the certificates before Node's own listener runs, because it destroys the socket, and the certificates with

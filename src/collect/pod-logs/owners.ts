@@ -1,4 +1,4 @@
-/** Finds the pod and the container of each server. A server whose address is ambiguous gets none. */
+/** Finds the pod and the container of each server. No pod is assigned to a server whose address is ambiguous. */
 import { namespaceIn, podsAt, podsNamed } from '../../model/facts/pod-hosts.ts'
 import type { PodName } from '../../model/facts/pods.ts'
 import type { Address } from '../../model/helpers/address.ts'

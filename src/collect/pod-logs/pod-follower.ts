@@ -158,9 +158,9 @@ export class PodFollower {
   }
 
   /**
-   * Starts on the log of a new instance, and reports a gap if the end of the previous one may have been missed. A
-   * stream normally ends with its container, shortly before the watch shows the exit. If it ended in any other way,
-   * lines may have followed.
+   * Begins to read the log of a new container instance, and reports a gap if the end of the previous instance's log may
+   * have been missed. A stream normally ends with its container, shortly before the watch shows the exit. If it ended
+   * in any other way, lines may have followed.
    */
   #begin(instance: string | undefined): void {
     const isWhole = this.#readToEndAt >= (this.#exitSeenAt ?? performance.now()) - terminationSlackMs

@@ -1,6 +1,6 @@
 /**
- * Follows the log of each server's pod, and adds it to the merged logs as an origin. It does not share the pod watch in
- * kubernetes/pods.ts, because may-stop refuses every stop while that watch fails.
+ * Follows the log of each server's pod, and adds it to the merged logs as an origin (a place from which logs are read).
+ * It does not share the pod watch in kubernetes/pods.ts, because may-stop refuses every stop while that watch fails.
  */
 import { podsOrigin } from '../../model/facts/logs.ts'
 import { namespaceIn } from '../../model/facts/pod-hosts.ts'
@@ -177,8 +177,8 @@ export class PodLogs {
     const termination =
       state.termination ??
       (state.restarts === 0 || before?.restarts === state.restarts ? before?.termination : undefined)
-    // Do not report an obstacle that was less than `obstacleGraceMs` old when the watch failed, because it may be gone
-    // by now.
+    // Do not report an obstacle (a reason why the container cannot start) that was less than `obstacleGraceMs` old when
+    // the watch failed, because it may be gone by now.
     const obstacle = failedAt - (state.obstacle?.at ?? 0) < obstacleGraceMs ? undefined : state.obstacle
     this.#options.merged.describe(logs, {
       pod: { ...state, servers, termination: termination && follower.withException(termination), obstacle },
@@ -191,7 +191,8 @@ export class PodLogs {
     const all = [...this.#namespaces.values()]
     const [failure] = all.flatMap((each) => each.failure ?? [])
     if (failure === undefined && all.some(({ table }) => table === undefined)) return
-    // A cluster of a fleet may run outside Kubernetes, so a lack of pods is shown without an alert.
+    // If the watch works but no pods were found, only describe that, and raise no alert (`isListed` is false). When one
+    // exporter watches several clusters, some of them may run outside Kubernetes.
     merged.describe(this.#access, { isListed: failure !== undefined })
     if (failure === undefined && this.#homes.size > 0) merged.describe(this.#access, { up: true, failure: undefined })
     else merged.fail(this.#access, failure ?? "no pod in --logs.pod-namespace has a server's address", clock().mono)

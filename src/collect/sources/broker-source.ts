@@ -1,6 +1,4 @@
-/**
- * The base class of the sources that send requests to brokers.
- */
+/** The base class of the sources that send requests to brokers. A source polls one kind of data. */
 import type { ConnectionOptions } from '../kafka/connection.ts'
 import { Pool, type PoolSetup } from '../kafka/pool.ts'
 import { maxQuotaWaitMs } from '../kafka/request-quota.ts'

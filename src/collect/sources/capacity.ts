@@ -1,6 +1,7 @@
 /**
- * How large a cluster may be. A single cluster may have whatever the decoder accepts. The clusters of a fleet share the
- * memory and the event loop of one process, so there a cluster that does not fit is refused, and the others go on.
+ * How large a cluster may be. A single cluster may be as large as the Metadata decoder accepts. The clusters of a fleet
+ * share the memory and the event loop of one process, so there a cluster that does not fit is refused, and the others
+ * go on.
  */
 import { maxPartitions } from '../kafka/metadata.ts'
 import type { FactName, View } from '../../model/view.ts'
@@ -10,8 +11,8 @@ import { thousands } from '../../model/text/text.ts'
 import { aclCaution } from '../../model/text/acl-advice.ts'
 
 /**
- * The most partitions of one cluster in a fleet. The verdicts on a change are computed without yielding, so a large
- * cluster delays the others. bench/isolation.ts measures that delay.
+ * The most partitions of one cluster in a fleet. The engine evaluates a change without yielding to the event loop, so a
+ * large cluster delays the others. bench/isolation.ts measures that delay.
  */
 export const maxPartitionsOfMember = 300_000
 /**
@@ -26,7 +27,7 @@ const maxBrokersOfMember = 500
  */
 const maxPartitionsOfFleet = 500_000
 /**
- * The most room that reservations (see `#room`) can withhold from a cluster without priority. This leaves room for one
+ * The most room that reservations (see `#room`) can take away from a cluster without priority. This leaves room for one
  * cluster of the largest size, however many small ones there are.
  */
 const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
@@ -101,7 +102,8 @@ export class FleetCapacity {
 
   /**
    * Records a cluster's size. If the total no longer fits, takes back the room of clusters without priority, the last
-   * to join first, until the rest fits. If they kept their room, two of them could block each other although one fits.
+   * to join first, until the rest fits. Otherwise two such clusters could block each other, although there is room for
+   * one.
    */
   #record(capacityShare: CapacityShare, partitions: number): void {
     this.#taken.set(capacityShare, partitions)
@@ -174,14 +176,18 @@ export class FleetCapacity {
 /** The capacity of this process. */
 export const fleetCapacity = new FleetCapacity(process.constrainedMemory())
 
-/** From this number of partitions on, judging a new fact takes longer than a slice of the event loop may last. */
+/**
+ * From this number of partitions on, evaluating a poll's result takes longer than a slice (a short piece of work
+ * between two yields to the event loop) may last.
+ */
 const largePartitions = 20_000
-/** The owner of the slices in which small clusters are judged. */
+/** The owner of the slices in which the poll results of small clusters are evaluated. */
 const judgements = {}
 
 /**
- * What a cluster of a fleet waits for before it judges a fact, if anything. The result of a probe never waits, so that
- * one large cluster does not delay the news of a failed broker in another.
+ * Returns the slice that a cluster of a fleet must wait for before it evaluates a poll's result, or undefined if it
+ * need not wait. The result of a probe never waits, so that one large cluster does not delay the news of a failed
+ * broker in another.
  */
 export function sliceToJudge(fact: FactName, { lastTopology }: View): Promise<void> | undefined {
   if (fact === 'liveness') return undefined

@@ -17,7 +17,7 @@ type TlsOptions = ConnectionOptions['tls']
 
 interface CertificatesSetup {
   readonly connection: Pick<ConnectionOptions, 'tls' | 'limiter'>
-  /** Absent if the controllers have the brokers' settings. */
+  /** The TLS settings for the controllers. Absent if they are the same as for the brokers. */
   readonly controllerConnection?: Pick<ConnectionOptions, 'tls'> | undefined
   readonly zookeeperTls: TlsOptions
   readonly bootstrapServers: readonly Address[]
@@ -31,7 +31,7 @@ interface CertificatesSetup {
 }
 
 interface Target extends CertificateHolder {
-  /** Undefined for the exporter's own certificate. */
+  /** The server's address. Undefined for the exporter's own certificate. */
   readonly address?: string
   readonly tls: NonNullable<TlsOptions>
   /** Why the server fails the other sources' probes. */

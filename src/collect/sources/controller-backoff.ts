@@ -36,7 +36,7 @@ interface BackoffSetup {
 
 export class ControllerBackoff {
   readonly #setup: BackoffSetup
-  /** The rejected probes in a row. */
+  /** The number of rejected probes in a row. */
   #rejections = 0
   /** The end of the pause, in `mono` ms. */
   #retryAt = -Infinity
@@ -105,7 +105,10 @@ function isRejected(failure: Failure): boolean {
   return ['tls', 'auth', 'protocol', 'closed'].includes(failure.reason) && !isThrottled(failure)
 }
 
-/** Whether other TLS or SASL settings could end the failure. They cannot replace an expired certificate or a dead KDC. */
+/**
+ * Whether other TLS or SASL settings could end the failure. False for an expired certificate or a dead KDC, which no
+ * setting fixes.
+ */
 function mayBeMisfit(failure: Failure): boolean {
   return failure.reason !== 'protocol' && failure.isExporterSide !== true && !isOutOfValidity(failure)
 }

@@ -17,10 +17,10 @@ export interface ControllerView {
   readonly answer: QuorumAnswer
   /** When `answer` arrived, in `mono` ms. */
   readonly receivedAt?: number
-  /** Reported from Kafka 3.7 on. */
+  /** Controllers report the cluster id from Kafka 3.7 on. */
   readonly clusterId: string | undefined
   readonly features?: Features | undefined
-  /** Absent unless the controller was asked for them. */
+  /** The controller's configs. Absent unless the controller was asked for them. */
   readonly settings?: ControllerSettings | 'unreadable'
 }
 

@@ -27,7 +27,10 @@ const minIntervalMs = 3_000
 const idlePerPollMs = 20
 /** While a disk is filling, it is polled at least this many times before it is expected to be full. */
 const pollsUntilFull = 4
-/** At alert pace, assume that a disk fills at 100 MB/s, because it may suddenly do so after a failover. */
+/**
+ * At alert pace (while something is wrong in the cluster), assume that a disk fills at 100 MB/s, because it may
+ * suddenly do so after a failover.
+ */
 const maxFillBytesPerMs = 100_000
 
 export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Source<Disks> {
@@ -97,7 +100,7 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
     }
   }
 
-  /** Sets the pace according to the volume that will be full first. */
+  /** Sets the poll interval according to the volume that will be full first. */
   #adjustPace(found: Disks['brokers'], startedAt: number): void {
     const before = this.#last
     this.#last = { startedAt, found }

@@ -35,7 +35,10 @@ const maxPages = 10
 /** Topic -> partition numbers. */
 type Due = ReadonlyMap<string, ReadonlySet<number>>
 
-/** The fact if no partition is due. It is always the same object, so that the store sees that nothing has changed. */
+/**
+ * The poll's result if no partition is due. It is always the same object, so that the store sees that nothing has
+ * changed.
+ */
 const noneDue: Elr = { partitions: new Map() }
 
 export class ElrSource extends BrokerSource implements Source<Elr> {

@@ -1,6 +1,6 @@
 /**
  * The source `epochs`: asks leaders for the end offsets of earlier leader epochs, to detect truncated records. The
- * verdicts decide which partitions and epochs to ask about (`View.epochQueries`). Requests are sent only after a leader
+ * engine decides which partitions and epochs to ask about (`View.epochQueries`). Requests are sent only after a leader
  * change.
  */
 import { errorCodes, notOffered } from '../kafka/api.ts'
@@ -53,15 +53,15 @@ interface Outcome {
 }
 
 /**
- * The fact without any results. It is always the same object for a layout, so that the store sees that nothing has
- * changed.
+ * The result of a poll without end offsets. It is always the same object for a layout, so that the store sees that
+ * nothing has changed.
  */
 const noEnds = memoize((layout: Layout): EpochEnds => ({ layout, ends: [] }))
 
 /** Sends one request to each leader that has queries, all in parallel. */
 export class EpochsSource extends BrokerSource<TimedBrokerSetup> implements Source<EpochEnds> {
   readonly apis = ['ApiVersions', 'OffsetForLeaderEpoch', 'ListOffsets']
-  /** Broker id -> since when its requests have been failing, in `mono` ms. */
+  /** Broker id -> when its requests began to fail, in `mono` ms. */
   readonly #failingSince = new Map<number, number>()
 
   async observe({ view }: Poll): Promise<EpochEnds | undefined> {

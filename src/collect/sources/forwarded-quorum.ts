@@ -2,9 +2,9 @@
  * Queries the KRaft quorum through brokers. A broker forwards DescribeQuorum to the active controller. While there is
  * no active controller, the broker holds the request.
  *
- * A request outlives its poll and takes its lane in the broker's gate, so later polls try other brokers. A late
- * response triggers another poll, which reports it. The response of a slow broker is reported until its next response
- * is overdue.
+ * A request stays pending after its poll has ended, and occupies its lane (connection) to that broker, so later polls
+ * try other brokers. A late response triggers another poll, which reports it. The response of a slow broker is reported
+ * until its next response is overdue.
  */
 import { answerOfFailure, describeQuorumCall, readAnswer } from '../kafka/describe-quorum.ts'
 import { Pool } from '../kafka/pool.ts'
@@ -131,7 +131,10 @@ export class ForwardedQuorum {
     return now - (this.#unansweredSince ?? now) < responseDeadlineMs(0, this.#responseMs(brokers))
   }
 
-  /** The response time through the preferred broker. Without one, that of the quickest broker. */
+  /**
+   * The response time through the preferred broker. If no broker is preferred, the response time of the quickest
+   * broker.
+   */
   #responseMs(brokers: readonly AnsweringBroker[]): number {
     const preferred = brokers.find(({ text }) => text === this.#preferred)
     return Math.min(...(preferred ? [preferred] : brokers).map((broker) => this.#responseMsOf(broker)))

@@ -16,7 +16,7 @@ import type { AnsweringBroker } from './answering-brokers.ts'
 const featuresIntervalMs = 60_000
 
 export class KraftDetails {
-  /** Undefined if the broker did not respond, or is older than Kafka 4.0. */
+  /** The ids of the fenced brokers. Undefined if the broker did not respond, or is older than Kafka 4.0. */
   fenced: ReadonlySet<number> | undefined
   metadataVersion: string | undefined
   readonly #pool: Pool
@@ -31,7 +31,10 @@ export class KraftDetails {
     this.#clock = clock
   }
 
-  /** Reads from the first of `brokers`, unless a read from any of them is under way. Waits only for a prompt broker. */
+  /**
+   * Reads from the first of `brokers`, unless a read from any of them is under way. Waits for the result only if the
+   * broker is not slow.
+   */
   async update(brokers: readonly AnsweringBroker[], waitMs: number): Promise<void> {
     const [first] = brokers
     if (!brokers.some(({ text }) => text === this.#reading?.broker.text)) this.#reading = undefined

@@ -41,8 +41,8 @@ import type { ControllerMigration } from '../../model/facts/migration.ts'
 
 /**
  * The share of the poll's deadline for which a poll waits for responses. It is also the deadline of a prompt
- * controller's probe. A lost quorum must be detected within 8 s, so two failed probes and one poll interval at calm pace
- * have to fit into that time.
+ * controller's probe. A lost quorum must be detected within 8 s, so two failed probes and one normal poll interval have
+ * to fit into that time.
  */
 export const waitShare = 2 / 3
 
@@ -88,7 +88,9 @@ const minVoterChangeIntervalMs = 30_000
 
 const foreignQuorum = 'it describes a different quorum than the brokers do'
 
-/** The fact in ZooKeeper mode. It is always the same object, so that the store sees that nothing has changed. */
+/**
+ * The poll's result in ZooKeeper mode. It is always the same object, so that the store sees that nothing has changed.
+ */
 const noQuorum: KraftQuorum = { controllers: new Map() }
 
 export class KraftSource extends BrokerSource<QuorumSetup> implements Source<KraftQuorum> {
@@ -99,11 +101,14 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   /** When `#voters` last changed, in `mono` ms. */
   #votersSince = -Infinity
   readonly #probers = new Map<string, Prober<ControllerView>>()
-  /** One for each of `#probers`. */
+  /** Address -> the backoff of that controller's probes. There is one for each entry of `#probers`. */
   readonly #backoffs = new Map<string, ControllerBackoff>()
   readonly #controllerSetup = { ...this.setup, connection: this.setup.controllerConnection ?? this.setup.connection }
   readonly #throughBrokers: ForwardedQuorum
-  /** Its pool is separate from the connections for DescribeQuorum, which hang without a quorum. */
+  /**
+   * Reads the fenced brokers and the metadata version. Its pool is separate from the connections for DescribeQuorum,
+   * which hang without a quorum.
+   */
   readonly #details = new KraftDetails(this.pool, this.setup.clock)
   readonly #found = new MigrationControllers(this.#controllerSetup)
   readonly #settings = new SettingsOfControllers(this.setup.clock)
@@ -276,8 +281,8 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   }
 
   /**
-   * The addresses of the controllers that are included in the fact. At first these are the configured controllers. Once
-   * a majority of the quorum's listed voters has responded, the listed voters are used instead.
+   * The addresses of the controllers that are included in the poll's result. At first these are the configured
+   * controllers. Once a majority of the quorum's listed voters has responded, the listed voters are used instead.
    */
   get #counted(): ReadonlySet<string> {
     const reached = [...this.#voters].filter((text) => this.#haveAnswered.has(text)).length

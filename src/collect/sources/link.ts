@@ -10,7 +10,7 @@ import { firstAnswer } from '../net/first-answer.ts'
 const nearbyMs = 300
 
 export interface NetworkLink {
-  /** The factor by which all waits are longer than for a nearby cluster. At least 1. */
+  /** The factor by which all timeouts are longer than for a nearby cluster. At least 1. */
   readonly slowness: number
   /** No bootstrap server responded, and at least one timed out. */
   readonly isSilent: boolean

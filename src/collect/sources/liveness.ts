@@ -60,7 +60,7 @@ export class LivenessSource implements Source<Liveness> {
   #knownBrokers: KnownBrokers = new Map()
   #advertisers = advertisersOf(new Map())
   #lastAddresses: BrokerAddresses = new Map()
-  /** Replaces the parts of a response that are random on this cluster. */
+  /** The values that replace those parts of a response that are random on this cluster. */
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined

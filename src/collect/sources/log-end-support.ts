@@ -32,7 +32,10 @@ export class LogEndSupport {
       this.#isPollRefused = true
   }
 
-  /** Ends a poll that requested log end offsets, and returns whether the cluster is now taken not to report them. */
+  /**
+   * Ends a poll that requested log end offsets, and returns whether the cluster now counts as one that does not report
+   * them.
+   */
   endPoll(now: number): boolean {
     const isRefused = this.#isPollRefused && !this.#isProven
     this.#isPollRefused = false

@@ -133,7 +133,7 @@ export class LogsSource implements Source<Logs> {
   }
 
   /**
-   * Always returns a fact: an unreadable file is reported in that file's entry. Returns the same object while nothing
+   * Always returns a result: an unreadable file is reported in that file's entry. Returns the same object while nothing
    * changes.
    */
   async observe(poll: Poll): Promise<Logs> {

@@ -1,4 +1,7 @@
-/** Stores the leaders' ListOffsets responses in the columns of the fact `Offsets`. */
+/**
+ * Stores the leaders' ListOffsets responses in the columns (parallel arrays) of `Offsets`. A row is a partition's index
+ * in those arrays.
+ */
 import { errorCodes } from '../kafka/api.ts'
 import { rowsOf, type ListedOffsets } from '../kafka/list-offsets.ts'
 import {
@@ -27,7 +30,10 @@ const highWatermarkPendingErrors: ReadonlySet<number> = new Set([
  */
 const notServingErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
 
-/** The errors that consumers get too. Others, such as a missing ACL, prove neither an outage nor its end. */
+/**
+ * The errors that indicate an outage, because consumers get them too. Any other error, such as a missing ACL, shows
+ * neither an outage nor its end.
+ */
 const outageErrors: ReadonlySet<number> = new Set([
   errorCodes.notLeaderOrFollower,
   errorCodes.leaderNotAvailable,

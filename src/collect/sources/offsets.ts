@@ -97,7 +97,8 @@ export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<
     const topology = view.topology?.value
     if (topology === undefined) return undefined
     const { service } = view
-    // Keep asking the named leader of a partition that the engine takes as offline, or its recovery would go unnoticed.
+    // If the engine treats a partition as offline although the metadata names a leader, keep asking that leader.
+    // Otherwise the partition's recovery would go unnoticed.
     const partitions = withNamedLeaders(topology)
     const { clock, counters, pace } = this.setup
     this.pace = paceForSize(pace, partitions.leader.length)

@@ -1,15 +1,17 @@
 /**
- * Refreshes the facts before may-stop grants a turn or plans a restart. It polls the sources that the decision depends
- * on, and waits for them up to a deadline. Concurrent requests share one poll per source, and these polls are
- * rate-limited (runner.ts). The facts reach the store as usual, and the verdicts decide whether they are fresh enough
- * (model/refresh.ts).
+ * Refreshes the facts (the sources' poll results) before may-stop grants a turn (a restart lock) or plans a restart. It
+ * polls the sources that the decision depends on, and waits for them up to a deadline. Concurrent requests share one
+ * poll per source, and these polls are rate-limited (runner.ts). The facts reach the store as usual, and the engine
+ * decides whether they are fresh enough (model/refresh.ts).
  */
 import type { Clock } from '../../model/time/instant.ts'
 import { freshSince } from '../../model/refresh.ts'
 import type { FactName } from '../../model/sources.ts'
 import { deadline } from '../net/deadline.ts'
 
-/** Shorter than the 5 s that Kubernetes waits for the eviction webhook. */
+/**
+ * How long a refresh waits for the sources. It is shorter than the 5 s that Kubernetes waits for the eviction webhook.
+ */
 export const refreshDeadlineMs = 4_000
 
 /**

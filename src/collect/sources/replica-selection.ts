@@ -123,7 +123,7 @@ function rowsIn(to: Layout, from: Layout): (row: number) => number {
 class LinkCounts {
   readonly #byLeader = new Map<number, Map<number, number>>()
 
-  /** Counts a partition if one of its links needs another sample, and returns whether it did. */
+  /** Counts a partition if one of its leader-follower pairs needs another sample, and returns whether it did. */
   addIfNeeded({ leader: leaders, replicas }: Partitions, row: number): boolean {
     const leader = leaders[row] ?? noLeader
     const counts = this.#byLeader.get(leader) ?? new Map<number, number>()

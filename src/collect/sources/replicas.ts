@@ -19,8 +19,8 @@ import { indexOfRow } from '../../model/helpers/int-lists.ts'
 const maxTimestampLookups = 500
 
 /**
- * The fact if no partition is selected. It is always the same object for a layout, so that the store sees that nothing
- * has changed.
+ * The poll's result if no partition is selected. It is always the same object for a layout, so that the store sees that
+ * nothing has changed.
  */
 const noEnds = memoize((layout: Layout): ReplicaEnds => ({ layout, byBroker: new Map() }))
 

@@ -1,7 +1,8 @@
 /**
- * Schedules the polls of one source. Polls run at the calm or alert pace, and immediately after a trigger. Polls never
- * overlap: a trigger during a poll causes one more poll afterwards. If a poll misses its deadline, its result is
- * dropped, and the next poll waits until the late poll has finished.
+ * Schedules the polls of one source. Polls run at the calm pace (the normal interval) or the alert pace (a shorter
+ * interval while something is wrong), and immediately after a trigger. Polls never overlap: a trigger during a poll
+ * causes one more poll afterwards. If a poll misses its deadline, its result is dropped, and the next poll waits until
+ * the late poll has finished.
  */
 import type { Clock, Instant } from '../../model/time/instant.ts'
 import type { PollFailure } from '../../model/source-status.ts'
@@ -15,7 +16,7 @@ import type { Poll, Source } from './source.ts'
 export interface PollReport<Fact = unknown> {
   readonly startedAt: Instant
   readonly tookMs: number
-  /** The fact, or undefined if no target gave a usable response. */
+  /** The polled data, or undefined if no target gave a usable response. */
   readonly fact: Fact | undefined
   readonly failure: PollFailure | undefined
 }
@@ -30,7 +31,10 @@ export interface RunnerDeps<Fact> {
   readonly isScraped?: () => boolean
   /** How much longer than its deadline a poll may take now, because its requests wait for a quota. */
   readonly quotaWaitMs?: () => number
-  /** The response time of the slowest server that the poll waits for. The poll's deadline stretches with it. */
+  /**
+   * The response time of the slowest server that the poll waits for. The longer that time, the later the poll's
+   * deadline.
+   */
   readonly responseMs?: () => number
   /** Set for a source that polls before each regular scrape. */
   readonly beforeScrapes?: PollsBeforeScrapes | undefined
@@ -45,7 +49,10 @@ export interface RunnerDeps<Fact> {
 const minGapMs = 50
 /** See `Pace.busyShare`. */
 const defaultBusyShare = 10
-/** At alert pace, a bulk source's polls and their judgements take at most a fiftieth of the time. */
+/**
+ * At alert pace, the polls of a bulk source (`Pace.isBulk`) and the evaluation of their results take at most a fiftieth
+ * of the time.
+ */
 const bulkShare = 50
 /** A poll that costs this many times as much as the one before it is assumed to have processed a change. */
 const changeCostFactor = 2
@@ -58,7 +65,10 @@ const closeTimeoutMs = 2_000
  * then wake the process together. That saves CPU, because waking up costs more than most polls do.
  */
 const beatMs = 500
-/** The first poll after the alert pace is moved forward to a multiple of this, the calm interval of most sources. */
+/**
+ * The first poll after the alert pace is moved forward to a multiple of this time, which is the calm interval of most
+ * sources.
+ */
 const longBeatMs = 5_000
 /** The tolerance for comparing times, because a timer fires a few milliseconds early or late. */
 const timerSlackMs = 10
@@ -115,10 +125,10 @@ export class Runner<Fact> {
   #startedAt = -Infinity
   /** The minimum time from the start of the last poll to the start of the next, even after a trigger. */
   #cooldownMs = minGapMs
-  /** For a bulk source, how long a poll and its judgement block the event loop. Otherwise 0. */
+  /** For a bulk source, how long a poll and the evaluation of its result block the event loop. Otherwise 0. */
   #bulkCostMs = 0
   #lastCostMs = Infinity
-  /** Since when the next poll has been waiting for a scrape to finish. */
+  /** When the next poll began to wait for a scrape to finish. */
   #waitingSince: number | undefined
   /** When the next poll is scheduled, on the clock of `performance.now`. */
   #dueAt = 0
@@ -201,7 +211,7 @@ export class Runner<Fact> {
 
   /**
    * Starts the poll, but lets a running scrape finish first. The wait is limited in proportion to the poll's cost, and
-   * never exceeds the calm interval, on which the verdicts rely.
+   * never exceeds the calm interval, because the engine relies on a poll in each such interval.
    */
   #pollAfterScrape(): void {
     const retryAt = performance.now() + minGapMs
@@ -260,7 +270,7 @@ export class Runner<Fact> {
       const committed = outcome?.fact === undefined ? undefined : this.#source.committed?.()
       if (committed !== undefined) await deadline(committed, pace.deadlineMs)
     } catch (error) {
-      // A bug in a verdict or a listener must not stop the polling.
+      // A bug in the engine or a listener must not stop the polling.
       this.#deps.onUnexpectedError(error)
     }
     shared?.settle(outcome?.fact !== undefined)
@@ -326,8 +336,8 @@ export class Runner<Fact> {
   }
 
   /**
-   * The time at which the last poll counts as started. For a moved poll that is the time it was moved from. No further
-   * poll moves before that time, so a frequent scraper cannot raise the load.
+   * The time at which the last poll counts as started. For a poll that was moved forward, this is its originally
+   * planned time. No further poll is moved before that time, so a frequent scraper cannot raise the load.
    */
   #takeCountedStart(): number {
     const move = this.#move

@@ -12,7 +12,7 @@ import type { Scraper } from '../../model/sources.ts'
  * recognized first are kept.
  */
 const maxSchedules = 2
-/** The shortest scrape interval that is followed. A faster scraper gets the values that the usual pace provides. */
+/** The shortest scrape interval that is followed. A faster scraper gets the values of the regular polls. */
 const minPeriodMs = 5_000
 /** This many scrapes at equal intervals are recognized as a schedule. */
 const scrapesToRecognize = 4
@@ -166,7 +166,8 @@ export class PollsBeforeScrapes {
     this.#durationsMs = [...this.#durationsMs, now - lastStartedAt].slice(-pollsForLead)
     const plannedAt = this.firstAfter(lastStartedAt, cooledDownAt, now)
     if (plannedAt === undefined) return undefined
-    // The polls that the verdicts need before then are spread evenly, so that none is still running at that time.
+    // Spread the regular polls evenly over the time until `plannedAt`, so that none of them is still running at
+    // `plannedAt`.
     const polls = Math.max(1, Math.ceil((plannedAt - lastStartedAt - samePollMs) / intervalMs))
     const gapMs = Math.min((plannedAt - lastStartedAt) / polls, intervalMs + driftMs)
     return Math.max(lastStartedAt + gapMs, cooledDownAt)

@@ -38,7 +38,7 @@ export class SearchBudgets {
   /** Broker id -> the time until which the broker gets no search that may read remote storage. */
   readonly #pausedUntil = new Map<number, number>()
 
-  /** How many searches the next request may have. The caller may count them down. */
+  /** How many searches the next request may have. The caller may decrement the returned numbers. */
   placesAt(leader: number, now: number): Record<Storage, number> {
     const isPaused = now < (this.#pausedUntil.get(leader) ?? now)
     return { local: maxSearches.local, remote: isPaused ? 0 : maxSearches.remote }

@@ -46,8 +46,8 @@ export class ServerNames {
       let addresses = this.#resolved?.get(host)
       if (now < until && (last === undefined || now - last >= cacheTtlMs)) {
         const found = await this.#lookup(host, until - now)
-        // After a DNS failure, keep the host's last known IP addresses. Without them, the verdicts would assume that
-        // the host name resolves to every server of the quorum.
+        // After a DNS failure, keep the host's last known IP addresses. Without them, the engine would assume that the
+        // host name resolves to every server of the quorum.
         if (found.ok) addresses = [...found.value].sort()
         last = now
       }

@@ -1,5 +1,6 @@
 /**
- * Counts the requests, failures and CPU time of one source, and derives its `SourceStatus`.
+ * Counts the requests, failures and CPU time of one source, and derives its `SourceStatus`. A source polls one kind of
+ * data.
  */
 import type { Instant } from '../../model/time/instant.ts'
 import type { Failure } from '../../model/helpers/result.ts'

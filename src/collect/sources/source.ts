@@ -1,6 +1,6 @@
 /**
- * The interface of a source. Also has helpers that measure how long a source blocks the event loop, and that split long
- * work into short slices.
+ * The interface of a source, which polls one kind of data. The result of a poll is called a fact. Also has helpers that
+ * measure how long a source blocks the event loop, and that split long work into short slices.
  */
 import type tls from 'node:tls'
 import type { Address } from '../../model/helpers/address.ts'
@@ -24,7 +24,7 @@ export interface Counters extends RequestCounters {
 export interface Triggers {
   /** Requests an immediate poll. */
   readonly trigger: () => void
-  /** Requests an immediate poll, and switches all sources to alert pace. */
+  /** Requests an immediate poll, and switches all sources to the alert pace, their shorter poll interval. */
   readonly alert: () => void
 }
 
@@ -45,7 +45,8 @@ export interface Poll {
   readonly signal: AbortSignal
   readonly view: View
   /**
-   * Set if a request for a turn is waiting for this poll. Cached data from before this `mono` time must be read again.
+   * Set if a may-stop request for a turn (a restart lock) is waiting for this poll. Cached data from before this `mono`
+   * time must be read again.
    */
   readonly refreshAt?: number | undefined
 }

@@ -1,11 +1,17 @@
-/** Asks leaders where their local and remote logs begin and end. They answer from memory, without reading remote storage. */
+/**
+ * Asks leaders where their local and remote logs begin and end. They answer from memory, without reading remote
+ * storage. A row is a partition's index in the topology's arrays.
+ */
 import { rowsOf, listOffsetsCall, type ListedOffsets, type Position } from '../kafka/list-offsets.ts'
 import type { Pool } from '../kafka/pool.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Layout, Partitions } from '../../model/facts/topology.ts'
 import type { AnsweringBroker } from './answering-brokers.ts'
 
-/** Keeps each request small. Further rows stay unknown. */
+/**
+ * The most partitions in the request to one leader, which keeps the request small. The offsets of further partitions
+ * stay unknown.
+ */
 const maxRowsPerLeader = 10_000
 
 /** Row -> offset, or -1 if there is no such offset. A row is missing if its leader fails or is too old for `position`. */

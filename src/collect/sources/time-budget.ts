@@ -1,6 +1,6 @@
 /**
- * The part of a poll's time that one step may use for several requests in a row. It stretches with the poll's deadline,
- * so that a slow server's first response does not use it up.
+ * The part of a poll's time that one step may use for several requests in a row. The budget grows when the poll's
+ * deadline is extended for a slow server, so that the server's first response does not use the budget up.
  */
 import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { TimedBrokerSetup } from './broker-source.ts'
@@ -21,7 +21,7 @@ export class TimeBudget {
     this.#startedAt = setup.clock().mono
   }
 
-  /** Negative once the budget is used up. */
+  /** The remaining time. Negative once the budget is used up. */
   get leftMs(): number {
     const { clock, counters, pace } = this.#setup
     const totalMs = this.#partOf(stretchedDeadlineMs(pace.deadlineMs, counters.responseMs ?? 0))
@@ -29,8 +29,8 @@ export class TimeBudget {
   }
 
   /**
-   * The deadline for the next request. It is not stretched here, because the request's lane stretches it, and only for
-   * a slow broker.
+   * The deadline for the next request. It is not extended here, because the broker's gate (kafka/gate/) extends it if
+   * that particular broker is slow.
    */
   get requestMs(): number {
     return Math.max(1, Math.min(this.leftMs, this.#partOf(this.#setup.pace.deadlineMs)))

@@ -40,7 +40,7 @@ const ends = {
   oldest: { position: oldestTimestamp, column: 'earliest', everyMs: 300_000, pick: Math.min },
   newest: { position: newestTimestamp, column: 'latest', everyMs: 55_000, pick: Math.max },
 } as const
-/** For how long a time is used after its offset has moved. */
+/** How long a record's timestamp stays in use after the offset to which it belongs has moved. */
 const maxAgeMs = 900_000
 /**
  * A time is read again after this long even if its offset has not moved, because compaction removes records without

@@ -54,7 +54,7 @@ const maxAskedInHugeCluster = 3
 
 interface TopologySetup extends TimedBrokerSetup {
   readonly bootstrapServers: readonly Address[]
-  /** Default: that of a single cluster. */
+  /** This cluster's part of the process's capacity. Default: the capacity of a single cluster. */
   readonly capacityShare?: CapacityShare | undefined
   readonly warn?: (message: string, fields: Readonly<Record<string, string>>) => void
 }
@@ -66,7 +66,10 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   readonly #epochGuard = new LeaderEpochGuard()
   /** The newest accepted topology, regardless of its age. */
   #accepted: Topology | undefined
-  /** The address of each broker that listed all topics of `#accepted` -> the time of its last return before that poll. */
+  /**
+   * The brokers that listed all topics of `#accepted`, by address. The value is when the broker had last come back up
+   * before that poll.
+   */
   #completeFrom: ReadonlyMap<string, number | undefined> = new Map()
   readonly #capacityShare = this.setup.capacityShare ?? singleCluster
   /** When the cluster was last found too large. Undefined while it fits. */
@@ -100,7 +103,10 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
     return { ...topology, deniedTopics: this.#hiddenTopics.hidden }
   }
 
-  /** Whether the cluster fits. The decoder has checked that too, but other clusters may have grown since. */
+  /**
+   * Whether the cluster fits into its share of the capacity. The decoder has checked that too, but other clusters may
+   * have grown since.
+   */
   #admit({ brokers, partitions }: Topology): boolean {
     const limit = this.#capacityShare.limit()
     if (brokers.length > limit.brokers) {
@@ -157,8 +163,8 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   }
 
   /**
-   * Sorts the brokers in the order in which to query them. The criteria are, most important first: a free metadata
-   * lane, prompt probes, and having responded last.
+   * Sorts the brokers in the order in which to query them. The criteria are, most important first: being free for a
+   * Metadata request (`Gate.isFree`), prompt probes, and having responded last.
    */
   #ordered(candidates: Iterable<string>, liveness: Liveness | undefined, last: string | undefined): readonly string[] {
     const rankOf = (text: string): number =>

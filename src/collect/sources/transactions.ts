@@ -230,7 +230,7 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
 }
 
 /**
- * The blockages that an earlier source has reported, if a reload has restarted this one. Without them, the alert about a
+ * The blocked partitions that this source reported before a reload restarted it. Without them, the alert about a
  * hanging transaction would resolve, and fire again when the transaction has been watched for long enough.
  */
 function inherited(last: Transactions | undefined, layout: Layout): ReadonlyMap<number, BlockedByTransaction> {

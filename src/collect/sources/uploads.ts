@@ -11,7 +11,7 @@ import { answeringBrokers } from './answering-brokers.ts'
 import type { LargeTopic } from './size-sums.ts'
 import { tierOffsets } from './tier-offsets.ts'
 
-/** With less time left in the poll, the requests would only time out. */
+/** No request is sent if the poll has less time left than this, because the request would only time out. */
 const minDeadlineMs = 200
 
 interface Wait {

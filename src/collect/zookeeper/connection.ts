@@ -106,8 +106,8 @@ export class SessionConnection extends RequestConnection {
   }
 
   /**
-   * Sends one read, and returns undefined if the znode does not exist. Fails with `hung` at the deadline, which
-   * stretches for a slow server, or with the close reason if the connection closes.
+   * Sends one read, and returns undefined if the znode does not exist. Fails with `hung` at the deadline, which is
+   * extended for a slow server, or with the close reason if the connection closes.
    */
   async request<T>(query: Query<T>, deadlineMs: number): Promise<Result<T | undefined>> {
     if (this.closure !== undefined) return { ok: false, failure: this.closure }

@@ -148,7 +148,7 @@ export class ServerClient {
     const pending = this.#adminReplies.get(command) ?? this.#sendAdmin(server, command)
     const { adminMs } = limits()
     // Wait longer once the AdminServer needs more than half of `adminMs`. `adminMs` can be below `slowResponseMs`, so
-    // requests would otherwise time out before the server counts as slow and its deadline stretches.
+    // requests would otherwise time out before the server counts as slow and its deadline is extended.
     const usualMs = this.#adminTime.ms > adminMs / 2 ? Math.max(adminMs, 2 * slowResponseMs) : adminMs
     const waitMs = responseDeadlineMs(usualMs, this.#adminTime.ms)
     const inTime = await deadline(pending, waitMs)

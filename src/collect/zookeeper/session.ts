@@ -33,7 +33,10 @@ export interface SessionSetup {
   readonly fired: (path: string) => void
   /** Called after every connect or reconnect. All earlier watches are lost at that point. */
   readonly connected: () => void
-  /** Whether other commands show that the server (`host:port`) serves clients. Such a server is worth a long wait. */
+  /**
+   * Whether other commands show that the server (`host:port`) serves clients. The session waits longer for a connection
+   * to such a server.
+   */
   readonly isServing?: (server: string) => boolean
   /** Shuffles the servers and adds jitter to the backoff. Tests pass a replacement for `Math.random`. */
   readonly random?: () => number

@@ -1,4 +1,7 @@
-/** Limits each API of a lane by how the broker has treated its earlier requests. Times are in `mono` ms. */
+/**
+ * Limits the requests to each API in one lane (a connection to a broker, with its queue), according to how the broker
+ * has treated the earlier requests. Times are in `mono` ms.
+ */
 import type { ApiName } from '../api.ts'
 
 /**

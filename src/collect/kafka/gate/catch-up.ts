@@ -3,8 +3,9 @@
  * disks may hang.
  *
  * Only a new reading of the offsets changes whether a replica counts as advancing; the passing of time does not. The
- * readings come through the offsets lane, so a lost request would otherwise cause a symptom, and that symptom would
- * hold back the request's repeat.
+ * reason is that a replica that does not advance is a symptom of a hung disk, and a symptom holds back the repeat of an
+ * unanswered request. If time alone counted, one lost request for the offsets would cause the symptom, and so prevent
+ * its own repeat.
  */
 import { mapRows, type BrokerEnds, type Partitions } from '../../../model/facts/topology.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'

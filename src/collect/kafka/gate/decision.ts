@@ -1,6 +1,8 @@
 /**
- * Decides what a lane of a broker's gate may do now. `decide` is pure, and the gate acts on its result. See
- * contributing/decisions/0032. Times are in `mono` ms.
+ * Decides what a lane of a broker's gate may do now. The gate limits the requests that could block the broker's
+ * threads, and a lane is one of its connections. A repeat is a second copy of an unanswered request, and to withhold a
+ * request is not to send it. `decide` is pure, and the gate acts on its result. See contributing/decisions/0032. Times
+ * are in `mono` ms.
  */
 import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { ApiName } from '../api.ts'
@@ -22,7 +24,8 @@ export interface LaneState {
   readonly abandonedFetches: number
   readonly answeredAt: number | undefined
   /**
-   * Since when the lane's queue has waited because the exporter holds its limit of request handlers (`maxUnanswered`).
+   * When the lane's queue began to wait because the exporter already occupies its limit of request handlers
+   * (`maxUnanswered`).
    */
   readonly queuedSince: number | undefined
   /** How long a response is expected to take, in ms. */
@@ -32,7 +35,7 @@ export interface LaneState {
 export interface GateState {
   /** The lanes whose requests hold a request handler. */
   readonly lanes: readonly LaneState[]
-  /** Undefined without fresh metadata. */
+  /** Evidence that requests to the broker might block. Undefined without fresh metadata. */
   readonly symptoms: Symptoms | undefined
   readonly areProbesFailing: boolean
   /** True for the `check` command, which repeats no request and may hold one request handler fewer. */
@@ -46,8 +49,8 @@ export interface GateState {
   /** When a probe last failed together with a request. */
   readonly interruptedAt: number
   /**
-   * When an event ended that loses the requests in flight: a pause of the exporter, or an apparent reboot of the
-   * broker's host.
+   * The end of the last event that can lose the requests in flight: a pause of the exporter, or an apparent reboot of
+   * the broker's host.
    */
   readonly lossEndedAt: number
   /** When the broker came back from what looks like a restart. */
@@ -133,7 +136,8 @@ function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): Gate
   if (overdue < limit) return withhold('busy')
   if (gate.isOneShot) return withhold('limit')
 
-  // Every verdict needs the topology. So one broker of the cluster at a time is asked for it beyond the limit.
+  // Everything that the exporter reports depends on the topology. So a Metadata request may exceed the limit of
+  // unanswered requests, but at only one broker of the cluster at a time.
   const isForTopology = lane.name === 'metadata' && (!gate.isMetadataPending || isUnderWay(lane))
   // A lane that has had a response since the other lanes blocked may also exceed the limit. Otherwise one slow disk and
   // its repeats would hide the offsets of a healthy broker for a day.

@@ -1,7 +1,7 @@
 /**
  * The gate of one broker limits the requests that could block the broker's threads. Every request except the probes and
- * the handshake passes through the gate, in the lane that requests.ts assigns. The gate keeps the lanes and the probe
- * results, and carries out the decisions of decision.ts. Times are in `mono` ms.
+ * the handshake passes through the gate, in the lane that requests.ts assigns. A lane is one connection with its queue.
+ * The gate keeps the lanes and the probe results, and carries out the decisions of decision.ts. Times are in `mono` ms.
  */
 import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { UnansweredRequest } from '../../../model/facts/unanswered.ts'
@@ -63,7 +63,7 @@ export class Gate {
    * connection is chosen.
    */
   versions: ApiVersions | undefined
-  /** The broker's response time in ms, from its probes. The deadlines of all lanes stretch with it. */
+  /** The broker's response time in ms, from its probes. The longer it is, the longer are the deadlines in all lanes. */
   probeMs = 0
   readonly #address: Address
   readonly #setup: GateSetup
@@ -182,7 +182,7 @@ export class Gate {
     return found.sort((a, b) => a.since - b.since)
   }
 
-  /** See `UnansweredRequest.isConfirmed`. */
+  /** The value of `UnansweredRequest.isConfirmed` for this lane's unanswered request. */
   isConfirmed(lane: Lane): boolean {
     if (lane.unanswered === undefined) return false
     if (lane.abandonedFetches > 0 || this.#takenLanes.length >= maxUnanswered) return true
@@ -253,7 +253,8 @@ export class Gate {
     // Assume a reboot, which loses the requests in flight, even if the port was never seen closed: a rebooting host
     // closes no connection, and its port may be open again at the next probe.
     if (outage.wasTogether && outage.wasUnlisted) this.#state.lossEndedAt = now
-    // Count a restart only if the broker also left the metadata, which it does not when only a proxy restarts.
+    // Count a restart only if the broker also left the metadata, because a broker stays in the metadata when only its
+    // proxy restarts.
     const hasRestarted = mayBeNewProcess && outage.wasUnlisted
     if (hasRestarted) this.#state.recordsAbandonedAt = -Infinity
     for (const lane of this.#lanes.values()) if (hasRestarted || !lane.traits.holdsHandler) lane.reset()
@@ -308,9 +309,9 @@ export class Gate {
   }
 
   /**
-   * Whether an interruption at this time explains the unanswered requests. One that comes long after them, such as a
-   * garbage collection, does not. A broker with blocked threads misses probes too, so an interruption is also ignored if
-   * it would allow a fourth request beside an unanswered repeat.
+   * Whether an interruption at the time `at` may have lost the unanswered requests. An interruption long after they
+   * were sent, such as a garbage collection, cannot have. The result is also false while a repeat is unanswered and
+   * `maxUnanswered` is reached: a broker with blocked threads misses probes too, which must not allow a fourth request.
    */
   #mayHaveLostRequests(at: number): boolean {
     const repeatedAt = this.#handlerLanes.flatMap((lane) => lane.repeatedAt)
@@ -332,8 +333,8 @@ export class Gate {
   }
 
   #reported(lane: Lane): InFlightRequest | undefined {
-    // A one-shot run reports a request before its deadline, unless the broker has answered this API before and so may
-    // only be slow.
+    // A single run such as `check` reports a request before its deadline, unless the broker has answered this API
+    // before and so may only be slow.
     const isFirstOfItsKind = lane.unanswered !== undefined && !lane.hasAnswered(lane.unanswered.api)
     return this.#setup.isOneShot && isFirstOfItsKind ? lane.unanswered : lane.overdue
   }

@@ -1,4 +1,7 @@
-/** The gates of one cluster's brokers. All its sources share them, and they outlive a reload. */
+/**
+ * The gates of one cluster's brokers. A gate limits the requests that could block one broker's threads. All sources of
+ * the cluster share the gates, which outlive a reload.
+ */
 import type { RequestSubject, UnansweredByAddress, UnansweredRequest } from '../../../model/facts/unanswered.ts'
 import { addressText, type Address } from '../../../model/helpers/address.ts'
 import { systemClock, type Clock } from '../../../model/time/instant.ts'
@@ -6,8 +9,8 @@ import { Gate } from './gate.ts'
 import { noSymptoms, type Symptoms } from './symptoms.ts'
 
 /**
- * For this long after its start, the exporter withholds the requests that are likely to block. An exporter in a crash
- * loop exits sooner, so it does not send them at every start.
+ * For this long after its start, the exporter does not send the requests that are likely to block. An exporter in a
+ * crash loop exits sooner, so it does not send them at every start.
  */
 export const newProcessMs = 30_000
 
@@ -26,7 +29,10 @@ export interface GatesSetup {
   readonly stalledMs?: () => number
   readonly symptomsOf?: (address: string) => Symptoms | undefined
   readonly isUnlisted?: (address: string) => boolean
-  /** True for a single run such as `check`. The caution of `newProcessMs` then applies for the whole run. */
+  /**
+   * True for a single run such as `check`. Such a run avoids the requests that are likely to block for its whole
+   * duration, and not only for `newProcessMs`.
+   */
   readonly isOneShot?: boolean | undefined
 }
 
@@ -39,8 +45,8 @@ export class Gates {
   readonly #isOneShot: boolean
   readonly #newUntil: number
   /**
-   * The gates of addresses that are no longer probed, kept in case the address returns. Nothing can show that they have
-   * recovered, so they must not affect decisions about other brokers.
+   * The gates of addresses that are no longer probed, kept in case the address returns. No probe can show that their
+   * brokers have recovered, so these gates must not affect decisions about other brokers.
    */
   readonly #unprobed = new Set<Gate>()
 
@@ -107,14 +113,17 @@ export class Gates {
     return [...this.#gates].flatMap(([text, gate]) => (gate.isThrottled ? text : []))
   }
 
-  /** The subjects of the requests that any broker's gate withholds as a precaution. */
+  /** The subjects of the requests that any broker's gate does not send, as a precaution. */
   get withheldSubjects(): ReadonlySet<RequestSubject> {
     return new Set(
       [...this.#gates.values()].flatMap((gate) => gate.withheldRoutes.flatMap(({ subject }) => subject ?? [])),
     )
   }
 
-  /** Call this after each round of probes. Returns the requests that still take a lane, if there are any. */
+  /**
+   * Call this after each round of probes. Returns the requests that are still unanswered and occupy one of a gate's
+   * connections, if there are any.
+   */
   review(): UnansweredByAddress | undefined {
     let found: Map<string, readonly UnansweredRequest[]> | undefined
     for (const [text, gate] of this.#gates) {

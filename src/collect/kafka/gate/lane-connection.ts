@@ -1,7 +1,7 @@
 /**
- * The connection of a lane. A request on a connection that the network has silently dropped looks like a request that
- * blocks a thread. So a request is sent only on a connection that has just had a response. An idle connection is first
- * tested with a ping (ApiVersions).
+ * The connection of a lane, which is one request queue in a broker's gate (gate.ts). A request on a connection that the
+ * network has silently dropped looks like a request that blocks a thread. So a request is sent only on a connection
+ * that has just had a response. An idle connection is first tested with a ping (ApiVersions).
  *
  * The request is not pipelined behind the ping, because a broker still handles pipelined requests after the connection
  * has closed.
@@ -20,7 +20,7 @@ import { apiVersionsCall } from '../api-versions.ts'
 import type { ApiName, Call } from '../api.ts'
 import { closedByExporter, Connection, type ConnectionOptions } from '../connection.ts'
 
-/** A source, as the gate sees it. */
+/** A source that sends requests through the gate. */
 export interface Sender {
   readonly options: ConnectionOptions
   readonly counters: RequestCounters

@@ -1,4 +1,7 @@
-/** How long a lane's recent responses to one API took. Times are in ms. */
+/**
+ * How long the recent responses to one API took in one lane (a connection to a broker, with its queue). Times are in
+ * ms.
+ */
 import { slowResponseMs } from '../../../model/facts/response-times.ts'
 
 const keptResponses = 3

@@ -1,6 +1,7 @@
 /**
- * One lane of a broker's gate: a queue in front of one connection. A broker handles the requests of a connection one at a
- * time, so a lane holds at most one thread, however many requests are under way.
+ * One lane of a broker's gate: a queue in front of one connection. The gate (gate.ts) limits the requests that could
+ * block the broker's threads. A broker handles the requests of a connection one at a time, so a lane holds at most one
+ * thread, however many requests are under way.
  *
  * A timeout ends only the sender's wait: the broker may still be handling the request. So the lane sends nothing more
  * until the request or a repeat of it is answered, or the gate knows that the request has ended.
@@ -34,7 +35,7 @@ export interface LaneRequest<T> {
   readonly subject?: RequestSubject | undefined
   readonly call: (versions: ApiVersions) => Call<T> | undefined
   readonly deadlineMs: number
-  /** For a request that must not be sent twice: what its repeat sends instead. */
+  /** Builds the request to send as the repeat. Set if the original request must not be sent twice. */
   readonly repeatCall?: (versions: ApiVersions) => Call<unknown> | undefined
   /**
    * The connection to use, for a request about the server at the other end of that connection. The lane of such
@@ -68,7 +69,10 @@ export interface InFlightRequest {
 interface QueuedRequest extends LaneRequest<unknown> {
   /** The usual deadline, on the clock of `unblockedNow`. */
   readonly until: number
-  /** The lane's longest response time while the request has waited. Its deadline stretches with that. */
+  /**
+   * The lane's longest response time while the request has waited. The longer that time, the later the request's
+   * deadline.
+   */
   responseMs: number
   readonly settle: (result: Result<unknown>) => void
   overdueAt: number | undefined
@@ -102,7 +106,7 @@ export function unsent({ failure }: { readonly failure: Failure }): { readonly o
   return { ok: false, failure: { ...failure, isUnsent: true } }
 }
 
-/** The result of a request that was left out as a precaution. It is no error of the broker. */
+/** The result of a request that the gate did not send, as a precaution. It is no error of the broker. */
 export const withheld = unsent(failed('hung', 'not requested, because it could block a thread of the broker'))
 
 export class Lane implements LaneState {
@@ -207,7 +211,10 @@ export class Lane implements LaneState {
     return isWaiting || this.#now - (this.#responseTimes.get(api)?.answeredAt ?? -Infinity) < ms
   }
 
-  /** Call this if the last response to this API waited for something else than a slow server. */
+  /**
+   * Discards the measured response time of this API. Call this if the last response was late for another reason than a
+   * slow server.
+   */
   forgetResponseTime(api: ApiName): void {
     this.#responseTimes.get(api)?.forget()
   }
@@ -321,7 +328,7 @@ export class Lane implements LaneState {
     this.release()
   }
 
-  /** Sends what is queued, if the lane may. */
+  /** Sends the queued requests, if the gate allows that. */
   advance(): void {
     const [next] = this.#queued
     if (next === undefined || this.#isConfirming || this.overdue !== undefined) return
@@ -337,7 +344,10 @@ export class Lane implements LaneState {
     return this.#setup.clock().mono
   }
 
-  /** Whether the idle lane may send. It keeps its place in the wait for a handler only while nothing else withholds it. */
+  /**
+   * Whether the gate lets the idle lane send a request. The lane keeps its place in the wait for a request handler only
+   * while the lack of a handler is the gate's reason for refusing.
+   */
   #mayBegin(): boolean {
     const { action, reason } = this.#setup.decide()
     if (action === 'withhold') this.#queuedSince = reason === 'busy' ? (this.#queuedSince ?? this.#now) : undefined
@@ -353,7 +363,10 @@ export class Lane implements LaneState {
     }
   }
 
-  /** Whether the broker's response time explains the wait. It does not once the first request has waited much longer. */
+  /**
+   * Whether a request may wait beyond its usual deadline because the broker is slow. False once the first request in
+   * flight has waited much longer than the broker's response time.
+   */
   #waitsForSlowBroker(entry: QueuedRequest): boolean {
     this.#stretchWaits()
     const { until, responseMs } = entry
@@ -362,7 +375,10 @@ export class Lane implements LaneState {
     return isAdvancing && unblockedNow() + recheckMs < stretchedDeadlineMs(until, responseMs)
   }
 
-  /** Whether a quota explains the wait. It does not once the broker has stopped responding in this lane. */
+  /**
+   * Whether a request may wait beyond its usual deadline because a quota throttles the lane. False once the broker has
+   * stopped responding in this lane.
+   */
   #waitsForQuota({ until }: QueuedRequest): boolean {
     const isAdvancing = this.#sent.length === 0 || this.#now < this.#firstSince + unannouncedThrottleMs
     return this.isThrottled && isAdvancing && unblockedNow() + minTakenMs < until + maxQuotaWaitMs
@@ -380,7 +396,8 @@ export class Lane implements LaneState {
       this.#sendQueued(confirmed.value)
       return
     }
-    // After a timeout, the requests that have much more time get another attempt.
+    // If connecting timed out, the requests whose deadline is more than `minTakenMs` later stay queued for another
+    // attempt. After any other failure, all queued requests fail.
     const isTimeout = confirmed.failure.reason === 'hung' || confirmed.failure.reason === 'timeout'
     this.#failQueued(confirmed, isTimeout ? until + minTakenMs : Infinity)
     this.advance()
@@ -406,7 +423,7 @@ export class Lane implements LaneState {
       else if (this.#limits.isPaused(api, this.#now))
         entry.settle(unsent(failed('closed', `the broker keeps closing the connection at ${api}`)))
       else if (full.has(sender)) this.#queued.push(entry)
-      // A bug in one source must not take the lane from the others.
+      // A bug in one source must not make the lane unusable for the other sources.
       else
         this.#send(entry, entry.connection ?? connection).catch((error: unknown) =>
           this.#end(entry, failed('protocol', String(error))),

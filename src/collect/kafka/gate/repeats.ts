@@ -1,4 +1,7 @@
-/** The repeats of one unanswered request. Each has its own connection, which stays open for a late response. */
+/**
+ * The repeats (further copies) of one unanswered request. Each repeat has its own connection, which stays open for a
+ * late response.
+ */
 import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { Address } from '../../../model/helpers/address.ts'
 import type { Clock } from '../../../model/time/instant.ts'

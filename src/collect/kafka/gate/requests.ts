@@ -1,7 +1,7 @@
 /**
- * Assigns each request to a lane, by what the request can wait for inside a broker. None of these waits has a timeout,
- * and closing the connection does not end them. The comments name each lock or resource as in the sources of Kafka 2.6,
- * 3.9 and 4.1.
+ * Assigns each request to a lane (one of the connections in a broker's gate, gate.ts), by what the request can wait for
+ * inside a broker. None of these waits has a timeout, and closing the connection does not end them. The comments name
+ * each lock or resource as in the sources of Kafka 2.6, 3.9 and 4.1.
  */
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api.ts'
@@ -30,7 +30,7 @@ export interface LaneTraits {
   readonly holdsHandler: boolean
   /**
    * While one of the listed lanes is taken by an overdue request, this lane's requests would probably block too, so
-   * they are withheld.
+   * they are not sent.
    */
   readonly blocksWith?: readonly LaneName[]
   /**
@@ -71,7 +71,7 @@ export interface Route {
   readonly lane: LaneName
   /** See `Gate.lane`. */
   readonly broker?: number
-  /** What the status reports as unanswered. Omitted if the source's own fact shows a missing response. */
+  /** What the status reports as unanswered. Omitted if the source reports a missing response itself. */
   readonly subject?: RequestSubject
   readonly takesNoLock?: boolean
 }

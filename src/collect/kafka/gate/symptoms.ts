@@ -1,6 +1,6 @@
 /**
- * Finds a broker's symptoms: evidence, from requests that cannot block, that other requests might block. A symptom
- * makes the gate cautious, and is not a verdict.
+ * Finds a broker's symptoms: evidence, from requests that cannot block, that other requests might block. A symptom only
+ * makes the broker's gate (gate.ts) hold back such requests. It is not a conclusion about the broker's health.
  */
 import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
 import { findRow, topicsByName, type Partitions, type Reassignments } from '../../../model/facts/topology.ts'

@@ -10,7 +10,7 @@ export interface Disk {
   /** Follows symbolic links. */
   stat(path: string): Promise<FileStat>
   open(path: string): Promise<DiskFile>
-  /** Resolves with undefined if the directory has no stamp. */
+  /** Opens a directory to read its stamp (see `DiskFile.stamp`). Resolves with undefined if the directory has none. */
   openDirectory?(path: string): Promise<StampedDirectory | undefined>
   /** The names in a directory. */
   list(directory: string): Promise<readonly string[]>
@@ -33,8 +33,8 @@ export interface DiskFile {
   /** Resolves with the number of bytes read, which is less than `length` at the end of the file. */
   read(into: Uint8Array, length: number, position: number): Promise<number>
   /**
-   * A text that changes whenever the file is written, truncated, renamed or deleted. It is cheap and never blocks.
-   * Undefined if the file has just changed, or if only a lookup of its path can show a change.
+   * Returns the file's stamp: a text that changes whenever the file is written, truncated, renamed or deleted. It is
+   * cheap and never blocks. Undefined if the file has just changed, or if only a lookup of its path can show a change.
    */
   stamp?(): string | undefined
   close(): Promise<void>
@@ -46,7 +46,10 @@ export interface StampedDirectory {
   close(): void
 }
 
-/** A stamp does not show that a directory above was renamed or mounted over, so it is trusted for only this long. */
+/**
+ * How long an unchanged stamp is trusted. The time is limited, because a stamp does not change when a parent directory
+ * is renamed or mounted over.
+ */
 export const maxStampTrustMs = 30_000
 
 export interface FileStat {
@@ -146,7 +149,7 @@ function stampOf(fd: number): string | undefined {
     const { ino, size, ctimeMs } = fstatSync(fd)
     return Date.now() - ctimeMs < minStampAgeMs ? undefined : `${ino} ${size} ${ctimeMs}`
   } catch {
-    // The asynchronous calls that follow report the error.
+    // Return no stamp after an error. The asynchronous calls that follow report the error.
     return undefined
   }
 }

@@ -83,7 +83,10 @@ export class FollowedPath {
   /** When the path was first found missing. */
   #absentAt: number | undefined
   #failure: Failure | undefined
-  /** Set if the last visit found nothing to do: the open files' stamps from before that visit, and when they expire. */
+  /**
+   * Set if the last visit found nothing to do: the open files' stamps (see `DiskFile.stamp`) from before that visit,
+   * and when the stamps expire.
+   */
   #idle: { readonly stamps: ReadonlyMap<KnownFile, string>; readonly until: number } | undefined
 
   constructor(path: string, origin: LogPattern, deps: PathDeps, { current, rotated, since, isNew }: InitialState) {
@@ -132,7 +135,7 @@ export class FollowedPath {
     return isMore
   }
 
-  /** Whether only a change to one of the open files can give this path anything to do. */
+  /** Whether this path has no work left, so that it needs another visit only if one of its open files changes. */
   get #isAtRest(): boolean {
     return (
       this.#failure === undefined &&

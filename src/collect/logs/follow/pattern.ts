@@ -25,7 +25,9 @@ export class FollowedPattern {
   #dueAt = -Infinity
   #hasWarnedOfNoMatch = false
   readonly #directories: ScannedDirectories
-  /** Until then (monotonic milliseconds), a scan is left out if its directories have not changed. */
+  /**
+   * Until this time (monotonic milliseconds), a scan is skipped if the directories of the last scan have not changed.
+   */
   #trustedUntil = -Infinity
 
   constructor(origin: LogPattern, deps: FollowerDeps) {

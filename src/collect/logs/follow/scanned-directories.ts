@@ -1,6 +1,6 @@
 /**
- * Keeps open the directories that a glob scan has listed. Their stamps show, without listing them again, whether a new
- * scan could give another result.
+ * Keeps open the directories that a glob scan has listed. A directory's stamp is a text that changes whenever its
+ * entries do. So the stamps show, without a new listing, whether a new scan could give another result.
  */
 import type { StampedDirectory } from './disk.ts'
 import type { TimeoutDisk } from './timeout-disk.ts'
@@ -32,7 +32,7 @@ export class ScannedDirectories {
     const stamps = new Map<StampedDirectory, string>()
     const before = [...this.#open]
     this.#release()
-    // Open them anew, because a path may lead to another directory by now.
+    // Open the directories again, because a path may lead to another directory by now.
     for (const [path, known] of before) {
       if (known === undefined) this.#open.set(path, undefined)
       else await this.#add(path)

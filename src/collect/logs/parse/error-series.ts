@@ -5,11 +5,14 @@ import type { ErrorLine } from './parser.ts'
 import type { Writable } from '../rules/line-pattern.ts'
 import { isRoutine } from './routine-errors.ts'
 
-/** Lines this close together are one occasion, because one failure is often logged for each partition or request. */
+/**
+ * Lines this close together count as one occurrence of the error (an "occasion"), because one failure is often logged
+ * for each partition or request.
+ */
 const occasionMs = 10_000
 /**
- * The number of occasions without a pause after which an error counts as repeating. They take at least 30 s, or 2
- * minutes for a routine error.
+ * The number of occasions without a pause after which an error counts as repeating. That many occasions take at least
+ * 30 s, or 2 minutes for a routine error.
  */
 const minOccasions = (error: LoggedError): number => (error.isRoutine ? 13 : 4)
 

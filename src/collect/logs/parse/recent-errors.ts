@@ -5,7 +5,10 @@ import type { ErrorLine } from './parser.ts'
 import { ErrorSeries, kindOf } from './error-series.ts'
 
 const maxKindsPerShelf = 20
-/** The most shelves that are kept. A limit is needed, because a glob over dated file names keeps matching new paths. */
+/**
+ * The most shelves that are kept. A shelf holds the errors of one file and level. A limit is needed, because a glob
+ * over dated file names keeps matching new paths.
+ */
 const maxShelves = 200
 
 /** The error series of one file and level, by kind. The least recently logged comes first. */
@@ -56,8 +59,8 @@ export class RecentErrors {
 }
 
 /**
- * The kind to drop from a full shelf: the least recently logged one. A kind with several lines counts as logged until
- * it would count as stopped, so that it outlasts a flood of single lines.
+ * The kind to drop from a full shelf: the least recently logged one. For a kind with several lines, the time at which
+ * it would count as stopped is used in place of its last line's time, so that it outlasts a flood of single lines.
  */
 function kindToEvict(shelf: Shelf): string {
   let least = { kind: '', until: Infinity }

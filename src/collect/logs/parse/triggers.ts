@@ -2,7 +2,10 @@
 import type { EventClass, LogEvent } from '../../../model/facts/log-event.ts'
 import type { FactName } from '../../../model/view.ts'
 
-/** The sources to poll for each event class. Other classes change nothing that the sources read, or are not urgent. */
+/**
+ * The sources (the parts of the exporter that poll the cluster) to trigger for each event class. Other classes change
+ * nothing that the sources read, or are not urgent.
+ */
 const sourcesOf: Readonly<Partial<Record<EventClass, readonly FactName[]>>> = {
   failover: ['liveness', 'topology', 'zookeeper', 'quorum'],
   session: ['sessions', 'znodes', 'topology'],
@@ -18,7 +21,7 @@ const sourcesOf: Readonly<Partial<Record<EventClass, readonly FactName[]>>> = {
 const freshMs = 10_000
 /**
  * An event that repeats within this time triggers no poll, because nothing has changed. This lets the exporter return
- * to the calm pace while a cluster stays degraded.
+ * to its normal poll interval while a cluster stays degraded.
  */
 const quietMs = 120_000
 /** The minimum interval between two triggers. */

@@ -1,4 +1,7 @@
-/** Merges the logs of all origins into one fact. Its counters never fall, whichever origin restarts or is removed. */
+/**
+ * Merges the logs of all origins into one result. An origin is a place from which logs are read: the local files, a
+ * sidecar or a pod. Its counters never fall, whichever origin restarts or is removed.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { logLevels, type LogEvent } from '../../../model/facts/log-event.ts'
 import type { EventTally, LineTally, LogOrigin, Logs } from '../../../model/facts/logs.ts'
@@ -7,9 +10,9 @@ import { OriginLogs } from './origin-logs.ts'
 import type { LogsUpdate } from './origin.ts'
 
 /**
- * The recent events that are kept. The origins have equal shares, so that one host's flood pushes out nothing of
- * another: 3 origins keep 1,000 each, and 150 or more keep 20 each. Both numbers are choices. Larger ones cost memory,
- * and with smaller ones a burst is cut before the engine has seen it.
+ * The number of recent events that are kept. The origins have equal shares, so that a flood from one host pushes out no
+ * event of another host: 3 origins keep 1,000 each, and 150 or more keep 20 each. Both numbers are choices. Larger ones
+ * cost memory, and with smaller ones a burst is cut before the engine has seen it.
  */
 const maxEvents = 3_000
 const minShare = 20
@@ -32,7 +35,7 @@ export class MergedLogs {
     }
   }
 
-  /** Without `origin`, it adds the local files. */
+  /** Adds an origin. Without the argument, the origin is the local files. */
   add(origin?: LogOrigin): OriginLogs {
     const added = new OriginLogs(origin)
     this.#origins.add(added)
@@ -66,8 +69,9 @@ export class MergedLogs {
       })
     }
     // New events move to the end of the list (`#withNewsLast`), which must not reorder one origin's events. Example: a
-    // shutdown at 10:00 is still marked as new when a restarted sidecar delivers the start at 10:01 as past. The list
-    // would read "start, shutdown", as if the server were down. So the origin's earlier events lose their mark.
+    // shutdown at 10:00 is still marked as new when a restarted sidecar delivers the start at 10:01 as an old event
+    // (`isPast`). The list would read "start, shutdown", as if the server were down. So the origin's earlier events are
+    // no longer marked as new.
     if (isPast) for (const event of from.events) this.#fresh.delete(event)
     else for (const event of newest) this.#fresh.add(event)
     if (newest.length > 0) this.#newest = undefined
@@ -86,7 +90,10 @@ export class MergedLogs {
     from.setState(false, reason, now, isSilent)
   }
 
-  /** The same object until something changes. The files of an origin that is down are unknown, and so left out. */
+  /**
+   * The merged logs, which are the same object until something changes. The files of an origin that is down are
+   * unknown, and so left out.
+   */
   get logs(): Logs {
     if (this.#logs !== undefined) return this.#logs
     const all = [...this.#origins]

@@ -1,4 +1,7 @@
-/** What the exporter keeps of one origin's logs. It outlasts a restart of that origin. */
+/**
+ * What the exporter keeps of one origin's logs. An origin is a sidecar, a pod or the local files. The data outlasts a
+ * restart of the origin.
+ */
 import { mostSignificant, type LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { LogFile, LogOrigin } from '../../../model/facts/logs.ts'
@@ -72,8 +75,9 @@ export class OriginLogs {
       for (const error of [...this.errors, ...errors.map((each) => this.#placed(each))]) {
         const key = `${error.file} ${error.kind}`
         const known = newestOfKind.get(key)
-        // A restarted sidecar reads the same line again, without correcting its time zone. Zones differ by multiples of
-        // 15 min. So with an equal count, 12:00:07 is the error that is known as 10:00:07, and the known time stays.
+        // Keep the known time of an error if the count is equal and the two times differ by a multiple of 15 min, as
+        // time zones do. A restarted sidecar reads the same line again without correcting its time zone, so it may
+        // report 12:00:07 for the error that is known as 10:00:07.
         const isSame = known?.count === error.count && (known.lastAt - error.lastAt) % quarterMs === 0
         if (!isSame) newestOfKind.set(key, error)
       }

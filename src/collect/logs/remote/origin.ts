@@ -1,4 +1,7 @@
-/** What the readers of remote logs have in common. */
+/**
+ * What the readers of remote logs have in common. An origin is a place from which logs are read, such as a sidecar or a
+ * pod.
+ */
 import type { Logs } from '../../../model/facts/logs.ts'
 
 /**
@@ -6,7 +9,7 @@ import type { Logs } from '../../../model/facts/logs.ts'
  * before.
  */
 export interface LogsUpdate extends Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'> {
-  /** The counters start again when this changes. */
+  /** Identifies the origin's current run. The counters start again from 0 when this value changes. */
   readonly run: string
   /**
    * The update's lines predate the exporter's first request, or may have been counted already. They can explain an
@@ -22,6 +25,7 @@ export interface OriginSink {
 }
 
 /**
- * The most sidecars that are read, and the most pods. A choice that bounds connections and memory. Others go unread.
+ * The most sidecars that are read, and the most pods. The limit is a choice that bounds connections and memory. Further
+ * sidecars and pods are not read.
  */
 export const maxOrigins = 500

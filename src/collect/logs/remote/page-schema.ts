@@ -11,9 +11,9 @@ import { allRules } from '../rules/all.ts'
 
 const rules = new Map(allRules.map((rule) => [rule.event, rule]))
 /**
- * Bounds the work of JSON.parse, since 1 MiB can hold 500,000 values. A choice: several times a full page, whose 200
- * events of up to about 30 values make 6,000. Commas inside strings count too, so a tight limit would reject valid
- * pages.
+ * The most JSON values in a response (a "page"). The limit bounds the work of JSON.parse, since 1 MiB can hold 500,000
+ * values. It was chosen as several times the size of a full page, whose 200 events of up to about 30 values make 6,000.
+ * Commas inside strings count too, so a tight limit would reject valid pages.
  */
 const maxValues = 50_000
 

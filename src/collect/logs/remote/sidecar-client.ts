@@ -1,4 +1,4 @@
-/** Polls one sidecar. Each has a loop of its own, so one that hangs delays no other. */
+/** Polls one sidecar. Each sidecar has a loop of its own, so a sidecar that hangs delays no other. */
 import http from 'node:http'
 import https from 'node:https'
 import { maxHoldMs, pageLimits, sidecarPath } from '../../../model/facts/sidecar-page.ts'
@@ -20,19 +20,25 @@ export interface SidecarAccess {
 }
 
 /**
- * A sidecar without new events holds a request for 5 s. The further 3 s for connecting and sending are a choice: less
- * would report a busy sidecar as hung, and more would delay the report of a hung one.
+ * The timeout of a request. A sidecar without new events holds a request for 5 s. The further 3 s for connecting and
+ * sending are a choice: less would report a busy sidecar as hung, and more would delay the report of a hung one.
  */
 const timeoutMs = maxHoldMs + 3_000
 /**
- * Between two requests. In a flood of lines, a sidecar then costs at most 2.5 pages of 1 MiB (`pageLimits`) per second.
- * A choice: a shorter pause costs more CPU, and a longer one delays the next event.
+ * The pause between two requests. In a flood of lines, a sidecar then costs at most 2.5 pages of 1 MiB (`pageLimits`)
+ * per second. A choice: a shorter pause costs more CPU, and a longer one delays the next event.
  */
 const pauseMs = 400
-/** After a failure. A choice: less sends more requests to a dead host, and more notices its return later. */
+/**
+ * The pause after a failure. The value is a choice: a shorter pause sends more requests to a dead host, and a longer
+ * one notices the host's return later.
+ */
 const retryMs = 2_000
 
-/** One deadline covers the whole request, so a connection that times out is `hung` too. */
+/**
+ * The failure reasons that mean that the sidecar does not respond. One deadline covers the whole request, so a
+ * connection that times out is `hung` too.
+ */
 const unresponsiveReasons: readonly FailureReason[] = ['timeout', 'no_route', 'hung']
 
 const statusTexts: Readonly<Record<number, string>> = {

@@ -1,6 +1,6 @@
 /**
- * Turns one sidecar's pages into updates. It converts their times to the exporter's clock, and drops the events that a
- * restarted sidecar has read again.
+ * Turns one sidecar's pages (its responses) into updates. It converts their times to the exporter's clock, and drops
+ * the events that a restarted sidecar has read again.
  */
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { SidecarPage } from '../../../model/facts/sidecar-page.ts'
@@ -24,18 +24,22 @@ const minSkewMs = 2_000
 const maxFiles = 200
 
 /**
- * A sidecar corrects the time zone of a new line, but not of one that it reads again. Zones differ by multiples of
- * 15 min, so only the remainder is compared: 10:00:07 and 12:00:07 both give 7 s.
+ * Identifies an event regardless of its time zone, because a sidecar corrects the time zone of a new line, but not of
+ * one that it reads again. Zones differ by multiples of 15 min, so only the remainder is compared: 10:00:07 and
+ * 12:00:07 both give 7 s.
  */
 const identityOf = ({ at = 0, event, text }: LogEvent): string => `${at % quarterMs} ${event} ${text}`
 
 export class SidecarPages {
-  /** For the next request. */
+  /** The sidecar's run and the cursor to send in the next request. */
   position = { run: '', after: 0 }
   readonly #since: number
   /** By file, the identity of the last event that was passed on. */
   readonly #lastEvents = new Map<string, string>()
-  /** By event name, how much of this run's count is taken to repeat the run before. It is subtracted on every page. */
+  /**
+   * For each event name, the part of the current run's count that is assumed to repeat events of the sidecar's previous
+   * run. It is subtracted on every page.
+   */
   #repeats = new Map<string, number>()
   #skewMs = 0
 
@@ -56,8 +60,8 @@ export class SidecarPages {
     for (const event of newEvents) this.#lastEvents.set(event.file, identityOf(event))
     return {
       run,
-      // If the exporter has asked for 60 s, the first page of a sidecar that has run for an hour is history. That of
-      // one that started 10 s ago is new, unless that sidecar reads its files from their beginning.
+      // The first page of a sidecar's run holds old events if the sidecar started before the exporter began to ask, or
+      // if the sidecar reads its files from their beginning. Otherwise its events are new.
       isPast: isNewRun && (rereads || uptimeMs > now.mono - this.#since),
       files,
       lines,
@@ -80,16 +84,18 @@ export class SidecarPages {
   }
 
   /**
-   * A sidecar that was killed resumes at its last saved position, and so reads some lines again. Example: the last
-   * event passed on from a file was B, and the new run's first page has A, B and C. Only C is new.
+   * Drops the events that were already passed on. A sidecar that was killed resumes at its last saved position, and so
+   * reads some lines again. Example: the last event passed on from a file was B, and the new run's first page has A, B
+   * and C. Only C is new.
    */
   #withoutRepeats({ newest: events, events: tallies }: SidecarPage): readonly LogEvent[] {
     const seenUpTo = new Map<string, number>()
     for (const [index, event] of events.entries())
       if (this.#lastEvents.get(event.file) === identityOf(event)) seenUpTo.set(event.file, index)
     const newEvents = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
-    // The counters include repeats that the page has no room to list. If an event's counter is 250, and 3 such events
-    // follow the last known one, the other 247 are repeats. If the page lists no known event, all 250 count as new.
+    // Count as repeats all events except those that follow the last known event, because the counters include repeats
+    // that the page has no room to list. If an event's counter is 250, and 3 such events follow the last known one, the
+    // other 247 are repeats. If the page lists no known event, all 250 count as new.
     const repeated = seenUpTo.size === 0 ? [] : tallies
     this.#repeats = new Map(
       repeated.map(({ event, count }) => [event, count - newEvents.filter((each) => each.event === event).length]),

@@ -25,7 +25,7 @@ export interface CanaryDeadlines {
   readonly readMs: number
 }
 
-/** With the default interval, a write that hangs is reported within 4 s. */
+/** The usual deadlines. With them and the default interval, a write that hangs is reported within 4 s. */
 export const canaryDeadlines: CanaryDeadlines = {
   connectMs: 1_500,
   replicationMs: 2_000,
@@ -34,9 +34,9 @@ export const canaryDeadlines: CanaryDeadlines = {
 }
 
 /**
- * Stretches the deadlines for connecting, replicating and writing by `responseMs`. The lane cannot do this, because it
- * sees neither the connecting nor a write's wait for a slow follower. `readMs` stays as it is, because the lane
- * stretches it.
+ * Lengthens the deadlines for connecting, replicating and writing according to `responseMs`. The lane (the canary's
+ * connection in the broker's gate) lengthens a request's deadline for a slow broker, but it sees neither the time to
+ * connect nor a write's wait for a slow follower. `readMs` stays as it is, because the lane lengthens that deadline.
  */
 export function stretchedDeadlines(usual: CanaryDeadlines, responseMs: number): CanaryDeadlines {
   const replicationMs = stretchedWaitMs(usual.replicationMs, responseMs)
@@ -59,7 +59,10 @@ export interface Outcome {
   readonly attempt: CanaryAttempt
   /** The broker no longer leads some of the partitions. */
   readonly hasLeaderMoved?: boolean
-  /** The gate did not let the write or its read pass, so the attempt says nothing about the broker. */
+  /**
+   * The broker's gate, which limits requests that could block a thread, refused to send the write or its read. The
+   * attempt therefore says nothing about the broker.
+   */
   readonly isWithheld?: boolean
   /** A quota was exceeded, and the broker ignores the connection for this long. */
   readonly throttleTimeMs?: number

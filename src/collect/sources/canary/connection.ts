@@ -1,4 +1,7 @@
-/** The canary's connection to one broker, which is its lane in the broker's gate. Each record is sent once. */
+/**
+ * The canary's connection to one broker, which is a lane of the broker's gate. The gate limits the requests that could
+ * block the broker's threads. Each record is sent once.
+ */
 import type { ApiVersions, Call } from '../../kafka/api.ts'
 import type { ConnectionOptions } from '../../kafka/connection.ts'
 import type { Gate } from '../../kafka/gate/gate.ts'
@@ -19,8 +22,9 @@ export interface CanaryConnectionSetup {
 }
 
 /**
- * The canary connects only to brokers that respond to probes. If such a broker closes one new connection, it may be
- * shutting down. If it closes the next one too, it is limiting the exporter's connections, which is no outage.
+ * The failure for a broker that keeps closing new connections. The canary connects only to brokers that respond to
+ * probes. If such a broker closes one new connection, it may be shutting down. If it closes the next one too, it is
+ * limiting the exporter's connections, which is no outage.
  */
 const connectionLimit = failed('protocol', 'the broker closes new connections: check max.connections.per.ip')
 
@@ -93,8 +97,8 @@ export class CanaryConnection {
     return this.#request({
       api: 'Produce',
       call: (versions) => produceCall(versions, request),
-      // A repeat sends a new record, because the first one may have been appended, and the ledger identifies a record
-      // by its timestamp.
+      // If an unanswered write is repeated, send a new record. The first record may have been appended, and the check
+      // for lost records (ledger.ts) identifies a record by its timestamp, so the two must differ.
       repeatCall: (versions) => produceCall(versions, { ...request, record: canaryRecord(this.#setup.clock()) }),
       deadlineMs,
     })

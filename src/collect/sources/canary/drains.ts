@@ -17,7 +17,8 @@ export class Drains {
 
   observe({ partitions, brokers }: Topology, topic: string): void {
     const hosts = replicasOfTopic(partitions, topic)
-    // The deletion of the topic drains no broker.
+    // If no broker has a replica any more, the topic was deleted, which does not mean that the brokers are being
+    // drained.
     for (const id of this.#hosts) if (hosts.size > 0 && !hosts.has(id)) this.#draining.set(id, Infinity)
     this.#hosts = [...hosts.keys()]
     for (const [id, before] of this.#draining) {

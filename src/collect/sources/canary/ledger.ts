@@ -8,7 +8,10 @@ export interface PartitionLeader {
   readonly broker: number
   /** -1 if the metadata has no leader epochs. */
   readonly epoch: number
-  /** See `AnsweringBroker`. After a restart, a broker may lead again before the topology shows the new epoch. */
+  /**
+   * When the broker last came back up (see `AnsweringBroker`). It is needed because after a restart, a broker may lead
+   * again before the topology shows the new epoch.
+   */
   readonly returnedAt: number | undefined
 }
 
@@ -75,7 +78,7 @@ export class CanaryLedger {
     if (!isSameLeadership(records.last.leadership, record.leadership)) {
       records.isBeingSearched = true
       const kept = await countKept(records, record.offset, find).finally(() => (records.isBeingSearched = false))
-      // Without this record in the list, the next write repeats the search.
+      // The log could not be read. Do not remember this record, so that the next write repeats the search.
       if (kept === undefined) return false
       this.lostRecords += offsets.length - kept
       offsets.length = timestamps.length = kept

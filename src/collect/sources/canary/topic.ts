@@ -56,7 +56,9 @@ const smallClusterWaitMs = 10_000
  */
 const unresponsiveAddressWaitMs = 300_000
 
-/** A topic that is still missing after this time is a problem, even if Kafka has not refused to create it. */
+/**
+ * A topic that is still missing after this time is reported as a problem, even if Kafka has not refused to create it.
+ */
 const maxCreationMs = smallClusterWaitMs + creationTimeoutMs
 
 const waitingForBrokers = 'it waits until three brokers are up, or all brokers of a smaller cluster for 10 s'
@@ -194,7 +196,7 @@ export class CanaryTopic {
       this.awaitedAddresses = unresponsive.map(([text]) => text)
     }
     if (this.awaitedAddresses.length > 0) {
-      // The creation is not overdue while it waits on purpose.
+      // Restart the time for which the topic counts as missing, so that a deliberate wait is not reported as a problem.
       this.#missingSince = now
       return undefined
     }

@@ -40,7 +40,7 @@ export interface Writes {
 /** What the loop does in each interval. undefined: nothing, because the broker leads no partition of the topic. */
 export type Task = Writes | WriteObstacle | undefined
 
-/** How long attempts are kept. The verdict `slow` needs a minute of them. */
+/** How long attempts are kept. The engine needs a minute of attempts to judge the canary as `slow`. */
 const keepAttemptsMs = 90_000
 
 /**

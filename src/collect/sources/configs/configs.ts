@@ -2,8 +2,8 @@
  * The source `configs`: reads topic and broker configs with DescribeConfigs. One broker is asked for all topic configs,
  * and every broker for its broker configs, on separate connections.
  *
- * schedule.ts decides what is due, topic-reader.ts sends the requests for topics without exhausting a
- * broker's threads, and draft.ts merges the responses into the next fact.
+ * schedule.ts decides what is due, topic-reader.ts sends the requests for topics without exhausting a broker's threads,
+ * and draft.ts merges the responses into the next fact (the result of a poll).
  */
 import { errorCodes, isOlderThan27, isOlderThan37, notOffered } from '../../kafka/api.ts'
 import { describeConfigsCall } from '../../kafka/describe-configs.ts'
@@ -128,7 +128,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     // waiting for ZooKeeper, because the fact includes that.
     const unansweredSince = view.service.hasQuorum ? this.#topics.unansweredSince : undefined
     // Also report a fact while requests are held back, and when the quorum returns: until its return is reported, the
-    // gates repeat no request.
+    // brokers' gates (kafka/gate/) repeat no unanswered request.
     const isHeldBack = this.#quorumTest === 'no_quorum' || this.#quorumTest === 'guess_refused'
     const concernsQuorum = isHeldBack || before?.awaitsQuorum === true
     const hasNews = hasResponse || unansweredSince !== before?.unansweredSince || concernsQuorum
@@ -148,8 +148,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
   #plan(view: View, partitions: Partitions, draft: ConfigDraft, now: number, isRefresh: boolean): ReadPlan {
     const brokers = answeringBrokers(view)
     const mayBlock = this.#mayBlock(view, now)
-    // Make no quick reads while the quorum is uncertain. They would nearly always block a thread in the seconds before
-    // a lost quorum is detected.
+    // Do not read any topic at the short interval while the quorum is uncertain. Such reads would nearly always block a
+    // thread in the seconds before a lost quorum is detected.
     const critical = mayBlock || isQuorumUncertain(view) ? new Set<string>() : criticalTopics(partitions, draft, now)
     const ages = { dueBefore: this.#dueBefore, healthyMs: healthyIntervalMs(view, partitions) }
     const due = mayBlock ? [] : dueTopics(partitions, draft, now, ages, critical)
@@ -237,7 +237,8 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
 
   /**
    * Whether a request for topic configs is likely to block a broker's thread, because ZooKeeper has no quorum. Right
-   * after the exporter's start there is no quorum verdict yet, so the states of the ZooKeeper servers are used instead.
+   * after the exporter's start the engine has not yet decided whether the quorum is lost, so the states of the
+   * ZooKeeper servers are used instead.
    */
   #mayBlock(view: View, now: number): boolean {
     return this.setup.isQuorumLost() || (now - this.#startedAt < quorumVerdictDelayMs && isQuorumUncertain(view))

@@ -1,5 +1,6 @@
 /**
- * Merges DescribeConfigs responses with the previously read configs into the next `Configs` fact.
+ * Merges DescribeConfigs responses with the previously read configs into the next `Configs` fact, which is the result
+ * of a poll.
  */
 import { truncate } from '../../../model/text/text.ts'
 import { errorCodes } from '../../kafka/api.ts'

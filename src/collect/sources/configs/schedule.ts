@@ -4,7 +4,7 @@
  * - Topics whose ISR has shrunk: immediately. Topics under min ISR: every 2 s, for the first 5 minutes.
  * - Other unhealthy topics: every 15 s.
  * - Other topics, and brokers: every 60 s in a small cluster, else every 300 s.
- * - Everything, before may-stop grants a turn or plans a restart (`Poll.refreshAt`).
+ * - Everything, before may-stop grants a turn (a restart lock) or plans a restart (`Poll.refreshAt`).
  */
 import {
   currentConfigsMs,
@@ -20,12 +20,12 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import { fewestInSync, type ConfigDraft } from './draft.ts'
 
 /**
- * A poll is filled up to this many topics with topics that have a low replication factor (see `safeReplicationFactor`).
- * Those topics have the lowest priority.
+ * If fewer than this many topics are due, a poll adds topics with a low replication factor (see
+ * `safeReplicationFactor`) up to this number. Those topics have the lowest priority.
  */
 const maxLowReplicationTopics = 500
 
-/** How often the configs of a broker or of a healthy topic are read at least. */
+/** The longest interval between two reads of the configs of a broker or of a healthy topic. */
 const maxIntervalMs = 300_000
 
 /**
@@ -44,8 +44,8 @@ const unhealthyIntervalMs = 15_000
 export const criticalIntervalMs = 2_000
 
 /**
- * How long after an ISR has shrunk the quick reads go on. From then on, the interval of 15 s is at most 5 % of the
- * outage.
+ * How long after an ISR has shrunk the topic is read every `criticalIntervalMs`. From then on, the interval of 15 s is
+ * at most 5 % of the outage.
  */
 const maxCriticalMs = 300_000
 
@@ -144,16 +144,22 @@ export function criticalTopics(partitions: Partitions, draft: ConfigDraft, now: 
   return critical
 }
 
-/** Whether polls every `criticalIntervalMs` are worth their load. With too many topics, they would not read them sooner. */
+/**
+ * Whether polls every `criticalIntervalMs` are worth their load. With too many critical topics, such polls would read
+ * each topic no sooner than `unhealthyIntervalMs` does.
+ */
 export function needsQuickPolls(critical: ReadonlySet<string>): boolean {
   return critical.size > 0 && critical.size <= (maxCriticalTopics * unhealthyIntervalMs) / criticalIntervalMs
 }
 
-/** How old the broker configs may be, given the topics that a poll reads. Topics may inherit their values. */
+/**
+ * How old the broker configs may be, given the topics that a poll reads. The topics matter because they may inherit
+ * values from the broker configs.
+ */
 export function brokerIntervalMs(draft: ConfigDraft, due: readonly string[], critical: ReadonlySet<string>): number {
   if (due.length === 0) return maxIntervalMs
-  // No quick reads if a broker denies its configs. Such a broker is asked for a topic's configs instead, and in
-  // ZooKeeper mode that can block a thread.
+  // Do not use `criticalIntervalMs` if a broker denies its configs. Such a broker is asked for a topic's configs
+  // instead, and in ZooKeeper mode that can block a thread.
   if (draft.hasDeniedBrokers || !needsQuickPolls(critical)) return unhealthyIntervalMs
   const isDefaultCritical = [...critical].some((name) => draft.topicConfig(name)?.inheritsMinIsr === true)
   return isDefaultCritical ? criticalIntervalMs : unhealthyIntervalMs
@@ -197,7 +203,8 @@ function inZookeeperMode({ liveness }: View): readonly string[] {
 
 /**
  * The brokers to ask for topic configs. While no ZooKeeper server is known to be serving, brokers in ZooKeeper mode are
- * preferred: in a migration to KRaft, only their responses prove ZooKeeper's quorum.
+ * preferred: in a migration to KRaft, only those brokers read topic configs from ZooKeeper, so only their responses
+ * show that ZooKeeper has a quorum.
  */
 export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
   const addresses = new Set(isAnyServing(view) ? [] : inZookeeperMode(view))
@@ -205,7 +212,9 @@ export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]
   return proving.length > 0 ? proving : brokers
 }
 
-/** Whether ZooKeeper is electing a leader, or has lost its quorum. The quorum verdict needs time to tell which. */
+/**
+ * Whether ZooKeeper is electing a leader, or has lost its quorum. The engine needs time to distinguish the two cases.
+ */
 export function isQuorumUncertain(view: View): boolean {
   if (inZookeeperMode(view).length === 0) return false
   const servers = [...(view.zookeeper?.value.servers.values() ?? [])]

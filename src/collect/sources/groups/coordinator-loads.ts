@@ -65,7 +65,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     this.pool.retainOnly([...brokers.values()].map(({ address }) => address))
     const budget = new TimeBudget(this.setup, 1, deadlineMarginMs)
     // If ACLs hide the internal topics, the exporter cannot see their leader changes. In that case, ask every broker
-    // before may-stop grants a turn. Keep asking each broker that reports that it is loading.
+    // before may-stop grants a turn (a restart lock). Keep asking each broker that reports that it is loading.
     const hasGroups = (view.groups?.value.knownIds.length ?? 0) > 0
     const areHidden = hasGroups && !topicsByName(partitions.layout).has(offsetsTopic)
     const hidden = hiddenRoles(partitions, areHidden ? [...brokers.keys()] : []).filter(
@@ -82,7 +82,7 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
       }),
     )
     const known = loads.filter((load) => load !== undefined)
-    // If no request was sent, return the previous object. The verdicts on the groups then need no recomputation.
+    // If no request was sent, return the previous object. The engine then need not evaluate the groups again.
     const isSame = known.length === this.#last?.loads.length && known.every((load, i) => load === this.#last?.loads[i])
     if (!isSame) this.#last = { loads: known }
     if (!loads.some((load) => load?.state === 'loading')) this.pace = pace

@@ -82,7 +82,10 @@ interface Listed {
 /** One broker, and its last responses about the groups that it coordinates. */
 export class Coordinator {
   readonly broker: AnsweringBroker
-  /** Empty while the broker does not respond, because its earlier responses may be outdated. */
+  /**
+   * The broker's groups, with their committed offsets. Empty while the broker does not respond, because its earlier
+   * responses may be outdated.
+   */
   groups: readonly GroupCommits[] = []
   /** Groups that this broker should coordinate, but no longer lists because they were deleted. */
   deleted: readonly string[] = []
@@ -141,7 +144,7 @@ export class Coordinator {
       return listGroupsCall(versions)
     }
     const answer = await this.#pool.request(this.broker.address, call, this.#budget.requestMs, 'optional')
-    // A server without ListGroups shows no groups, and nothing is wrong with it.
+    // A server that does not offer ListGroups has no groups to show. That is no fault, so its list counts as complete.
     this.hasListedAll ||= answer === notOffered
     if (!answer.ok) return answer === notOffered
     const { errorCode, groups } = answer.value

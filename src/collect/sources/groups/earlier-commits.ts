@@ -1,10 +1,16 @@
-/** Finds each committed offset in the previous poll, whose rows differ once a group or a topic has come or gone. */
+/**
+ * Finds each committed offset in the arrays of the previous poll. Their indexes (rows) differ from the current ones
+ * once a group or a topic has come or gone.
+ */
 import type { Commits } from '../../../model/facts/groups.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
 
 export type PolledCommits = Pick<Commits, 'layout' | 'committed'>
 
-/** For each row of `now`, the offset that its group had committed in its partition `before`. NaN: none was seen. */
+/**
+ * For each row of `now`, the offset that the same group had committed in the same partition in the poll `before`. NaN
+ * if that poll saw none.
+ */
 export function earlierCommits(before: PolledCommits | undefined, now: PolledCommits): Float64Array {
   if (before?.layout === now.layout) return before.committed
   const earlier = new Float64Array(now.committed.length).fill(Number.NaN)

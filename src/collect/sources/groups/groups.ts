@@ -127,8 +127,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     ])
     // An expected group that no broker has ever listed may not exist, so do not report it as unloaded.
     for (const id of sought) if (!listed.has(id)) unloaded.delete(id)
-    // Only this source shows when a coordinator serves its groups again. Stay at alert pace while one is loading, so that
-    // the end of a long load is seen as promptly as its start.
+    // Only this source shows when a coordinator serves its groups again. Keep the short poll interval (the alert pace)
+    // while a coordinator is loading, so that the end of a long load is seen as promptly as its start.
     const pace = unloaded.size > 0 ? { ...this.setup.pace, isBulk: false } : this.setup.pace
     this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
     const isShareStateServed = servesShareState(view, partitions, brokers)
@@ -167,7 +167,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /**
    * Records which expected groups do not exist. ListGroups alone does not prove that: a broker that has not begun to
    * load a partition of `__consumer_offsets`, or has failed to, lists its other groups without an error, and only
-   * OffsetFetch returns NOT_COORDINATOR. A confirmation holds as long as the same coordinator lists all its groups.
+   * OffsetFetch returns NOT_COORDINATOR. A group stays confirmed as absent as long as the same coordinator lists all
+   * its groups.
    */
   #confirmAbsent(
     ids: readonly string[],
@@ -262,14 +263,14 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   }
 }
 
-/** By partition: its leader, or -1 if no group consumes it. */
+/** For each partition, its leader, or -1 if no group consumes the partition. */
 function leadersOfConsumed({ partitionOf }: GroupLayout, partitions: Partitions): Int32Array {
   const leader = new Int32Array(partitions.leader.length).fill(-1)
   for (const row of partitionOf) leader[row] = partitions.leader[row] ?? -1
   return leader
 }
 
-/** False while a share coordinator is down or loading. */
+/** Whether the share coordinators serve their state. False while one of them is down or loading. */
 function servesShareState(
   { coordinators }: View,
   { layout, leader }: Partitions,

@@ -148,7 +148,7 @@ export class OldestRecords {
    * For each entry of `commits`, returns when its oldest unconsumed record was written, and how many records were
    * deleted before the group consumed them.
    * - `ends`: this poll's high watermark for each partition of the topology, or NaN if it was not read.
-   * - `offsets`: the last fact of the source `offsets`.
+   * - `offsets`: the last result of the source `offsets`.
    */
   async find(
     commits: CommittedOffsets,
@@ -264,8 +264,8 @@ export class OldestRecords {
       const { index, offset, maxLagMs } = position
       const estimate = index.date(offset, maxLagMs, now)
       if (estimate.askFor !== undefined) open.set(i, position)
-      // Report a rough age only if no better one can be expected. The engine rejects an age that grows faster than time
-      // passes, as a rough age would when it is refined.
+      // Report a rough age only if no better estimate can be expected. Refining a rough age would make it jump, and the
+      // engine rejects an age that grows faster than time passes.
       writtenAt[i] =
         estimate.askFor === undefined || this.#lookups.hasFailed(position, now) ? estimate.writtenAt : Number.NaN
     }
@@ -542,7 +542,10 @@ function writeTime(info: PositionInfo | undefined, times: RecordTimes, offset: n
   return Number.isNaN(fetched) ? (times.estimate(offset) ?? Number.NaN) : fetched
 }
 
-/** Whether another fetch could not change the result. A record in an open transaction may still be aborted. */
+/**
+ * Whether the result is final, so that another fetch is pointless. A record in an open transaction may still be
+ * aborted.
+ */
 function isFinal(info: PositionInfo | undefined): boolean {
   return info?.writtenAt !== undefined && info.isOpen !== true
 }

@@ -15,7 +15,8 @@ export interface Candidate extends PartitionName {
 
 /**
  * Without DescribeProducers, how long a partition is not fetched after it has stopped growing. Within this time a
- * broker with a hung disk leaves the ISRs in which it is a follower, and its gate then allows no Fetch.
+ * broker with a hung disk leaves the ISRs in which it is a follower, and the exporter then sends that broker no Fetch
+ * at all (kafka/gate/).
  */
 const isrShrinkMs = 60_000
 

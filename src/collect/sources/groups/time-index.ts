@@ -25,7 +25,7 @@ interface Answer {
 interface WriteTimeBounds {
   readonly after: number
   readonly before: number
-  /** `after` is only where the search ends, so the record may be older, or gone. */
+  /** True if `after` is only the limit of the search and no confirmed bound. The record may then be older, or gone. */
   readonly isOpen: boolean
 }
 

@@ -70,7 +70,7 @@ export class TimeLookups {
     this.#clock = clock
   }
 
-  /** Whether no better answer can be expected soon. */
+  /** Whether the lookup for this position has failed, so that no better estimate can be expected soon. */
   hasFailed(position: PositionWithoutAge, now: number): boolean {
     const { index, leader } = position
     if (this.#budgets.placesAt(leader, now)[storageOf(position)] === 0) return true
@@ -139,7 +139,10 @@ export class TimeLookups {
     }
   }
 
-  /** Row -> the reply, which is -1 if the leader finds nothing or is too old for the request. A row that failed is missing. */
+  /**
+   * Sends one request, and resolves with the reply for each partition's row. The reply is -1 if the leader finds
+   * nothing or is too old for the request. A row that failed is missing.
+   */
   async #request(
     { id, address }: AnsweringBroker,
     layout: Layout,

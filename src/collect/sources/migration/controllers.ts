@@ -10,14 +10,14 @@ import type { View } from '../../../model/view.ts'
 import { isConnectableHost, isLoopback } from '../../../model/helpers/host.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 
-/** `host:port` -> node id. A dynamic quorum's bootstrap servers have none. */
+/** `host:port` -> node id. The id is undefined for a dynamic quorum's bootstrap servers. */
 export type ListedControllers = ReadonlyMap<string, number | undefined>
 
 const none: ListedControllers = new Map()
 const maxControllers = 15
 /**
  * How long the controllers are still probed after the last server was seen in migration mode. That is long enough to
- * see the last restart of a migration end.
+ * see the end of a migration's last restart.
  */
 const lingerMs = 60_000
 /**

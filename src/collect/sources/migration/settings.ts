@@ -58,7 +58,7 @@ export class SettingsOfControllers {
   readonly #readings = new WeakMap<Connection, Reading>()
   /**
    * Address -> the number of unanswered DescribeConfigs requests, and when to send the next. Each of them may hold a
-   * request handler, so repeats follow the same schedule as in a broker's gate.
+   * request handler, so repeats follow the same schedule as for a broker (kafka/gate/schedule.ts).
    */
   readonly #unanswered = new Map<string, { readonly count: number; readonly nextAt: number }>()
   /** Whether any controller has been seen in migration mode. Until then, no controller is asked for its settings. */

@@ -17,7 +17,7 @@ import type { Triggers, Counters } from '../source.ts'
 import { wrongListener } from '../wrong-listener.ts'
 import { addOtherWord, queryConf, queryOptionalWord, queryState, type StateResponse } from './queries.ts'
 
-/** How long to wait for one server, and how often to read its details (membership and `ruok`). */
+/** The timeouts for one server, and how often to read its details (membership and `ruok`). */
 export interface Timeouts {
   /** How long one poll waits. After two polls with an overdue response, the server is `hung` or `unreachable`. */
   readonly pollMs: number

@@ -43,9 +43,12 @@ interface SessionsSetup extends EnsembleSetup {
   readonly askAdmin?: ClientSetup['askAdmin']
 }
 
-/** How often `cons` is read in a calm cluster. The interval is long because a server logs every four-letter command. */
+/**
+ * How often `cons` is read while nothing is wrong. The interval is long because a server logs every four-letter
+ * command.
+ */
 const calmConnectionsMs = 60_000
-/** How often the leader's `dump` is read in a calm cluster: often enough that the expiry times never go stale. */
+/** How often the leader's `dump` is read while nothing is wrong: often enough that the expiry times never go stale. */
 const calmDumpMs = 10_000
 /** How often `dump` is read while a broker that still has a session is down. */
 const downBrokerPollMs = 5_000
@@ -250,8 +253,8 @@ export class SessionsSource implements Source<Sessions> {
       knownTimeout(session, broker) ?? (broker === undefined ? undefined : maxDefaultTimeoutMs)
     const context = { chroot, sentAt, receivedAt, timeoutOf: assumedTimeout, ownSession }
     if (by === 'word') {
-      // A timeout above the assumed one would pass for clock skew, and make every expiry too early. So a timeout is
-      // assumed only if the dump cannot be read without it.
+      // Assume a value for an unknown session timeout only if the dump cannot be read without one. If the real timeout
+      // is longer than the assumed one, the difference looks like clock skew, and makes every expiry time too early.
       const withoutAssumption = readDump(text, { ...context, timeoutOf: knownTimeout })
       return withoutAssumption.ok ? withoutAssumption : readDump(text, context)
     }

@@ -61,7 +61,8 @@ export class ZooKeeperSource implements Source<Ensemble> {
     const trigger = (): void => this.#trigger(options.trigger)
     this.#watchOf = (server, all) => {
       const name = addressText(server)
-      // An address that is only being tested must not switch the exporter to alert pace.
+      // An address that is only being tested must not switch the exporter to the alert pace (its shorter poll
+      // interval).
       const alert = (): void => (this.#watches.has(name) ? this.#trigger(options.alert) : undefined)
       const setup = { tls, perNamespace, clock, counters, timeouts, alert, trigger }
       return new ServerWatch(server, adminServerOf(server, all, adminServers), setup)
@@ -94,7 +95,7 @@ export class ZooKeeperSource implements Source<Ensemble> {
       this.#trigger(this.#options.trigger)
     }
     this.#hasPolled = true
-    // If every server rejects all four-letter commands, return no fact. The source's status then reports why.
+    // If every server rejects all four-letter commands, return no result. The source's status then reports why.
     return ensemble.servers.size === 0 && ensemble.loadBalancedAddress === undefined ? undefined : ensemble
   }
 
@@ -171,7 +172,8 @@ export class ZooKeeperSource implements Source<Ensemble> {
   #adoptCandidates(): void {
     const members = this.#candidates
     const answering = [...members.values()].filter(({ isAnswering }) => isAnswering).length
-    // When switching back to the configured address, only that address is tested, so one response is enough.
+    // A single candidate is the configured address, to which the source switches back when no member responds. One
+    // response is enough in that case.
     const isReached = answering > 1 || (answering === 1 && members.size === 1)
     const [used, unused] = isReached ? [members, this.#watches] : [this.#watches, members]
     for (const [name, watch] of unused) if (!used.has(name)) watch.close()
