@@ -54,11 +54,14 @@ export interface CheckResult extends CheckVerdict {
   readonly whitelist?: string | undefined
   /** What the check could not find out, as sentences. */
   readonly notKnown: readonly string[]
-  /** The sources whose facts did not arrive in time. Unless this is empty, the level is not `ok`. */
+  /**
+   * The sources (the kinds of data that the exporter polls) whose results did not arrive in time. Unless this is empty,
+   * the level is not `ok`.
+   */
   readonly late: readonly string[]
   /** The sources whose requests the brokers keep answering with an error, or by closing the connection. */
   readonly refused: readonly FactName[]
-  /** The facts that ACLs hide. A longer --timeout would not make them available. */
+  /** The data that ACLs hide. A longer --timeout would not make it available. */
   readonly denied: readonly Denied[]
 }
 

@@ -44,8 +44,8 @@ function isBrokerCutOff({ view, judgement }: State): boolean {
 }
 
 /**
- * Whether the brokers' ZooKeeper addresses lead to nothing from here, to another ensemble, or to a load balancer. They
- * then say nothing about the ensemble, not even its size.
+ * Whether the ZooKeeper addresses in the brokers' configs are useless from this machine: none responds, or they lead to
+ * another ensemble or to a load balancer. Such addresses say nothing about the brokers' ensemble, not even its size.
  */
 export function isMisleading({ view }: State): boolean {
   const ensemble = view.zookeeper?.value

@@ -1,6 +1,7 @@
 /**
- * Watches one cluster for a few seconds, with the exporter's sources and verdicts, and returns the last state. It opens
- * no port and no file, and runs no source that writes.
+ * Watches one cluster for a few seconds, as the exporter would, and returns the last state. It opens no port and no
+ * file, and runs no source that writes. A source polls one kind of data, its result is a fact, and a verdict is a
+ * conclusion that the engine draws from the facts.
  */
 import { unmatchedLimitText } from '../../answers/advice/limit-text.ts'
 import { RunningSources } from '../../server/running-sources.ts'
@@ -55,7 +56,7 @@ const confirmSlowMs = 4_000
  * trips than this, so it could not finish over a slower link anyway.
  */
 const minRoundTrips = 5
-/** The time that must be left of --timeout after watching the replicas, to finish the check. */
+/** The part of --timeout that is reserved for finishing the check after it has watched the replicas. */
 const spareMs = 2_000
 /**
  * How long a check waits for its sources to close. The wait is short, because closing matters only for the ZooKeeper
@@ -83,7 +84,7 @@ export interface CheckObservation {
   readonly zookeeperServers: readonly string[]
   /** Topic configs were not requested, because that could have blocked a broker. */
   readonly hasSparedBrokers: boolean
-  /** The other requests that were withheld from some broker, because they could have blocked it. */
+  /** The other requests that were not sent to some broker, because they could have blocked it. */
   readonly withheld: ReadonlySet<RequestSubject>
   /**
    * A request for topic configs is still unanswered, so it may hold a broker's thread. A check can end before the

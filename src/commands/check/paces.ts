@@ -2,7 +2,7 @@
  * Adapts the sources' deadlines to a short check. The exporter learns from a late response that a server is slow, but a
  * check has no time for a failed first attempt. So its probes wait longer from the start, and its poll deadlines are
  * scaled by the measured latency: a check is often run through a VPN or a tunnel. After that, both kinds of deadline
- * stretch as usual.
+ * are extended for slow servers as usual.
  */
 import type { Config } from '../../config/config.ts'
 import { sources, type FactName, type Pace } from '../../model/sources.ts'
@@ -10,11 +10,14 @@ import { kafkaAccess } from '../../server/create-sources.ts'
 import { waitShare } from '../../collect/sources/kraft.ts'
 import { measureLink, type NetworkLink } from '../../collect/sources/link.ts'
 
-/** The paces of one check. A fact stays valid while the check waits for other facts. */
+/**
+ * The poll intervals and deadlines (paces) of one check. A poll's result stays valid while the check waits for other
+ * results.
+ */
 export class Paces {
   /**
-   * How long the check has been running. A poll may take half of this time, so that a response time that was too long
-   * for one poll is accepted by a later one.
+   * How long the check has been running. A poll may take half of this time, so that a server that was too slow for an
+   * early poll can still answer a later one.
    */
   elapsedMs = 0
   readonly link: NetworkLink

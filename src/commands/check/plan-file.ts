@@ -1,6 +1,7 @@
 /**
- * The file of --write-plan. A check that has its facts leaves its own complete plan there, or no plan at all. An earlier
- * plan is never deleted: Kafka's tool needs it to verify a reassignment and to remove its throttle.
+ * The file of --write-plan. If a check has read all the data that it needs, the file afterwards holds that check's
+ * complete plan, or no plan at all. An earlier plan is never deleted: Kafka's tool needs it to verify a reassignment
+ * and to remove its throttle.
  */
 import { lstat, open, rename, rm, writeFile } from 'node:fs/promises'
 import type { ReassignmentFix } from '../../answers/risks/report.ts'

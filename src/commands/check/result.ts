@@ -19,7 +19,7 @@ import type { CheckedRisk, CheckResult, FleetCheckResult, PlanOutcome } from './
 import { finalFindings, isIncomplete, limitsOf, missingFacts } from './uncertainties.ts'
 import type { CheckObservation } from './observe.ts'
 
-/** The values of --fail-on. Each also fails on everything before it. */
+/** The values of --fail-on. With each value, the check also fails on the levels that come earlier in this list. */
 export const thresholds = ['never', 'critical', 'warning', ...riskSeverities] as const
 
 export type Threshold = (typeof thresholds)[number]
@@ -104,8 +104,8 @@ function setupOf(
 
 /**
  * With --fail-on=critical, turns a warning that could hide an outage into `unknown`, so that the check does not pass.
- * That applies while facts are late. It also applies if ACLs hide min ISR, because the status then only warns that
- * writes may be rejected.
+ * That applies if some of the polled data did not arrive in time. It also applies if ACLs hide min ISR, because the
+ * status then only warns that writes may be rejected.
  */
 function uncertainHeadline(
   observation: CheckObservation,

@@ -1,4 +1,7 @@
-/** What `check` prints below its verdict: everything, or the part that fits a screen. render.ts lays it out. */
+/**
+ * What `check` prints below its verdict (the headline): everything, or the part that fits a screen. render.ts lays it
+ * out.
+ */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
@@ -94,7 +97,8 @@ function briefReview(
   const withheld = fullList(denied.map((name) => name.replaceAll('_', ' ')))
   return [
     { title: 'Risks', items: risks.map((risk) => plain(riskLine(risk, width))) },
-    // Show no fixes while facts are late, because those facts could change the fixes and their order.
+    // Show no fixes if some of the polled data did not arrive in time, because that data could change the fixes and
+    // their order.
     { title: 'Fixes, in this order', items: late.length > 0 ? [] : due, isNumbered: true },
     {
       title: 'Not known',

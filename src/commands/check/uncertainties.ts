@@ -1,4 +1,7 @@
-/** The findings and the list "Not known" for what a check of a few seconds could not find out. */
+/**
+ * The findings and the list "Not known" for what a check of a few seconds could not find out. A fact is the result of
+ * polling one kind of data, and it is late if it did not arrive in time.
+ */
 import { brokers, capitalize, list } from '../../model/text/text.ts'
 import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
 import {
@@ -83,8 +86,8 @@ function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObse
 }
 
 /**
- * A finding that it is not known whether out-of-sync replicas catch up or are stuck. The exporter decides that after
- * about 20 s, and a check has usually ended by then.
+ * A finding for out-of-sync replicas, which says that the check cannot distinguish whether they are catching up or
+ * stuck. The exporter decides that after about 20 s, and a check has usually ended by then.
  */
 function unwatchedReplicas(observation: CheckObservation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
   const { at, judgement } = observation.state
@@ -144,8 +147,9 @@ export function finalFindings(
 }
 
 /**
- * Raises the note about partitions that never accepted writes with acks=all to a warning. The exporter only notes them,
- * or it would alert forever. But a check has no history, so the writes may have stopped only a minute ago.
+ * Raises the note about partitions that never accepted writes with acks=all to a warning. The exporter reports such
+ * partitions only as a note, because it would otherwise alert forever. But a check has no history, so the writes may
+ * have stopped only a minute ago.
  */
 function asWarningIfUnwritable(finding: TypedFinding): TypedFinding {
   return finding.kind === 'never_writable' ? { ...finding, severity: 'warning' } : finding
@@ -224,7 +228,10 @@ function unprovenQuorums(observation: CheckObservation): readonly TypedFinding[]
   })
 }
 
-/** Only an exporter that has seen the followers fall behind knows whether the leader or they are at fault. */
+/**
+ * Reports as unknown whether writes succeed on leaders that may be isolated. Only an exporter that has seen the
+ * followers fall behind knows whether the leader or the followers are at fault.
+ */
 function unprovenLeaders({ state }: CheckObservation): readonly TypedFinding[] {
   return possiblyIsolatedLeaders(state).map((id) =>
     unknown(

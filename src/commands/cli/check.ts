@@ -37,7 +37,7 @@ interface Io {
   readonly out: Output
   readonly err: Output
   readonly env: Readonly<Record<string, string | undefined>>
-  /** From when the time limit counts, on the clock of `performance.now`. Default: now. */
+  /** When the time limit starts, on the clock of `performance.now`. Default: now. */
   readonly startedAt?: number
 }
 
@@ -148,8 +148,8 @@ async function reviewed(
 }
 
 /**
- * Moves an earlier plan away and writes the new one. Leaves the file alone if facts are missing, or if a running
- * reassignment needs the earlier plan for --verify.
+ * Moves an earlier plan away and writes the new one. Leaves the file alone if some of the cluster's data is missing, or
+ * if a running reassignment needs the earlier plan for --verify.
  */
 async function settlePlan(
   file: string,

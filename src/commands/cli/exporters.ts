@@ -1,6 +1,7 @@
 /**
- * Sends may-stop's requests to one or several exporters. The answer is yes only if every exporter says yes. If one
- * exporter refuses, the turns already taken at the other exporters are released.
+ * Sends may-stop's requests to one or several exporters. The answer is yes only if every exporter says yes. A yes comes
+ * with a turn, which is a restart lock. If one exporter refuses, the turns already taken at the other exporters are
+ * released.
  */
 import { Forbidden, messageOf, PermanentFailure } from './client.ts'
 import type { ExporterClient } from './target.ts'
@@ -11,7 +12,7 @@ const page = '/api/v1/may-stop'
 /**
  * A POST for a turn makes the exporter re-read all topic configs, which is too costly for a retry every 2 s. So after a
  * POST is refused, the command sends no further POST for this long, provided that the GET also says no. During this
- * time, even a no that is based on possibly stale facts is accepted.
+ * time, the command accepts a no from the GET even if it is based on possibly stale data.
  */
 const confirmedForMs = 15_000
 
@@ -66,7 +67,7 @@ export class Exporters {
     return answers.find(({ isForced }) => isForced === true) ?? worstOf(answers)
   }
 
-  /** The refusal of an exporter at which this client may not take a turn, if there is one. */
+  /** Returns an exporter's refusal if this client has no permission to take a turn there. */
   async forbidden(): Promise<ExportersAnswer | undefined> {
     return (await this.#queryEach('prepare')).find(({ isForbidden }) => isForbidden)
   }

@@ -1,6 +1,7 @@
 /**
  * The `failover-test` command: starts a test at a running exporter, runs the user's command, and prints the progress
- * and the result. The exporter measures and judges (src/answers/failover-test/). This file decides when the test ends.
+ * and the result. The exporter measures the failover and evaluates it (src/answers/failover-test/). This file decides
+ * when the test ends. A test needs a turn, which is the restart lock that may-stop grants.
  */
 import type { StartAnswer } from '../../answers/failover-test/requests.ts'
 import {
@@ -185,7 +186,7 @@ function planOf(argv: readonly string[], command: readonly string[] | undefined,
   }
 }
 
-/** Whether waiting cannot change a refusal. */
+/** Whether a refusal is final, so that waiting would not help. */
 function isFinal({ canWait, isProvisional }: StartAnswer): boolean {
   return canWait === false && isProvisional !== true
 }
@@ -319,7 +320,10 @@ class Run {
     }
   }
 
-  /** Releases the turn if no fault is present or still to be expected. A turn ends by itself once its servers are back. */
+  /**
+   * Releases the turn if the cluster has recovered, or if the fault has not happened and is no longer expected. A turn
+   * ends by itself once its servers are back.
+   */
   async #settleTurn({ phase }: Outcome, wasHeldBefore: boolean): Promise<void> {
     const state = this.#command?.().kind
     const isUntouched = phase === 'preparing' || phase === 'waiting_for_fault'

@@ -21,9 +21,9 @@ type Answer = { readonly target: ExporterClient } & (
 )
 
 /**
- * An exporter that does not respond is listed as unknown, because its clusters may be down. With `--cluster`, those
- * that watch other clusters are left out, and a single remaining answer is returned in full. The summary counts
- * a cluster with several exporters once, at its worst level.
+ * An exporter that does not respond is listed as unknown, because its clusters may be down. With `--cluster`, the
+ * exporters that watch other clusters are left out, and a single remaining answer is returned in full. The summary
+ * counts a cluster with several exporters once, at its worst level.
  */
 export async function combinedStatus(targets: readonly ExporterClient[]): Promise<Status | Listing> {
   const all = await Promise.all(targets.map(ask))
@@ -32,7 +32,7 @@ export async function combinedStatus(targets: readonly ExporterClient[]): Promis
   if (first === undefined)
     throw new Error(all.flatMap((answer) => ('error' in answer ? messageOf(answer.error) : [])).join('; '))
   if (first.status !== undefined && others.length === 0) return first.status
-  // Loaded only here, because it brings the code that judges a cluster, and `status` must start quickly.
+  // Loaded only here, because it brings the code that evaluates a cluster, and `status` must start quickly.
   const { fleetStatusOf, fleetHeadlineOf, levelOrder } = await import('../../answers/status/fleet.ts')
   const worstFirst = answers
     .flatMap(reportsOf)

@@ -18,11 +18,15 @@ const checkEveryMs = 2_000
 const rates = {
   small: { young: 1, oldPercent: 30 },
   /**
-   * Most of a large cluster's garbage is buffers, which count against the old generation until the young one is collected.
-   * With 50,000 partitions, these rates take less memory than those for a fleet, and cause fewer full collections.
+   * The rates for a large cluster. Most of its garbage is buffers, which count against the old generation until the
+   * young one is collected. With 50,000 partitions, these rates take less memory than those for a fleet, and cause
+   * fewer full collections.
    */
   large: { young: 1, oldPercent: 70 },
-  /** With V8's default percentage, a fleet of 100 clusters takes 170 MiB more. */
+  /**
+   * The rates for an exporter that watches several clusters (a fleet). With V8's default percentage, a fleet of 100
+   * clusters takes 170 MiB more.
+   */
   fleet: { young: 2, oldPercent: 30 },
 } as const
 

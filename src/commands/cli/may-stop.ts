@@ -1,4 +1,7 @@
-/** The `may-stop` command: parses its flags, waits for a yes, releases a turn, or prints the restart plan. */
+/**
+ * The `may-stop` command: parses its flags, waits for a yes, releases a turn (the restart lock that comes with a yes),
+ * or prints the restart plan.
+ */
 import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'

@@ -88,7 +88,7 @@ function perCluster(loaded: Valid, warningsOf: (cluster: Config) => readonly str
 /**
  * Logs uncaught exceptions instead of exiting, so that an exception in one cluster's socket or timer callback does not
  * stop the monitoring of all others. The affected cluster is not known here. If the exception has stopped a source,
- * that source's facts go stale, and the verdicts that depend on them become unknown.
+ * that source's polled data goes stale, and the conclusions that depend on the data become unknown.
  */
 function surviveErrors(logger: Logger): void {
   const logError = errorLog(logger)

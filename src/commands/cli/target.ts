@@ -1,7 +1,7 @@
 /**
  * Finds the cluster that a command is about, at the address of an exporter. Broker ids repeat across clusters, so an
- * answer about another cluster would look right. With `--cluster`, nothing is asked before the exporter has confirmed
- * the name.
+ * answer about another cluster would look right. With `--cluster`, no other request is sent before the exporter has
+ * confirmed the name.
  */
 import { clusterNamesText, clusterPath, isClusterName } from '../../model/settings/fleet.ts'
 import type { FleetStatus } from '../../answers/status/fleet.ts'
@@ -23,7 +23,10 @@ export class ExporterClient {
   /** The path of the cluster's routes below the address; undefined until the exporter has confirmed the name. */
   #prefix: string | undefined
 
-  /** Throws if the address is invalid, so that this is noticed before another exporter has granted a turn. */
+  /**
+   * Throws if the address is invalid, so that this is noticed before another exporter has granted a turn (a restart
+   * lock).
+   */
   constructor(address: string, connection: ClientOptions) {
     this.origin = pageUrl(address, '/').origin
     this.base = `${this.origin}${pageUrl(address, '/').pathname.slice(0, -1)}`

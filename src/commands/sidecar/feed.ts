@@ -64,8 +64,8 @@ export class Feed {
   }
 
   /**
-   * The page for a reader that has seen the run `run` up to the cursor `after`. Undefined unless the files have been
-   * read recently.
+   * The page for a reader that has seen the events up to the cursor `after`, from the sidecar process with the id
+   * `run`. Undefined unless the files have been read recently.
    */
   page(run: string, after: number): SidecarPage | undefined {
     const { wall, mono } = this.#clock()

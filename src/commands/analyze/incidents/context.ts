@@ -1,4 +1,4 @@
-/** What all incidents of one analysis are built from. */
+/** The shared input from which all incidents of one analysis are built. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { CitedLine } from '../../../model/records/incident.ts'
 import type { LogFileFacts, TimedEvent } from '../parsed-logs.ts'

@@ -10,7 +10,7 @@ const truncationEvents: ReadonlySet<string> = new Set(['kafka_truncating_below_h
 
 const truncationText = 'A replica truncated its log below the high watermark'
 
-/** Lines after which records may be missing, without saying whether any are. */
+/** The events after which records may be missing. Their lines do not say whether any records are. */
 const riskyEvents: Readonly<Record<string, string>> = {
   kafka_unclean_election: 'There was an unclean leader election',
   kraft_unclean_election: 'There was an unclean leader election',

@@ -27,7 +27,7 @@ export interface IncidentFindings {
 
 export interface IncidentParts extends IncidentFindings {
   readonly from: number
-  /** Undefined if no line shows the end of one of the findings. */
+  /** When the incident ended. Undefined if no line shows the end of one of the findings. */
   until: number | undefined
   /** A finding that begins by this time belongs to the incident. */
   reach: number

@@ -12,7 +12,7 @@ export interface Spell {
   readonly until: number
   /** The highest number of partitions at one time. */
   readonly partitions: number
-  /** The parts of the spell in which the number of partitions did not change. */
+  /** The parts of this interval in which the number of partitions did not change. */
   readonly steps: readonly SpellInterval[]
 }
 

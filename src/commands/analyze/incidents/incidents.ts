@@ -36,7 +36,7 @@ export interface TimeRange {
   readonly to: number
 }
 
-/** As many topics as the running exporter lists. */
+/** The most topics that an incident lists, which is the same limit as in the running exporter. */
 const maxTopics = 100
 /** Only the worst incidents get a chart, because more would slow the browser down. */
 export const maxCharts = 200
@@ -75,7 +75,10 @@ interface Ranked {
   readonly incident: Incident
 }
 
-/** The first measure in which two incidents differ decides. Higher is worse. */
+/**
+ * The measures by which incidents are ranked. The first measure in which two incidents differ decides, and the higher
+ * value is worse.
+ */
 const measures: readonly ((ranked: Ranked, logsEndAt: number) => number)[] = [
   ({ incident }) => Number(incident.dataLoss.state === 'lost'),
   ({ incident }) => Number(incident.kind === 'outage'),
@@ -177,7 +180,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   return { incident: { ...incident, summary: { ...incident.summary, cause } }, rejections: rejections?.text, limits }
 }
 
-/** Events that show that the quorum has other members, although they do not name one. */
+/** Events that show that the quorum has other members, without naming any member. */
 const ensembleEvents: ReadonlySet<string> = new Set([
   'zk_following',
   'zk_learner_goodbye',

@@ -1,4 +1,4 @@
-/** Finds what a faulty server kept logging during an incident, by the rule of the running exporter. */
+/** Finds what a faulty server kept logging during an incident, by the same rule as the running exporter. */
 import {
   repeatedErrorIn,
   repeatedErrorQuote,

@@ -17,7 +17,10 @@ import type {
 import { duration, isLong } from '../wording.ts'
 import type { Context } from './context.ts'
 
-/** `cause` is the value in the JSON, which is the running exporter's where it has one. `label` is for the chart. */
+/**
+ * The names and wording for each way in which a process can go down. `cause` is the value in the JSON, and equals the
+ * running exporter's value where the exporter has one. `label` is for the chart.
+ */
 const causes: Readonly<
   Record<How, { readonly cause: string; readonly kind: CauseKind; readonly label: string; readonly verb: string }>
 > = {
@@ -105,7 +108,8 @@ export function clusterEventsOf(failover: LoggedFailover, context: Context): Eve
 export function episodesOf(failover: LoggedFailover, context: Context): ServerEpisode[] {
   const { brokers } = context.timeline
   const failures = serverFailuresOf(failover)
-  // A step covers all processes of the failover at once, so it is listed with one of them.
+  // A step of a failover is about all its processes at once. So list each step under only one failed process:
+  // ZooKeeper's steps under a ZooKeeper server, and the others under a Kafka server, where there is one.
   const main = failures.find(({ process }) => process.role !== 'zookeeper') ?? failures[0]
   const zookeeper = failures.find(({ process }) => process.role === 'zookeeper') ?? main
   const phases = failover.phases.filter(({ name }) => !clusterPhases.has(name) && !quorumPhases.has(name))

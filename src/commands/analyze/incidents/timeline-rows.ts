@@ -19,7 +19,10 @@ interface Window {
 /** The timeline rows extend this fraction of the incident's duration before and after it. */
 const margin = 0.05
 
-/** Lays the problems over an `ok` background for the `covered` time. Of two that overlap, the earlier one is shown. */
+/**
+ * Builds a row's segments: the problems, and `ok` for the rest of the `covered` time. Where two problems overlap, the
+ * earlier one is shown.
+ */
 function segmentsOf(problems: readonly Segment[], window: Window, covered: Window | undefined): Segment[] {
   const segments: Segment[] = []
   let at = window.from

@@ -1,6 +1,6 @@
 /**
- * Converts the periods from the logs into `ImpactRun`s, which the running exporter ranks too, so that both choose the
- * same worst moment.
+ * Converts the periods of unavailability from the logs into `ImpactRun`s. The running exporter ranks the same type, so
+ * `analyze` and the exporter choose the same worst moment.
  */
 import { costOf, lengthOf, type ImpactRun } from '../../../answers/incidents/record.ts'
 import { worstRun } from '../../../answers/incidents/worst.ts'
@@ -8,7 +8,10 @@ import { lastUntil } from '../timeline/by-time.ts'
 import type { TotalOutage, Unavailability } from '../timeline/types.ts'
 import { spellsOf, type Spell } from './impact.ts'
 
-/** The most spells that are compared, because the comparison takes quadratic time. */
+/**
+ * The most spells (intervals in which any partition was unavailable) that are compared, because the comparison takes
+ * quadratic time.
+ */
 const maxSpells = 20
 /**
  * The number of points at which a spell's partition count is sampled. Kafka logs one change partition by partition, so

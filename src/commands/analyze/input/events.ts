@@ -73,7 +73,7 @@ interface StoredEvent extends TimedEvent {
 /** The maximum number of events in memory, at about 500 bytes each. A typical outage has fewer. */
 const maxEvents = 250_000
 
-/** The same line within this time is a repeat. */
+/** A line counts as a repeat if the same line was logged within this time. */
 const repeatWithinMs = 5000
 
 const maxOpenSeries = 10_000
@@ -125,7 +125,9 @@ export class EventStore {
     this.#capacity = capacity
   }
 
-  /** No event is missing from this time on. Undefined if the store dropped no event that the report needs. */
+  /**
+   * The time from which the stored events are complete. Undefined if the store dropped no event that the report needs.
+   */
   get completeFrom(): number | undefined {
     if (this.#cut <= this.#from) return undefined
     // If the stored events span only a few minutes, use a smaller safety margin, because the full margin would leave no

@@ -1,6 +1,7 @@
 /**
- * The journal's messages up to release 1.5.0, whose log lines do not name their kind. Such logs still exist, so never
- * edit this table. Critical and major events shared their messages, and `analyze` need not distinguish them.
+ * The messages with which the exporter logged cluster events (its journal) up to release 1.5.0. The log lines of those
+ * releases do not name the event's kind. Such logs still exist, so never edit this table. Critical and major events
+ * shared their messages, and `analyze` need not distinguish them.
  */
 import type { KindName } from '../../../answers/journal/kinds.ts'
 

@@ -55,7 +55,8 @@ export interface InputReading extends Pick<Inputs, 'withoutLogs' | 'leftOut'>, R
   /** How many events were dropped for lack of memory. All are older than `completeFrom`. */
   readonly dropped: number
   /**
-   * No event is missing from this time on. Undefined if no event that the report needs was dropped for lack of memory.
+   * The time from which the events are complete. Undefined if no event that the report needs was dropped for lack of
+   * memory.
    */
   readonly completeFrom: number | undefined
   /**

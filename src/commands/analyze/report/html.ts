@@ -95,7 +95,7 @@ function* card(heading: string, content: readonly Html[]): Generator<Html> {
   yield markup`</section>\n`
 }
 
-/** The input that was read, the warnings, the verdict, and a link to each incident if there are several. */
+/** The input that was read, the warnings, the conclusion, and a link to each incident if there are several. */
 function* summaryOf(report: AnalysisReport): Generator<Html> {
   const { clock, requestedRange, verdict, omissions, warnings, incidents } = report
   yield markup`<p class="ir-quiet">${inputText(report)}${requestedRange !== undefined && markup`<br>${requestedRange}`}</p>\n`

@@ -67,7 +67,7 @@ export function otherChangesOf({ timeline: { otherChanges }, clock }: AnalysisRe
   return { heading: 'Other controller and ISR changes', periods, rest }
 }
 
-/** The lists for the HTML and the Markdown. None is empty. */
+/** The lists of periods for the HTML and Markdown reports. Empty lists are left out. */
 export const periodListsOf = (report: AnalysisReport): PeriodList[] =>
   [
     quorumPeriodsOf(report),

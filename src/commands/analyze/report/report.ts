@@ -1,4 +1,7 @@
-/** Prepares the parts of the report that all formats share: the verdict, the warnings and the notes. */
+/**
+ * Prepares the parts of the report that all formats share: the verdict (the conclusion if no node is known to have
+ * failed), the warnings and the notes.
+ */
 import { dirname } from 'node:path'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'

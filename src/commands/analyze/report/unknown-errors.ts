@@ -33,8 +33,8 @@ export interface ErrorList {
 }
 
 /**
- * The errors that no rule recognizes, with the others in `recognized`. Only unrecognized errors make the verdict
- * uncertain, because the timeline takes the others into account.
+ * The errors that no rule recognizes, with the others in `recognized`. Only unrecognized errors make the report's
+ * conclusion uncertain, because the timeline takes the recognized errors into account.
  */
 export interface ErrorGroups extends ErrorList {
   readonly recognized: ErrorList

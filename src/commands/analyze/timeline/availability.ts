@@ -160,7 +160,10 @@ const isCreation = ({ event: { event, fields } }: PartitionState): boolean =>
 
 const isDeletion = ({ event }: PartitionState): boolean => event.event === 'kafka_partition_deleted'
 
-/** The period ends at the partition's next state if that follows within `withinMs`, and otherwise at `until`. */
+/**
+ * Returns the end of a period, with its log lines. The period ends at the partition's next state if that follows within
+ * `withinMs`, and otherwise at `until`.
+ */
 function endingAt(
   until: number,
   next: PartitionState | undefined,
@@ -223,7 +226,7 @@ function downsIn({ from, next }: LeadershipInterval, id: number, { byBroker }: B
 const isDownAt = (id: number, at: number, { byBroker }: BrokerDowntime): boolean =>
   byBroker.get(id)?.some(({ from, until }) => from <= at && at < until) === true
 
-/** The leader was down, and no line shows its successor yet. */
+/** The periods in which the leader was down, and no line shows its successor yet. */
 const leaderDown: Rule = (facts) =>
   intervalsOf(facts).flatMap((interval) => {
     const { leader, isr, next } = interval
@@ -233,7 +236,7 @@ const leaderDown: Rule = (facts) =>
       // that it has started, so it still counts as down at that moment.
       if (interval.from > down.removedAt || (interval.from > down.from && interval.from > down.until - followMs))
         return []
-      // If another replica could take over, it did, even if the log that says so is missing.
+      // If an in-sync replica was up, assume that it became the leader, even if the log that would say so is missing.
       const hasSuccessor = isr.length === 0 || isr.some((id) => !isDownAt(id, down.removedAt, facts.downtime))
       const end = hasSuccessor
         ? endingAt(down.removedAt, next, followMs, down.proof)
@@ -245,7 +248,10 @@ const leaderDown: Rule = (facts) =>
     })
   })
 
-/** The controller elects a restarted broker as soon as it registers, but the broker may take seconds to begin leading. */
+/**
+ * The periods in which a partition waited for a restarted leader. The controller elects a restarted broker as soon as
+ * it registers, but the broker may take seconds to begin leading.
+ */
 const leaderStarting: Rule = ({ states, downtime }) =>
   states.flatMap(({ at, leader, event }) => {
     if (leader === undefined || event.event !== 'kafka_partition_online') return []
@@ -265,7 +271,10 @@ const leaderStarting: Rule = ({ states, downtime }) =>
 const hasRejoined = ({ id, from }: BrokerDown, interval: LeadershipInterval, { states }: PartitionFacts): boolean =>
   between(states, from, interval.from).some(({ isr }) => isr?.includes(id) === false)
 
-/** The leader waits for every replica in the ISR, including one that is down, until it is removed or fetches again. */
+/**
+ * The periods in which writes waited for a follower that was down. The leader waits for every replica in the ISR until
+ * that replica is removed from the ISR or fetches again.
+ */
 const followerDown: Rule = (facts) =>
   intervalsOf(facts).flatMap((interval) =>
     interval.isr
@@ -289,7 +298,10 @@ function waitFor(down: BrokerDown, interval: LeadershipInterval): Period {
   return { from, until: earlyFetch.at, proof, isOffline: false, isLowerBound: true }
 }
 
-/** The leader also waits for a replica in the ISR whose fetch request is stuck, until the controller removes either. */
+/**
+ * The periods in which writes waited for an in-sync follower whose fetch request was stuck. Such a period ends at the
+ * latest when the controller removes the leader or the follower.
+ */
 const followerStalled: Rule = (facts) =>
   intervalsOf(facts).flatMap((interval) =>
     (facts.stallsByLeader.get(interval.leader) ?? []).flatMap((stall) => {
@@ -305,8 +317,8 @@ const followerStalled: Rule = (facts) =>
   )
 
 /**
- * How long after a follower has stopped fetching its removal from the ISR is searched for. The leader removes it within
- * 1.5 times `replica.lag.time.max.ms`, which is 30 s by default.
+ * How long to search for a follower's removal from the ISR after the follower has stopped fetching. The leader removes
+ * it within 1.5 times `replica.lag.time.max.ms`, which is 30 s by default.
  */
 const maxShrinkMs = 50_000
 
@@ -392,7 +404,7 @@ const rejectedWrites: Rule = ({ rejections, states, downtime }) =>
     const { at, lastAt } = rejection
     const earliest = at - maxWithoutRejectionMs
     const shrinks = between(states, earliest, at).map((state) => state.at)
-    // Without state-change.log, only the removal of a broker shows that ISRs shrank.
+    // Use the removals of brokers too, because without state-change.log nothing else shows that ISRs shrank.
     const removals = downtime.all.flatMap(({ removedAt }) =>
       removedAt >= earliest && removedAt <= at ? removedAt : [],
     )
@@ -406,8 +418,9 @@ const rejectedWrites: Rule = ({ rejections, states, downtime }) =>
 const writeRules: readonly Rule[] = [followerDown, followerStalled, directoryOffline, loggedUnderMinIsr, rejectedWrites]
 
 /**
- * The same periods according to the exporter's log. Each line lists the topics, as in `orders (2), bills (1), 3 more`,
- * and holds until the next line. The exporter logs a change only once it has seen it, so the periods are lower bounds.
+ * The periods without writes according to the exporter's log. Each line lists the topics, as in `orders (2), bills (1),
+ * 3 more`, and applies until the next line. The exporter logs a change only once it has seen it, so the periods are
+ * lower bounds.
  */
 export function unavailabilityPerExporter({ unavailable, stalled, unwritable, alone }: ExporterView): Unavailability[] {
   const isOwnFault = (at: number): boolean =>

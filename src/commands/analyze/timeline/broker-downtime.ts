@@ -15,7 +15,10 @@ export interface BrokerDown {
   readonly id: number
   readonly from: number
   readonly until: number
-  /** Before `from` if the logs show only a restart. The broker exited at some time between the two. */
+  /**
+   * The earliest possible start. It is before `from` if the logs show only a restart. The broker then exited at some
+   * time between `earliestFrom` and `from`.
+   */
   readonly earliestFrom: number
   /** When the controller removed the broker from the ISRs and moved its leaderships. At most `until`. */
   readonly removedAt: number
@@ -94,7 +97,8 @@ export function brokerDowntimeOf(outages: readonly ExplainedOutage[], context: C
     .filter(
       ({ process: { role, id } }) => (role === 'broker' || role === 'node') && id !== undefined && brokers.includes(id),
     )
-    // Failed connections alone show neither that a broker was down nor for how long.
+    // Skip an unconfirmed outage with an unknown cause, because failed connections alone show neither that a broker was
+    // down nor for how long.
     .filter(({ isConfirmed, cause }) => isConfirmed || cause.how !== 'unknown')
     .sort((a, b) => a.from - b.from)
   const byBroker = new Map<number, BrokerDown[]>()

@@ -11,7 +11,7 @@ import { openEnd } from './timing.ts'
 import type { ProofLine } from './types.ts'
 
 export interface EarlyFetch {
-  /** The broker did not fetch before this time. */
+  /** The earliest time at which the broker can have fetched. */
   readonly at: number
   readonly proof: readonly ProofLine[]
 }
@@ -41,7 +41,8 @@ export function earlyFetchOf(
     if (line !== undefined) return { at: line.at, proof: [line] }
   }
   if (start !== undefined || backAt - removedAt > registrationRetryMs) return undefined
-  // The broker's own log is missing. All that is known is that it cannot read the metadata without a controller.
+  // The broker's own log is missing. Use the controller's election as the earliest time, because the broker cannot read
+  // the metadata without a controller.
   const election = lines.find(({ event }) => event === 'kraft_controller_active')
   return election === undefined ? { at: earliest, proof: [] } : { at: election.at, proof: [election] }
 }

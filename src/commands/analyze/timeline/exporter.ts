@@ -85,7 +85,10 @@ export const isNoticedByCluster = ({ clusterNotice, record, colocatedBroker }: E
   record['given_up_at'] !== undefined ||
   (colocatedBroker !== undefined && isProven(colocatedBroker))
 
-/** Whether there is evidence beyond a timeout: a known cause, a refused connection, or confirmation by the cluster. */
+/**
+ * Whether the outage has evidence beyond a timeout: a known cause, a refused connection, or confirmation by the
+ * cluster.
+ */
 export function isProven(exporterOutage: ExporterOutage): boolean {
   const { cause = 'unknown' } = exporterOutage.record
   // For a quorum member, the cause `unreachable` is no proof, because the exporter's own network may be at fault.

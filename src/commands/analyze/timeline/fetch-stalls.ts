@@ -1,6 +1,7 @@
 /**
- * Finds the periods in which a follower waited in vain for its leader. A cut or a hang that ends before any timeout
- * leaves only one trace: when the follower cancels its fetch request, it logs how long ago it sent it.
+ * Finds the periods in which a follower waited in vain for its leader. A network partition or a hang that ends before
+ * any timeout leaves only one trace: when the follower cancels its fetch request, it logs how long ago the request was
+ * sent.
  */
 import { unansweredFetchOf, type ParsedLogs } from '../parsed-logs.ts'
 import type { LoggedFailover, FetchStall } from './types.ts'
@@ -9,7 +10,7 @@ import { openEnd } from './timing.ts'
 /** The default of `replica.fetch.wait.max.ms`. A healthy leader holds a fetch request for this long. */
 const fetchWaitMs = 500
 
-/** In the order of their start. */
+/** Returns the stalls in the order of their start. */
 export function fetchStallsIn({ events, files }: ParsedLogs): FetchStall[] {
   const writers = new Set(files.map(({ node }) => node))
   const stalls = events.flatMap((event) => {

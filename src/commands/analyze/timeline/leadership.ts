@@ -22,12 +22,15 @@ export interface LoggedIsrChange {
   readonly partition: string
   readonly left: readonly number[]
   readonly joined: readonly number[]
-  /** When the first of the brokers that joined had left. Undefined if no line shows that. */
+  /** When the first of the joining brokers had left the ISR. Undefined if no line shows that. */
   readonly outSince: number | undefined
   readonly event: TimedEvent
 }
 
-/** A partition's leader and ISR from one line on. Either is undefined until a line has shown it. */
+/**
+ * A partition's leader and ISR, starting at one log line. Each of the two fields is undefined until a line has shown
+ * it.
+ */
 export interface PartitionState {
   readonly at: number
   readonly leader: number | undefined
@@ -39,7 +42,9 @@ export interface LoggedLeadership {
   readonly leaders: readonly LoggedLeaderChange[]
   readonly isrs: readonly LoggedIsrChange[]
   readonly leaderless: readonly LeaderlessTime[]
-  /** By partition, in time order. A deleted partition ends with a state that has neither leader nor ISR. */
+  /**
+   * The states of each partition, in time order. A deleted partition ends with a state that has neither leader nor ISR.
+   */
   readonly states: ReadonlyMap<string, readonly PartitionState[]>
 }
 

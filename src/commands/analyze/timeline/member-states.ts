@@ -23,7 +23,7 @@ export interface MemberStates {
   readonly members: readonly number[]
   /** Undefined if the member's log does not show its state at that time. */
   isServing(member: number, at: number): boolean | undefined
-  /** Whether no voter is leading or following. */
+  /** Whether the quorum had no leader at this time, that is, no voter was leading or following. */
   isWithoutLeader(at: number): boolean
   /** The leader that any member reported most recently before that time. */
   leaderAt(at: number): number | undefined

@@ -1,6 +1,6 @@
 /**
- * Finds the controller elections and ISR changes that are not a step of any failover. The lines do not tie them to a
- * failed server. But they may be late effects of a failure, or its only trace in the logs.
+ * Finds the controller elections and ISR changes that are not a step of any failover. The log lines do not link these
+ * changes to a failed server. But the changes may be late effects of a failure, or its only trace in the logs.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'

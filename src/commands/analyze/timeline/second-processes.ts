@@ -117,8 +117,8 @@ const isReady = ({ event }: TimedEvent): boolean => readyEvents.has(event)
 const isExit = (event: TimedEvent): boolean => isFatalEvent(event) || shutdownEvents.has(event.event)
 
 /**
- * The failed starts after which the server kept working, although no later start had succeeded. The first process must
- * still have been running.
+ * Finds the failed starts that were second processes. If the server kept working after a failed start, and no later
+ * start had succeeded, the first process must still have been running.
  */
 function outlivedAmong(attempts: readonly LoggedStartAttempt[]): ReadonlySet<LoggedStartAttempt> {
   const outlived = new Set<LoggedStartAttempt>()

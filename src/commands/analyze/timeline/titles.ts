@@ -180,8 +180,8 @@ export function orderOf(
     scope === 'node'
       ? first('ZooKeeper leader elected', 'noticed by ZooKeeper')
       : first('session closed', 'session expired')
-  // Partitions that are offline from the start, because no controller is left, are not a reaction of Kafka. Its
-  // reaction is then the new controller.
+  // Partitions that are offline from the start, because no controller is left, are not a reaction of Kafka. In that
+  // case the election of a new controller counts as Kafka's reaction.
   const reaction = phases.find(
     ({ name, afterMs }) => kafkaReactions.has(name) && (name !== 'leaderless' || afterMs > sameEventMs),
   )

@@ -207,7 +207,7 @@ export interface LeaderlessTime {
 export interface TotalOutage {
   readonly from: number
   readonly until: number | undefined
-  /** Before `from` if the exit time of the last broker is unknown. */
+  /** The earliest possible start. It is before `from` if the exit time of the last broker is unknown. */
   readonly earliestFrom: number
   readonly proof: readonly ProofLine[]
 }
@@ -218,7 +218,7 @@ export interface FetchStall {
   readonly leader: number
   readonly from: number
   readonly until: number
-  /** Only the leader's log shows whether it went on without the follower. */
+  /** Whether the input has the leader's log. Only that log shows whether the leader went on without the follower. */
   readonly hasLeaderLog: boolean
   readonly proof: readonly ProofLine[]
 }
@@ -226,7 +226,7 @@ export interface FetchStall {
 /** A log directory that was offline while its broker kept running. */
 export interface DirectoryFailure {
   readonly broker: number
-  /** Undefined if only the controller's log shows the failure. */
+  /** The directory's path. Undefined if only the controller's log shows the failure. */
   readonly path: string | undefined
   readonly isFull: boolean
   /** The exception for which Kafka took the directory offline. Undefined if the logs lack it. */
@@ -253,7 +253,7 @@ export interface SingleReplicaTime {
 export interface Unavailability {
   /** Undefined if the exporter logged only how many partitions rejected writes. */
   readonly topic: string | undefined
-  /** Undefined if the exporter's log is the source, which has only the number of partitions. */
+  /** Undefined if the period comes from the exporter's log, which has only the number of partitions. */
   readonly partition: string | undefined
   readonly partitions: number
   /** True if the partition had no running leader, so that reads failed too. */
