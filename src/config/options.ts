@@ -343,7 +343,7 @@ export const OPTIONS = {
     'refresh.metadata': 'metadata is polled every 5 s, and twice a second while it changes',
     'topic.workers': 'one request to each broker covers all its partitions',
     'group.workers': 'requests are batched per group coordinator',
-    'group.metrics.timeout': 'groups are polled every 15 s, and a slow coordinator affects only its own groups',
+    'group.metrics.timeout': 'groups are polled every 15 s, and the deadlines follow the brokers',
     verbosity: USE_LOG_LEVEL,
   }),
   ...withoutEffect(
