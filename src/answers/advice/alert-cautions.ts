@@ -1,6 +1,6 @@
 /**
- * Which cautions go with each alert. Known facts can narrow a caution or rule it out. Where the facts are unknown, the
- * caution stays.
+ * Which cautions go with each alert. A caution is a sentence that says what the operator must not do. What the exporter
+ * knows about the cluster can narrow a caution or rule it out. Where it knows nothing, the caution stays.
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { alertingKinds, type AlertName } from '../../engine/tracking/faults/alerts.ts'
@@ -26,8 +26,8 @@ interface Row {
 }
 
 /**
- * Whether a broker may be running for which there is no step to start, resume or bring it back. Only such a broker
- * needs a caution, because those steps already say when to restart their broker.
+ * Whether any broker may be running that no next step starts, resumes or brings back. Only such a broker needs a
+ * caution against restarts. For the other brokers, their steps already say when to restart them.
  */
 function hasBrokerToSpare(situation: Situation): boolean {
   const recovered = nextSteps(situation).filter(startsBrokers).flatMap(idsOf)
@@ -66,8 +66,9 @@ const askBeforeAnyStop: Row = {
 }
 
 /**
- * Forbids restarts while stopping a running broker would take partitions offline. An alert that is only a warning has
- * no outage whose steps would say so. Left out if a step stops a broker, because that step has its own cautions.
+ * The caution against restarts while stopping a running broker would take partitions offline. An alert that is only a
+ * warning needs it, because without an outage there are no steps that would give this caution. It is left out if a step
+ * stops a broker, because that step has its own cautions.
  */
 const spareLastLeaders: Row = {
   fixed: [],
@@ -161,7 +162,10 @@ export function cautionsOfAlert(situation: Situation, name: AlertName): readonly
   return withEachCautionOnce((rows[name] ?? []).flatMap((row) => selected(row, situation)))
 }
 
-/** The cautions of all alerts whose faults hold, because a message shows the steps of only one of its alerts. */
+/**
+ * The cautions of all alerts whose faults are present now. All of them are needed, because a message shows the steps of
+ * only one of its alerts.
+ */
 export const cautionsOfAlerts = memoize((situation: Watched): readonly Caution[] => {
   const holding = (Object.keys(rows) as AlertName[]).filter((name) => {
     const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.name === name)

@@ -1,4 +1,7 @@
-/** What the operator must not do while a problem lasts. Every output that shows a problem's steps shows these too. */
+/**
+ * The cautions of each problem: what the operator must not do while the problem lasts. Every output that shows a
+ * problem's steps also shows its cautions.
+ */
 import { brokers, capitalize, count } from '../../model/text/text.ts'
 import { rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters, isCombinedController } from '../../engine/questions/servers/controllers.ts'
@@ -17,8 +20,8 @@ export type Cautions = (situation: Situation, problem: Problem) => readonly Caut
 export const none: Cautions = () => []
 
 /**
- * If one offline log directory stalls writes and its broker's restart is deferred, says why the steps lack that
- * restart.
+ * The caution that says why the steps do not restart a broker whose offline log directory stalls writes. It is given
+ * only if there is exactly one such directory, and the restart has been deferred.
  */
 export const ofStall: Cautions = (situation) => {
   const [only, ...others] = stallingDirs(situation)

@@ -13,8 +13,8 @@ export function renewalSteps(situation: Situation): readonly Step[] {
 }
 
 /**
- * Removes the servers that only seem down because of their certificate from all steps but the renewal. They need no
- * start, no network check and no failover.
+ * Removes servers from all steps but the certificate renewal if they only seem down because their certificate is
+ * rejected. Such servers need no start, no network check and no failover.
  */
 export function withoutLockedOut(situation: Situation, steps: readonly Step[]): readonly Step[] {
   if (rejectedCertificates(situation).length === 0) return steps

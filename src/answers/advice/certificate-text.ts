@@ -38,7 +38,10 @@ function holdersText(verdicts: CertificateVerdicts): string {
   return list([...(ids.length > 0 ? [brokers(ids)] : []), ...named])
 }
 
-/** One noun phrase for each CA, for each of the exporter's certificates, and for the servers that are in one state. */
+/**
+ * Builds the noun phrases that name the certificates. Each CA and each of the exporter's own certificates gets a
+ * phrase. Server certificates that are in the same state share one.
+ */
 function subjectsOf(verdicts: CertificateVerdicts) {
   const groups = groupBy(
     verdicts.toSorted((a, b) => a.certificate.notAfter - b.certificate.notAfter),
@@ -137,7 +140,7 @@ export const renewalWords: Words = ({ kind, targets }, situation) => {
     each.kind === kind && targets.some(({ id }) => id === each.member)
   const [verdicts, { isManaged }] = [certificatesOf(situation).filter(isTarget), situation.judgement.service]
   const [instruction = '', ...details] = howToRenew(verdicts, isManaged)
-  // Each kind of server has a step, and the first one has the explanations.
+  // Each kind of server gets its own renewal step. Only the first of these steps has the explanations and cautions.
   return (rejectedCertificates(situation)[0]?.kind ?? kind) === kind
     ? { instruction, details, cautions: renewalCautions(verdicts, isManaged) }
     : { instruction, cautions: [] }

@@ -12,7 +12,10 @@ function failureOf({ judgement }: Situation, [id = -1]: readonly number[]): Fail
   return connectionFailureOf(judgement.brokers.get(id))
 }
 
-/** Groups the brokers so that one sentence and one step fit all of a group. */
+/**
+ * Groups the brokers by their state and by the cause of their connection failure, so that one sentence and one step fit
+ * each group.
+ */
 export function bySameFailure(situation: Situation, ids: readonly number[]): readonly (readonly number[])[] {
   const keyOf = (id: number): string => {
     const failure = failureOf(situation, [id])

@@ -1,4 +1,4 @@
-/** Words the brokers' settings that the KRaft controllers need, and what happens without them. */
+/** Words the broker settings that the KRaft controllers need too, and what happens if the controllers lack them. */
 import { hiddenValue } from '../../model/facts/controller-settings.ts'
 import { list } from '../../model/text/text.ts'
 import type { BrokerSetting, HarmfulKey } from '../../engine/questions/migration/settings.ts'
@@ -20,7 +20,10 @@ export const whySettingsAreUnread =
 const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 const kafkasAuthorizers = ['kafka.security.authorizer.AclAuthorizer', standardAuthorizer]
 
-/** The value for the controllers, or how to find it. */
+/**
+ * Chooses the value that the controllers should have for a setting. If the value is not certain, returns a hint
+ * instead.
+ */
 function choose({ key, values }: BrokerSetting): { readonly value: string } | { readonly hint: string } {
   const [value = ''] = values
   if (values.includes(hiddenValue)) return { hint: "copy it from a broker's config" }

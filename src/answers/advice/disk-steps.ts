@@ -42,7 +42,8 @@ export function diskAdvice(situation: Situation): readonly DiskAdvice[] {
   const { brokers } = situation.judgement
   const all = logDirProblems(situation)
   const offlineOn = new Set(all.flatMap(({ broker, state }) => (state === 'filling' ? [] : [broker])))
-  // A degraded broker that has to be stopped stays down until it is repaired, and its start then retries the directory.
+  // Find the degraded broker that the steps stop, if any. It needs no restart for an offline log directory: it stays
+  // down until it is repaired, and retries the directory when it starts.
   const stopped = degradedAdvice(situation).find(({ steps }) => steps.some(stopsBroker))?.broker
   const deferrals = deferralsOf(
     situation,
@@ -94,9 +95,9 @@ function deferralsOf(
 }
 
 /**
- * The costs that defer a restart, because they go away when other replicas come back. Waiting cannot help a partition
- * that has no other replicas, or whose other replicas are all in offline log directories. Its cost has another cause,
- * and does not defer the restart.
+ * The objections to a stop (its costs) that defer a restart, because they go away when other replicas come back.
+ * Waiting cannot help a partition that has no other replicas, or whose other replicas are all in offline log
+ * directories. The objection for such a partition is not in this list, so it does not defer the restart.
  */
 const avoidableCosts: readonly ObjectionCause[] = ['leaderless', 'unwritable', 'faulty_replica']
 
@@ -121,8 +122,8 @@ function deferralOf(situation: Situation, broker: number): Deferral | undefined 
       : undefined
   const isDown = (id: number): boolean => situation.judgement.brokers.get(id)?.state === 'down'
   const down = new Set(costs.flatMap(({ missing = [] }) => missing.filter(isDown)))
-  // Count the partitions with a faulty replica only if there are no others, because they may also be among those that
-  // lose their writes.
+  // Count the partitions that the restart would make leaderless or unwritable. Count those with a faulty replica only
+  // if that is the only cost, because the same partition could otherwise be counted twice.
   const losses = costs.filter(({ cause }) => cause !== 'faulty_replica')
   const partitions = (losses.length > 0 ? losses : costs).reduce((sum, cost) => sum + (cost.partitions?.count ?? 0), 0)
   const faulty = costs.find(({ cause }) => cause === 'faulty_replica')?.brokers?.[0]

@@ -14,8 +14,8 @@ import { targetsText, type StepWords, type Words } from './step-words.ts'
 const ascending = (ids: Iterable<number>): readonly number[] => [...new Set(ids)].sort((a, b) => a - b)
 
 /**
- * The steps for leaderless partitions that need an election. They advise waiting only if it can happen and is not
- * overdue.
+ * The steps for leaderless partitions that need an election. The steps advise waiting only if the election can happen
+ * and is not overdue.
  */
 export function electionSteps(situation: Situation): readonly Step[] {
   const { electable, notElected, unlisted, withOfflineReplica, neededFirst, withoutCandidate } =
@@ -39,8 +39,8 @@ const maxReordered = 10
 const maxElected = { topics: 3, partitions: 50 }
 
 /**
- * Whether no command can elect the best replica. The replicas would have to be reordered first, and the service refuses
- * that, or it would drop the topic's observers.
+ * Whether the best replica has to be elected without a ready-made command. A command would first have to reorder the
+ * replicas. That is impossible if the service refuses reassignments, or if reordering would drop the topic's observers.
  */
 function needsManualElection({ judgement: { service } }: Situation, { topic, elected, best }: ForcedElection): boolean {
   return elected !== best && (service.placements.has(topic) || service.reassignments === 'no')
@@ -91,7 +91,7 @@ export const electionWords: Words = (step, situation) => {
     : { instruction: 'Wait for the leader election.', saidBy: 'forecast', details, cautions: [] }
 }
 
-/** For brokers that would win an unclean election if they started now. */
+/** The words of the "do not start it yet" step, for brokers that would win an unclean election if they started now. */
 export function holdWords(step: Step): StepWords {
   const { after = [], detail = '' } = step
   const hold = `Do not start ${targetsText(step)} until ${brokers(after)} ${after.length === 1 ? 'answers' : 'answer'}`
@@ -148,7 +148,8 @@ function electWords(batch: readonly ForcedElection[], situation: Situation): Ste
     const [command, numbers] = [`${elect} --topic ${shellWord(topic)} --partition`, group.map((each) => each.partition)]
     return group.length === 1 ? `${command} ${numbers.join()}` : `for p in ${numbers.join(' ')}; do ${command} $p; done`
   }
-  // Never --all-topic-partitions: it also hits partitions that ACLs hide, or that go offline before the command runs.
+  // Name the partitions, and never use --all-topic-partitions. That option also affects partitions that ACLs hide, or
+  // that go offline before the command runs.
   const command = [...groupBy(batch, ({ topic }) => topic)].map(ofTopic).join('; ')
   const has = (evidence: ForcedElection['evidence']): boolean => batch.some((each) => each.evidence === evidence)
   const outcome = has('unknown')

@@ -116,8 +116,8 @@ export const overdueWords: Words = (step, state) =>
       }
 
 /**
- * What to do if the failover does not come. It is said in advance, because the `check` command exits long before it
- * could see that.
+ * Says what to do if the failover does not happen. This advice is given in advance, because the `check` command exits
+ * long before it could see that a failover is overdue.
  */
 function otherwiseText(step: Step, state: Judged): readonly string[] {
   if (step.hangs !== true) {
@@ -129,7 +129,8 @@ function otherwiseText(step: Step, state: Judged): readonly string[] {
     ]
   }
   const hung = idsOf(step).filter((id) => downReasonOf(state.judgement, id) === 'hung')
-  // If no quorum is watched, make the advice depend on it, because brokers also hang while they wait for a quorum.
+  // If the exporter watches no quorum, add the condition that the quorum works, because brokers also hang while they
+  // wait for a quorum.
   const premise = state.judgement.quorums.size > 0 ? '' : ` and ${hasQuorumText(state)}`
   return [
     `A broker that does not respond can keep its session: if clients still fail in 30 s${premise}, ${connectionLimitCheck(brokers(hung))}.`,

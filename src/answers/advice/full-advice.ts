@@ -1,6 +1,7 @@
 /**
- * The next steps of the whole cluster with their cautions, as one text that is safe to follow with nothing else at hand.
- * A shorter form leaves out whole steps from the end. It never cuts a sentence or a command, and keeps the cautions.
+ * The next steps of the whole cluster with their cautions (what the operator must not do), as one text that is safe to
+ * follow with nothing else at hand. A shorter form leaves out whole steps from the end. It never cuts a sentence or a
+ * command, and keeps the cautions.
  */
 import { brokers } from '../../model/text/text.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
@@ -43,7 +44,8 @@ export function cautionsBeside(
   const all = [
     ...copyFirstText(omittedStarts, situation),
     ...keepDiskText(omittedStarts),
-    // The next steps lack the wait for a server that also has an action, but the caution of that wait still holds.
+    // Include each problem's own steps. The next steps omit the wait for a server that also has an action, but the
+    // caution of that wait still applies.
     ...ofSteps([...steps, ...problems.flatMap((problem) => problem.steps)]),
     ...obstaclesOf(situation, steps),
     ...problems.flatMap((problem) => cautionsOfProblem(situation, problem)),

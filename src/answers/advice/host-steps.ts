@@ -8,7 +8,8 @@ import { startOrderOf } from '../../engine/questions/what-if/start-order.ts'
 export function withHosts(situation: Situation, step: Step, all: readonly Step[]): Step {
   const { action, kind } = step
   if (action !== 'bring_back' || kind === 'topic') return step
-  // A host brings its broker back with it, so a host must not be named while some brokers have to wait for others.
+  // Do not name hosts while the brokers must start in a certain order. Bringing a host back also starts its broker,
+  // which may have to wait for other brokers.
   if (startOrderOf(situation) !== undefined || all.some(({ reason }) => reason === 'newest_records')) return step
   const targets = step.targets.map((target) => {
     const host = unreachableHostOf(situation, { kind, id: target.id })
@@ -39,7 +40,10 @@ export function hostsText(hosts: readonly string[], conjunction: 'and' | 'or' = 
   return `${hosts.length === 1 || conjunction === 'or' ? 'host' : 'hosts'} ${list(hosts, conjunction)}`
 }
 
-/** The first of `all` that also does the work of `step`, or else `step`. */
+/**
+ * Returns the first step of `all` that brings back all hosts of `step`, and so does its work too. Returns `step` itself
+ * if there is none.
+ */
 export function firstWithHostsOf(step: Step, all: readonly Step[]): Step {
   const hosts = hostsOf(step)
   const covers = (other: Step): boolean =>
@@ -48,7 +52,10 @@ export function firstWithHostsOf(step: Step, all: readonly Step[]): Step {
   return all.find((other) => other === step || (covers(other) && firstWithHostsOf(other, all) === other)) ?? step
 }
 
-/** Ends the clause for a host that an earlier choice may already have brought back. */
+/**
+ * Returns " if it is still down" if an earlier step offered this step's host as one of several choices, because the
+ * operator may already have brought it back. Empty otherwise.
+ */
 export function hostCondition(step: Step, earlier: readonly Step[]): string {
   const [host, ...others] = hostsOf(step)
   const wasOffered = host !== undefined && earlier.some((other) => isChoice(other) && hostsOf(other).includes(host))
@@ -58,8 +65,8 @@ export function hostCondition(step: Step, earlier: readonly Step[]): string {
 const isChoice = (step: Step): boolean => step.needed === 1 && hostsOf(step).length > 1
 
 /**
- * Whether bringing back any one host of `choice` makes `step` needless. It does not if a partition needs the very
- * broker of `step`, or if one of the hosts has no broker that the other steps need.
+ * Whether `step` becomes needless whichever host of `choice` the operator brings back. False if a partition needs
+ * exactly the broker of `step`. Also false if `choice` offers a host that none of the other steps needs.
  */
 function isAnyHostEnough(choice: Step, step: Step, all: readonly Step[]): boolean {
   if (step.reason === 'awaited' || step.reason === 'only_copy') return false

@@ -27,8 +27,8 @@ export function unloggedStartAdvice(server: ServerName): string {
 }
 
 /**
- * The text and advice for the first of these servers that has been down for a minute without a start. The text changes
- * over time, so it is not for alerts.
+ * The text and advice for the first of these servers that has been down for at least a minute with no attempt to start
+ * it. Do not use it for alerts, because the text changes over time.
  */
 export function missingStartText(situation: Situation, servers: readonly ServerName[]) {
   for (const server of servers) {

@@ -1,4 +1,7 @@
-/** Decides who can carry out a step on a managed service, and replaces the provider's steps with one that the user can. */
+/**
+ * Decides who can carry out a step on a managed service, and replaces the provider's steps with one step that the user
+ * can carry out.
+ */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 import { list, truncate } from '../../model/text/text.ts'
@@ -34,7 +37,8 @@ export const isForUser: Readonly<Record<Action, IsForUser>> = {
   // An unclean election cannot be undone, and the provider may be about to restore a complete replica.
   elect_leader: never,
   reorder_replicas: never,
-  // The other waits are not for the user, because their text ends with what to do to the server if nothing happens.
+  // Only a wait for maintenance, or one that `ifReassignable` accepts, is for the user. The text of any other wait ends
+  // with what to do to the server if nothing happens, and the user has no access to the server.
   wait: (step, service) => step.reason === 'maintenance' || ifReassignable(step, service),
   check_network: onlyFor('lives', 'cannot_connect', 'host_silent', 'overdue'),
   check_settings: onlyFor('refused', 'certificate', 'min_isr_raised'),
@@ -70,7 +74,7 @@ export function forService(service: ServiceTraits, steps: readonly Step[]): read
 
 const supportCase = 'If no maintenance or overload explains the fault, open a support case.'
 
-/** Replaces advice that only the provider could follow, where there is no step. */
+/** The advice for a finding without steps whose usual advice only the provider could follow. */
 export const providerAdvice = `Check the cluster in the provider's console. ${supportCase}`
 
 export const providerWords: Words = (step, { judgement }) => {

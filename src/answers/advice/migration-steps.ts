@@ -43,8 +43,8 @@ const noBrokerRestart = caution('stop', 'Do not restart brokers until this is fi
 const noRestart = caution('stop', 'Do not restart any broker or controller.', 'all_servers')
 
 /**
- * How to start newly formatted controllers. The brokers must drop the migration flag first: a broker with the flag
- * follows the controllers' metadata log, and exits if a new log replaces it.
+ * Says how to start newly formatted controllers. The brokers must drop the migration flag first. A broker with the flag
+ * follows the controllers' metadata log, and exits if a new log replaces the old one.
  */
 function formatLines(situation: Situation, options = ''): readonly string[] {
   const flagged = migrationOf(situation)?.brokers.migration ?? []

@@ -11,7 +11,8 @@ export function newDiskText(steps: readonly Step[], situation: Situation): reado
   const ids = steps.filter(({ action }) => action === 'replace_disk').flatMap(idsOf)
   if (ids.length === 0) return []
   const look = 'Check dmesg first: a volume that was only detached needs no new disk.'
-  // A voter with an empty log can help to elect a leader that lacks committed metadata.
+  // Add a warning for a combined node, because a voter with an empty metadata log can help to elect a leader that lacks
+  // committed metadata.
   const ofVoter =
     combinedVoters(situation)?.some((id) => ids.includes(id)) === true
       ? ['If the disk holds the metadata log, replace it only while the other controllers have a quorum.']

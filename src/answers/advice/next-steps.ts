@@ -111,7 +111,7 @@ export function nextSteps(situation: Situation): readonly Step[] {
       `${serverOf(target)}${step.action === 'wait' ? '' : ` ${step.action}`}`
     // A "do not start it yet" step is kept even if the broker has another action.
     const isHold = step.action === 'wait' && step.reason === 'unclean_election' && !done.has('hold')
-    // A link needs both of its ends, even if one of them also belongs to another link.
+    // Keep both brokers of a broken link in its step, even if the step for another link has already named one of them.
     const isNewLink = step.reason === 'link' && !done.has(`link ${idsOf(step).join()}`)
     const targets = step.targets.filter((target) => isHold || isNewLink || !done.has(keyOf(target)))
     if (isNewLink) done.add(`link ${idsOf(step).join()}`)
@@ -126,11 +126,14 @@ type ShownFaults<Kind extends ProblemKind = ProblemKind> = readonly ShownFault<K
 
 interface ProblemPlanner<Kind extends ProblemKind> {
   readonly plan: (situation: Situation, faults: ShownFaults<Kind>) => readonly ProblemPlan[]
-  /** What must not be done while the problem lasts, whatever its steps are. */
+  /** The problem's cautions: what the operator must not do while it lasts, whatever its steps are. */
   readonly cautions: Cautions
 }
 
-/** One problem for the brokers whose connections fail in the same way. */
+/**
+ * Builds a planner that groups the brokers by the way in which their connections fail, and makes one problem of each
+ * group.
+ */
 function perFailure(stepOf: (situation: Situation, brokers: BrokerIds) => Step) {
   return (situation: Situation, faults: ShownFaults): readonly ProblemPlan[] => {
     const all = faults.flatMap((fault) => fault.brokers)
@@ -138,7 +141,7 @@ function perFailure(stepOf: (situation: Situation, brokers: BrokerIds) => Step) 
   }
 }
 
-/** One problem for all faults of a kind. */
+/** Builds a planner that makes a single problem of all faults of a kind. */
 function together(stepsOf: (situation: Situation, brokers: BrokerIds) => readonly Step[]) {
   return (situation: Situation, faults: ShownFaults): readonly ProblemPlan[] => {
     const brokers = faults.flatMap((fault) => fault.brokers)
@@ -146,7 +149,10 @@ function together(stepsOf: (situation: Situation, brokers: BrokerIds) => readonl
   }
 }
 
-/** In the order of the steps: first the kinds that affect clients, then those that only reduce redundancy. */
+/**
+ * The planner for each kind of problem. The order of the entries is the order of the steps: first the kinds that affect
+ * clients, then those that only reduce redundancy.
+ */
 const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   certificate_expired: { plan: together(renewalSteps), cautions: none },
   cluster_unreachable: {
@@ -320,7 +326,10 @@ function stepsIfDegraded(situation: Situation, ids: BrokerIds): readonly Step[] 
   return [...new Set(degradedAdvice(situation).flatMap(({ broker, steps }) => (ids.includes(broker) ? steps : [])))]
 }
 
-/** Each degraded broker is a problem of its own, but those that respond slowly are one together. */
+/**
+ * Groups the degraded brokers into problems. The brokers that respond slowly share one problem, and every other broker
+ * has its own.
+ */
 function degradedGroups(situation: Situation, faults: ShownFaults): readonly BrokerIds[] {
   const groupOf = (id: number): BrokerIds =>
     degradedAdvice(situation).find(({ broker }) => broker === id)?.slow?.ids ?? [id]
@@ -607,8 +616,8 @@ const startIfIsrStays: Rule<BrokerIds> = (situation, ids) =>
 const waitForIsrShrink: Rule<BrokerIds> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
 
 /**
- * The brokers that min ISR is about to need, and that can start right now because their old sessions have expired. If
- * none can start yet, returns all that are needed.
+ * The brokers to start because partitions will soon be under min ISR without them. Prefers those that can start right
+ * now because their old sessions have expired. If none can start yet, returns all of them.
  */
 function readyToStart(situation: Situation): readonly number[] {
   const rows = soonUnderMinIsr(situation)
@@ -705,7 +714,8 @@ function withQuorumFirst(situation: Situation, steps: readonly Step[]): readonly
   const lost = lostQuorum(situation)
   const mayWait = (id: number): boolean => isDegraded(situation, id) || downReasonOf(situation.judgement, id) === 'hung'
   if (lost === undefined || !steps.some((step) => step.kind === 'broker' && idsOf(step).some(mayWait))) return steps
-  // The starts of combined nodes restore the quorum themselves.
+  // If the steps already start brokers, use `quorumFirst`, which adds no steps for combined KRaft nodes: starting those
+  // brokers also restores the quorum.
   const quorum = steps.some(startsBrokers) ? quorumFirst(situation) : recoverQuorum(situation, lost)
   const others = steps.filter((step) => !quorum.some((first) => isDeepStrictEqual(first, step)))
   const isCure = (step: Step): boolean => degradedAdvice(situation).some((advice) => advice.steps.includes(step))

@@ -30,7 +30,10 @@ const outages = [
 
 const isWait = ({ action, notBefore }: Step): boolean => action === 'wait' || notBefore !== undefined
 
-/** Whether a wait needs no time limit here: a turn expires, and a lag that stops shrinking gets another step. */
+/**
+ * Whether a wait needs no time limit here. A wait for maintenance ends when its turn (restart lock) expires. A wait for
+ * a broker to catch up is replaced by another step if the lag stops shrinking.
+ */
 const endsByItself = ({ reason, kind }: Step): boolean =>
   reason === 'maintenance' || (reason === 'catching_up' && kind === 'broker')
 

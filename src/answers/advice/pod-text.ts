@@ -18,7 +18,8 @@ export function podClause({ name, restarts, isBackingOff }: PodState): string {
 }
 
 function podSentence({ namespace, name, isBackingOff }: PodState, reports: readonly PodReport[]): Sentence {
-  // A container that a failing liveness probe keeps stopping exits cleanly, so it has a back-off and no report.
+  // If Kubernetes reports no failure, name the back-off alone. A container that a failing liveness probe keeps stopping
+  // exits cleanly, so the back-off is its only symptom.
   const details = reports.map(({ detail }) => detail).join('; then ') || (isBackingOff ? 'CrashLoopBackOff' : '')
   const reported = details === '' ? '' : `Kubernetes reports for pod ${name}: ${details}. `
   return {

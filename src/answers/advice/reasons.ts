@@ -1,6 +1,6 @@
 /**
- * The table of reasons: the instruction, explanation, commands and cautions of every step. Longer wordings are in the
- * files beside this one. step-text.ts and full-advice.ts select the parts for each output.
+ * The table of reasons: the instruction, explanation, commands and cautions (what not to do) of every step. Longer
+ * wordings are in the files beside this one. step-text.ts and full-advice.ts select the parts for each output.
  */
 import { capitalize, count } from '../../model/text/text.ts'
 import { renewalWords } from './certificate-text.ts'

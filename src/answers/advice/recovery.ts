@@ -161,7 +161,7 @@ export type StepReason =
   | 'not_serving'
   /** min.insync.replicas was raised above the replication factor. */
   | 'min_isr_raised'
-  /** The server was stopped cleanly within a turn, and the holder of the turn will start it. */
+  /** The server was stopped cleanly within a turn (a restart lock), and the holder of the turn will start it. */
   | 'maintenance'
   /** If the broker started now, it would become leader without having the newest records. */
   | 'unclean_election'
@@ -289,8 +289,8 @@ function attemptMs(situation: Situation, kind: Server['kind'], id: string | numb
 const minAttemptMs = 60_000
 
 /**
- * Whether a start of the server is in progress. After a failed start, an attempt counts only from `minAttemptMs` on.
- * Until then the start step stays, with a condition (`startCondition`).
+ * Whether a start of the server is in progress. After a failed start, a new attempt counts only once it has lasted
+ * `minAttemptMs`. Until then the start step stays, and its sentence gets a condition (`startCondition`).
  */
 export function needsNoStart(situation: Situation, kind: Server['kind'], id: string | number): boolean {
   return lifecycleOf(situation, kind, id)?.state === 'starting' || attemptMs(situation, kind, id) >= minAttemptMs
@@ -327,7 +327,8 @@ function startSteps(situation: Situation, ids: readonly number[], reason: StepRe
   const notBefore =
     blocked.length === 0 ? undefined : Math.max(...blocked.map((id) => startBlockedSeconds(situation, id)))
   const groups = groupsByAction(ids, (id) => reasonForSteps(situation, id), needed)
-  // "In any order" is said of all brokers, so it does not fit a step for some of them.
+  // The reason `all_down` tells the operator to start all brokers "in any order". That does not fit a step for only
+  // some of them, so use `down` if there are several steps.
   const groupReason = reason === 'all_down' && groups.length > 1 ? 'down' : reason
   return groups.map(([action, group]) => {
     // A killed process keeps its sockets open while its disk hangs, so it cannot be distinguished from a paused one.
@@ -351,8 +352,9 @@ function startSteps(situation: Situation, ids: readonly number[], reason: StepRe
 const byEffort: readonly Action[] = ['start', 'resume', 'bring_back']
 
 /**
- * The servers by the action that their state allows. If the operator may choose among them, one group that is large
- * enough is all that is needed. The group that takes the least effort is chosen.
+ * Groups the servers by the action that their state calls for. If only `needed` of them must come back, returns a
+ * single group that is large enough, and prefers the action that takes the least effort. Without such a group, returns
+ * all groups.
  */
 function groupsByAction<Each>(
   servers: readonly Each[],
@@ -387,16 +389,18 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   const { cause: exit, failedStart } = outageOf(situation, 'broker', id) ?? {}
   const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
   const fault = degradation?.stopped?.get(id)
-  // An exit code names no repair, so it must not displace one.
+  // A container's exit code does not say what to repair, so a known disk problem or fault takes precedence over it.
   const isVaguer = exit?.cause === 'container_exit' && (disk ?? fault) !== undefined
-  // The start needs no repair if it lacked only what the steps provide anyway: a quorum, or the end of the old session.
+  // A start that failed only because it came too early needs no repair. It lacked a quorum or the expiry of the old
+  // session, and the other steps take care of both.
   const wasEarly = exit?.failedStartAt !== undefined && failedStart?.isEarly === true
   if (exit !== undefined && !isVaguer && !wasEarly) {
     const action = exit.cause === 'disk_failed' ? failedDirAction(situation, id, exit.error) : repairOf(exit.cause)
     return { ...brokerStep(action, [id], exit.cause), ...factsOf(exit) }
   }
   if (disk === undefined) {
-    // A paused process writes nothing either. The step that resumes it says what to do if it is not paused.
+    // Advise no repair for a broker that seems hung, because it may only be paused: a paused process writes nothing
+    // either. The step that resumes the broker says what to do if it is not paused.
     if (reasonForSteps(situation, id) === 'hung') return undefined
     if (fault !== undefined) return brokerStep('repair', [id], fault)
     const isUnexplained = exit === undefined && cannotStart(situation, id)
@@ -448,7 +452,8 @@ function startBlockedSeconds(situation: Situation, id: number): number {
     isPortClosed(downReasonOf(judgement, id)) &&
     !isWithoutSession(situation, id)
   if (keepsOldSession) return Math.ceil((sessionTimeoutMs(id, situation) + lateExpiryMs) / 1_000)
-  // Without ZooKeeper's data, only the broker's log shows that the last broker has closed its session.
+  // A broker that stopped cleanly has closed its session, so it can start at once. If the exporter does not watch
+  // ZooKeeper, only the broker's log can show that for the last broker to stop.
   if (!judgement.quorums.has('zookeeper') && outageOf(situation, 'broker', id)?.stop === 'clean') return 0
   return sessionStateOf(situation, id).startBlockedSeconds ?? 0
 }
@@ -483,7 +488,7 @@ export function quorumToStart(situation: Situation): QuorumKind | undefined {
  */
 function isEverythingRefusing(situation: Situation): boolean {
   const { reachable, mode, quorums } = situation.judgement
-  // Beside controllers, ZooKeeper may have been retired by a migration.
+  // If the cluster has KRaft controllers, ZooKeeper may be down because a migration has retired it.
   if (mode === 'kraft' || quorums.has('kraft')) return false
   const servers = quorumServers(situation, 'zookeeper')
   return reachable === false && servers.length > 0 && servers.every(({ reason }) => reason === 'refused')
@@ -539,7 +544,8 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
     weighted === undefined ? Math.min(unresponsive.length, Math.max(1, -failureMargin)) : unresponsive.length
   const kind = serverKinds[quorum]
   const idle = unresponsive.filter(({ id }) => !needsNoStart(situation, kind, id))
-  // Another server may restore the quorum sooner than one whose start does not end.
+  // Wait for a starting server only up to `maxVoterStartMs` if another server could be started. That server may restore
+  // the quorum sooner than a start that does not finish.
   const starting = unresponsive.filter(({ id }) => {
     const { startingSince } = lifecycleOf(situation, kind, id) ?? {}
     return startingSince !== undefined && (idle.length === 0 || situation.at.mono - startingSince < maxVoterStartMs)

@@ -31,8 +31,8 @@ export function withQuote(advice: string, situation: Situation, servers: readonl
 }
 
 /**
- * The reasons that are only symptoms, so that a quote helps. The others name a cause, or do not say that anything is
- * wrong with the server.
+ * The step reasons that describe only a symptom, so that a quote from the log helps to find the cause. Every other
+ * reason names a cause, or does not say that anything is wrong with the server.
  */
 const symptoms: ReadonlySet<StepReason> = new Set([
   'not_writing',
@@ -68,7 +68,7 @@ export function repeatedErrorOfStep(step: Step, situation: Situation) {
     isRecovery(step) && servers.every(({ state, outage }) => state !== 'cannot_start' && outage?.cause === undefined)
   const isSymptom = symptoms.has(reason) || isUnexplained || (kind === 'controller' && reason === 'catching_up')
   const hasOwnError = error !== undefined && reason !== 'quorum_timeout'
-  // These steps need no quote, because they follow a check of the same server, which has it.
+  // A restart or a settings check needs no quote. It follows a check of the same server, and that check has the quote.
   const isFollowUp = action === 'restart' || (action === 'check_settings' && reason !== 'start_interrupted')
   return isSymptom && !isFollowUp && !hasOwnError ? firstRepeatedError(situation, servers) : undefined
 }
@@ -78,6 +78,6 @@ export function withRepeatedError(words: StepWords, step: Step, situation: Situa
   const sentence = repeatedErrorOfStep(step, situation)?.sentence
   if (sentence === undefined) return undefined
   const { details = [] } = words
-  // The quote follows the check, which may be in the details.
+  // Put the quote after the sentence that advises the check. With `saidBy`, that sentence is in the details.
   return { ...words, details: 'saidBy' in words ? [...details, sentence] : [sentence, ...details] }
 }

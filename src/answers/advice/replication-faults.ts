@@ -4,7 +4,7 @@
  *
  * The main decision is whether to stop a degraded broker. A stop ends the outage if other replicas are in sync. It
  * prolongs the outage if the broker has the only complete copy. A leader that its followers cannot reach will soon have
- * the only one.
+ * the only complete copy.
  */
 import { listHas, listLength } from '../../model/helpers/int-lists.ts'
 import type { SlowResponses } from '../../model/facts/response-times.ts'
@@ -52,7 +52,10 @@ export type StopObstacle =
   | { readonly kind: 'too_early' }
   /** The broker's probes are slow, so an overload may explain its symptoms. A stop would move its load to the others. */
   | { readonly kind: 'overloaded' }
-  /** Writes begin to wait for another reason than this broker. The next polls show which replicas can take over. */
+  /**
+   * Writes are beginning to stall for a reason other than this broker. Only the next polls will show which replicas
+   * could lead in its place.
+   */
   | { readonly kind: 'other_stall' }
   /** Brokers are stopped one at a time. */
   | { readonly kind: 'other_first'; readonly broker: number }
@@ -162,7 +165,10 @@ function adviseOn(
   return { ...advice, steps: [brokerStep(hangs ? 'kill' : 'stop', [broker], reason), ...checks] }
 }
 
-/** The partitions of a broker that hangs are unwritable already, so only the last complete copy forbids its stop. */
+/**
+ * The objections (reasons against a stop) that forbid stopping a broker that hangs. Its partitions are unwritable
+ * already, so the stop does harm only if the broker has their last complete copy.
+ */
 const harmsIfHanging: readonly ObjectionCause[] = ['leaderless', 'only_copy_serving']
 const harmsIfWorking: readonly ObjectionCause[] = [
   ...harmsIfHanging,
@@ -181,7 +187,8 @@ function checksFor(broker: number, reason: DegradedReason, hangs: boolean): read
   if (hangs && !stillWorks(reason)) return [{ ...brokerStep('check_broker', [broker], reason), hangs }]
   if (!isCutOffFromFollowers(reason)) return [brokerStep('check_broker', [broker], reason)]
   const network = brokerStep('check_network', [broker], reason)
-  // A broker that still fetches from others has a working network, so its address is also suspect.
+  // A broker that still fetches from others has a working network, so also advise a check of its settings: its address
+  // may be wrong.
   return reason === 'isolated' ? [network] : [network, brokerStep('check_settings', [broker], reason)]
 }
 
@@ -231,13 +238,19 @@ export function stuckReplicaSteps(situation: Situation): readonly Step[] {
   return followers.length === 0 ? [] : [brokerStep('check_broker', followers, 'stuck_replica')]
 }
 
-/** For followers that have every record and stay outside the ISR, the fault is at their leaders. */
+/**
+ * The step for followers that have every record but stay outside the ISR. It checks their leaders, because the fault is
+ * there.
+ */
 export function isrExpansionSteps({ judgement }: Situation): readonly Step[] {
   const leaders = [...new Set(judgement.degradation?.notAdmitted?.map(({ leader }) => leader))].sort((a, b) => a - b)
   return leaders.length === 0 ? [] : [brokerStep('check_broker', leaders, 'isr_not_expanding')]
 }
 
-/** Removes a throttle only if no reassignment is known to need it. Raises one that stalls writes. */
+/**
+ * The step for a replication throttle. It advises removing the throttle only if no reassignment is known to need it,
+ * and raising the throttle if it stalls writes. Otherwise it advises waiting.
+ */
 export function throttleSteps(situation: Situation): readonly Step[] {
   const throttle = situation.judgement.degradation?.throttle
   if (throttle === undefined) return []

@@ -55,8 +55,8 @@ export const degradedWords =
   }
 
 /**
- * Replaces `words` with a check of the disks if one of the step's brokers has a stuck request. That is the better lead,
- * because a fetcher that waits for a hung disk logs no error.
+ * Replaces `words` with a check of the disks if one of the step's brokers has a stuck request. The disks are the better
+ * lead than the log, because a fetcher that waits for a hung disk logs no error.
  */
 export const unlessRequestIsStuck =
   (words: Words): Words =>

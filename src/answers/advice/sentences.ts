@@ -8,7 +8,10 @@ export interface Sentence {
   readonly withoutReason?: string
 }
 
-/** What a caution forbids to restart. A text has one caution for each scope, and shared-cautions.ts ranks them. */
+/**
+ * The scope of a caution: which restarts it forbids. A text has at most one caution for each scope, and
+ * shared-cautions.ts ranks the scopes.
+ */
 export type CautionScope =
   | 'all_servers'
   | 'broker_starts'
@@ -17,7 +20,7 @@ export type CautionScope =
   | 'brokers_until_fixed'
   | 'brokers_until_in_sync'
   | 'brokers_without_step'
-  /** "Unasked" means without may-stop. */
+  /** The two `unasked` scopes forbid a stop without asking may-stop first. */
   | 'any_stop_unasked'
   | 'other_stop_unasked'
   | 'voters'
@@ -28,7 +31,7 @@ export type CautionScope =
 export interface Caution extends Sentence {
   /** `stop` includes restarts. `change` is about settings and data. */
   readonly against: 'start' | 'stop' | 'change'
-  /** Set if each broker can have such a caution of its own. */
+  /** The broker that the caution is about. Set only for a kind of caution that can repeat for every broker. */
   readonly broker?: number
   /** Absent if no other caution can replace this one. */
   readonly scope?: CautionScope | undefined

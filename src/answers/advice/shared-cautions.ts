@@ -1,4 +1,7 @@
-/** The cautions that several steps and alerts give, and the rule by which a text has each of them only once. */
+/**
+ * The cautions (sentences that say what the operator must not do) that several steps and alerts share, and the rule
+ * that keeps a text from repeating them.
+ */
 import { brokers } from '../../model/text/text.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
@@ -26,7 +29,10 @@ function isBroader(scope: CautionScope, other: CautionScope): boolean {
   return replaces[scope].some((narrower) => narrower === other || isBroader(narrower, other))
 }
 
-/** Drops each caution that an earlier or a broader one covers, here or in `said`. The disks to keep share a sentence. */
+/**
+ * Drops each caution that an earlier or a broader caution already covers, whether that one is in `sentences` or in
+ * `said`. Merges the cautions about keeping disks into one sentence.
+ */
 export function withEachCautionOnce<Each extends Sentence>(
   sentences: readonly Each[],
   said: readonly Caution[] = [],
@@ -73,7 +79,10 @@ export function possiblyRunning(situation: Situation): readonly number[] {
   )
 }
 
-/** The brokers that a step's "Do not restart" is about. It names none, so that it stays true in an old alert. */
+/**
+ * The object of a step's "Do not restart ...", such as "other brokers". It names no broker id, so that the sentence
+ * stays true in an old alert.
+ */
 export function sparedBrokers({ beside }: Step, otherwise = 'brokers'): string {
   if (beside === 'restart') return 'other brokers'
   return beside === 'start' ? 'running brokers' : otherwise

@@ -52,8 +52,8 @@ export function newIdText(
 }
 
 /**
- * Advice for a majority of ZooKeeper servers that runs without a leader. The server that is down is then not the whole
- * cause.
+ * Advice for the case that a majority of ZooKeeper servers is running but has elected no leader. A server that is down
+ * cannot be the whole cause of that.
  */
 export function failedElectionText(situation: Situation): readonly string[] {
   const { majority = Infinity, weighted } = situation.judgement.quorums.get('zookeeper') ?? {}
@@ -66,7 +66,8 @@ export function failedElectionText(situation: Situation): readonly string[] {
 export function stillRunsText(step: Step, situation: Situation): readonly AdviceLine[] {
   const { judgement } = situation
   const mayKill = step.kind === 'broker' && (step.isUnprobed === true || step.action === 'resume')
-  // A combined node is left out, because the quorum may be waiting for its vote.
+  // Advise against a kill while the quorum is suspect. That does not apply to a combined node, because the quorum may
+  // be waiting for its vote.
   if (mayKill && isQuorumSuspect(situation) && !idsOf(step).some((id) => mayVote(situation, id)))
     return ['Resume a paused broker, but kill none until the quorum is known to work: no broker can start without it.']
   if (step.isUnprobed === true)
@@ -95,15 +96,18 @@ const serversOf = ({ kind, targets }: Step): readonly ServerName[] =>
   kind === 'topic' ? [] : targets.map(({ id }) => ({ kind, id }))
 
 /**
- * The condition that ends the clause of a start if the server may already be starting. A second process can corrupt the
- * metadata log of the first.
+ * Returns " unless its process is running", to append to a start instruction, if the server may already be starting.
+ * The condition matters because a second process can corrupt the metadata log of the first.
  */
 export function startCondition({ action, kind, targets }: Step, situation: Situation): string {
   if (action !== 'start' || kind === 'topic' || !targets.some(({ id }) => mayBeStarting(situation, kind, id))) return ''
   return targets.length === 1 ? ' unless its process is running' : ' unless their processes are running'
 }
 
-/** Advice about a start that is in progress or has failed, because the operator may have started the server already. */
+/**
+ * Advice about an earlier start that is still in progress or has failed. The person on call may have started the server
+ * before reading the steps.
+ */
 export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
   const repaired = steps
     .filter(({ hasStartFailed, reason }) => hasStartFailed === true || reason === 'start_failed')
@@ -143,7 +147,7 @@ export function unconfirmedText(starts: readonly Step[]): readonly string[] {
 
 export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly AdviceLine[] {
   const outdated = starts.length === 0 || !state.judgement.service.hasQuorum ? undefined : outdatedIsrs(state)
-  // The ISRs decide only which broker starts first.
+  // A single broker needs no warning about outdated ISRs, because the ISRs decide only which broker starts first.
   if (outdated === undefined || state.judgement.brokers.size === 1) return []
   const time = `This advice is based on the ISRs as of ${timeOfDay(new Date(outdated.asOf).toISOString())} UTC`
   const unclean = outdated.uncleanTopics?.map((topic) => truncate(topic, 60))

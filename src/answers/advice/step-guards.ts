@@ -67,7 +67,10 @@ function without(step: Step, brokers: readonly number[]): readonly Step[] {
   return targets.length === 0 ? [] : [{ ...step, targets, reason, needed: Math.min(step.needed, targets.length) }]
 }
 
-/** Replaces the start of a server in maintenance with a wait, because the holder of the turn will start it. */
+/**
+ * Replaces the start of a server in maintenance with a wait, because the holder of its turn (restart lock) will start
+ * it.
+ */
 export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: Stop): readonly Step[] {
   const stopsQuorum = { zookeeper: maintenance.zookeepers.size > 0, controller: maintenance.controllers.size > 0 }
   return steps.flatMap((step): readonly Step[] => {
@@ -104,7 +107,8 @@ export function withoutEarlyResumes(situation: Situation, steps: readonly Step[]
 export function withoutForecasts(situation: Situation, steps: readonly Step[]): readonly Step[] {
   const waits = steps.filter(({ reason }) => reason === 'failover' || reason === 'leaves_isr')
   if (waits.length === 0 || situation.judgement.service.isManaged || !isQuorumUnproven(situation)) return steps
-  // The words of `no_failover` advise checking a suspect quorum before the start.
+  // While the quorum is suspect, give each start the reason `no_failover`, whose text advises checking the quorum
+  // first.
   const others = steps
     .filter((step) => !waits.includes(step))
     .map((step): Step =>

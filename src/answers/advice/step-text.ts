@@ -25,7 +25,7 @@ import { actionPhrases, byNumber, targetsText, type ClauseWords, type SentenceWo
 import { withEachCautionOnce } from './shared-cautions.ts'
 
 type Sequence = readonly { readonly step: Step; readonly words: ClauseWords }[]
-/** Sentences that depend on each other, so that a repetition is left out only as a whole. */
+/** Sentences that depend on each other. A repeated passage is left out as a whole, and never sentence by sentence. */
 type Passage = readonly AdviceLine[]
 
 export function adviceOf(steps: readonly Step[], state: Situation, option = asFlag): string {
@@ -47,7 +47,7 @@ export function runningText(steps: readonly Step[], state: Situation, option = a
   }
   const starts = steps.filter(startsBrokers)
   const closing = [...notesOn(steps, state), ...holds, ...outdatedIsrText(starts, state, option)]
-  // The copy comes first, because it is useless once the broker has started.
+  // The advice to make a copy comes first, because it is useless once the broker has started.
   const all = [
     copyFirstText(starts, state),
     ...passages,
@@ -94,7 +94,7 @@ function notesOn(steps: readonly Step[], state: Situation): readonly AdviceLine[
 export interface StepSentences {
   readonly instruction: Sentence
   readonly explanations: readonly Sentence[]
-  /** The cautions, and how to carry out the step safely. Every list shows them. */
+  /** The cautions (what the operator must not do), and how to carry out the step safely. Every list shows them. */
   readonly precautions: readonly Sentence[]
 }
 

@@ -18,7 +18,7 @@ export interface ClauseWords extends StepParts, Pick<Step, 'verb'> {
   readonly clause: string
   /** The reason. It is appended after a colon if the clause ends its sentence. */
   readonly because?: string | undefined
-  /** When the clause says "first", if it opens its sentence. */
+  /** Whether the clause gets the word "first" when it opens its sentence: always, or only if another clause follows. */
   readonly isFirst?: 'always' | 'if_followed'
 }
 
@@ -67,10 +67,10 @@ export function clauseOf(step: Step, targets = targetsText(step)): string {
   return typeof phrase === 'string' ? `${phrase} ${targets}` : phrase(targets, step)
 }
 
-/** For a step whose action says everything. */
+/** The words for a step that needs nothing but the clause of its action. */
 export const plainAction = (step: Step): ClauseWords => ({ clause: clauseOf(step), cautions: [] })
 
-/** For a cause that has to be fixed before the server is started again. */
+/** Builds the words for a cause that has to be fixed before the server is started again. `fix` words the repair. */
 export function repairedBy(fix: (broker: string) => string): (step: Step) => ClauseWords {
   return (step) => (step.action === 'repair' ? { clause: fix(targetsText(step)), cautions: [] } : plainAction(step))
 }

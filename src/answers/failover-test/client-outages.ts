@@ -1,6 +1,7 @@
 /**
- * Reads from the ledger for how long the users' topics took no writes during a failover test. The canary cannot show
- * that, because its topic may have more or fewer replicas to spare than theirs.
+ * Measures for how long the users' topics took no writes during a failover test. The times come from the ledger, which
+ * records each topic's periods without writes. The canary cannot measure this, because its topic may have more or fewer
+ * replicas to spare than the users' topics.
  */
 import { ClockFollower, time } from '../../model/time/time-shift.ts'
 import type { State } from '../../engine/store.ts'
@@ -40,7 +41,7 @@ export class ClientOutages {
     const hasChanged = open !== this.#last.ledger.unwritable.open
     this.#last = now
     if (!hasChanged) return
-    // Partitions that took no writes before the test are not its result.
+    // Count a topic only if more of its partitions are unwritable than before the test.
     const isWorse = (topic: string): boolean =>
       (open.get(topic)?.partitions ?? 0) > (this.#atStart.get(topic)?.partitions ?? 0)
     for (const [topic, since] of this.open) {

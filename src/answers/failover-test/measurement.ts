@@ -41,7 +41,7 @@ export interface TestedServer extends ServerName {
   backAt?: number | undefined
 }
 
-/** What one state shows of one server. */
+/** What one snapshot of the cluster shows about one tested server. */
 interface Sighting {
   readonly isDown: boolean
   readonly hasLeft: boolean
@@ -60,7 +60,10 @@ export class Measurement {
   readonly otherBrokers = new Set<number>()
   readonly truncations: Truncation[] = []
   readonly uncleanTopics = new Set<string>()
-  /** How long more partitions of clients than at the start were offline or under min ISR, counted from the fault. */
+  /**
+   * For how long the number of client partitions that were offline or under min ISR exceeded the number at the start of
+   * the test. Counted from the fault.
+   */
   offlineMs = 0
   wasPaused = false
   readonly #clients: ClientOutages
@@ -87,8 +90,9 @@ export class Measurement {
   }
 
   /**
-   * The longest time without writes, and the topics that were without writes for longer than the canary. If the canary
-   * has enough replicas and stalled about as long, its figure counts, because polls time a stall less exactly.
+   * The longest time without writes, and the topics that took no writes for longer than the canary. If the canary has
+   * enough replicas and stalled about as long as a topic, the canary's time is reported, because polls measure a stall
+   * less exactly.
    */
   get unavailability(): { readonly ms: number; readonly topics: readonly string[] } {
     const stallMs = this.writes?.longest.ms ?? 0
@@ -197,8 +201,8 @@ export class Measurement {
   }
 
   /**
-   * What this state shows of a broker. It can leave the cluster while it still responds to the exporter, as in a
-   * network partition between the brokers.
+   * What this snapshot shows about a broker. A broker can leave the cluster while it still responds to the exporter, as
+   * in a network partition between the brokers.
    */
   #sightBroker(id: number, inTurn: TurnServer | undefined, now: Situation): Sighting {
     const inSync = (situation: Situation) => situation.judgement.replication?.perBroker.get(id)?.inSync
@@ -213,7 +217,10 @@ export class Measurement {
   }
 }
 
-/** What its turn shows of a voter. A completed turn is dropped, so a voter without a turn keeps its last state. */
+/**
+ * The state of a voter according to its turn (restart lock). A completed turn is dropped, so a voter without a turn
+ * keeps its last state.
+ */
 function sightVoter({ isDown, backAt }: TestedServer, inTurn: TurnServer | undefined): Sighting {
   if (inTurn === undefined) return { isDown, hasLeft: false, isInSync: backAt !== undefined }
   const { phase, seen } = inTurn

@@ -1,6 +1,6 @@
 /**
- * The exporter's side of `failover-test`: starts a test under a turn, reports its progress, and ends it. One test runs
- * at a time. The exporter only measures; the fault is the caller's.
+ * The exporter's side of `failover-test`: starts a test under a turn (a restart lock), reports its progress, and ends
+ * it. One test runs at a time. The exporter only measures; the fault is the caller's.
  */
 import { randomUUID } from 'node:crypto'
 import type { IncidentRecorder } from '../incidents/recorder.ts'
@@ -27,7 +27,10 @@ export interface StartAnswer extends TurnAnswer {
 }
 
 export interface FailoverTestRequests {
-  /** Takes may-stop's servers, `accept`, `holder` and `reason`, plus `deadline` and `max-unavailable`. */
+  /**
+   * Starts a test. The query has may-stop's servers, `accept`, `holder` and `reason`, plus `deadline` and
+   * `max-unavailable`.
+   */
   start(query: URLSearchParams, caller: Caller): Promise<StartAnswer | undefined>
   /** Like `end`, returns undefined if the exporter does not know the test. */
   progress(id: string): FailoverTestStatus | undefined
@@ -53,7 +56,7 @@ interface Test {
   readonly id: string
   readonly measurement: Measurement
   readonly maxUnavailableMs: number | undefined
-  /** In `mono` ms, like the next two. */
+  /** This time and the next two are in `mono` ms. */
   readonly startedAt: number
   readonly deadline: number
   askedAt: number
@@ -110,8 +113,8 @@ export class FailoverTests implements FailoverTestRequests {
     if (test === undefined || test.final !== undefined) return test?.final
     const { at, judgement } = this.#store.state
     test.askedAt = at.mono
-    // Renew the canary's short interval and the fast pace. Both last only for a while, so they end by themselves if the
-    // caller dies.
+    // Renew the canary's short interval and the fast polling of the cluster. Both last only for a while, so they end by
+    // themselves if the caller dies.
     const intervalMs = Math.max(testIntervalMs, (judgement.brokers.size * 1_000) / maxWritesPerSecond)
     this.#deps.shortenCanaryInterval(intervalMs, testAbandonedAfterMs)
     this.#store.alert()

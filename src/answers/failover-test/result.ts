@@ -9,7 +9,7 @@ export interface Terms {
   readonly isPastDeadline: boolean
 }
 
-/** A reason against passing. `unknown`: the test proves nothing either way. */
+/** A reason why the test does not pass. The result `unknown` means that the test proves nothing either way. */
 interface TestObjection {
   readonly result: 'failed' | 'unknown'
   readonly text: string
@@ -93,7 +93,7 @@ const damageTexts = {
   quorum: 'the quorum has not regained all its voters',
 } as const
 
-/** What the recovery is waiting for. undefined: only for its confirmation. */
+/** What the recovery is waiting for. undefined if everything is back and only has to stay healthy long enough. */
 function obstacleText(test: Measurement): string | undefined {
   const down = test.servers.filter(({ isDown }) => isDown)
   if (down.length > 0) return `${serverListText(down)} ${down.length === 1 ? 'is' : 'are'} down`

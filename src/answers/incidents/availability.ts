@@ -1,6 +1,7 @@
 /**
- * Keeps each topic's availability for writes over 30 days. The ledger measures the time without writes and the time
- * observed. This file spreads both over days, and carries them across restarts. A calm judgement visits no topic.
+ * Keeps each topic's availability for writes over 30 days. The ledger (the engine's record of downtime) measures the
+ * time without writes and the time observed. This file spreads both over days, and carries them across restarts. While
+ * the cluster is healthy, a judgement (an evaluation of the cluster) causes no work for each topic.
  *
  * Days are counted on a private calendar, so that setting the system clock does not move them. The calendar begins at
  * the system time and then follows the monotonic clock. The system clock only supplies the length of an exporter
@@ -53,8 +54,10 @@ export interface SavedAvailability {
 const dayOf = (time: number): number => Math.floor(time / dayMs)
 
 /**
- * For how long the exporter was not running. Example: at its stop the calendar says 12:00, but the system clock has
- * been set back and says 11:00. If the system clock at the next start says:
+ * For how long the exporter was not running. The downtime counts from the calendar time of the stop, unless the system
+ * clock is still behind that time. In that case it counts from the system time of the stop. Example: at the stop the
+ * calendar says 12:00, but the system clock has been set back and says 11:00. If the system clock at the next start
+ * says:
  * - 11:05, it is still behind the calendar, and the downtime counts from 11:00: 5 min.
  * - 12:05, it was probably corrected, and the downtime counts from 12:00: also 5 min.
  */
@@ -211,9 +214,10 @@ export class AvailabilityRecorder {
   }
 
   /**
-   * Undoes an exporter downtime that was only a wrong clock. The exporter restarts on day 100 with a clock that says
-   * day 110, so days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and day 110
-   * becomes day 101. It does not become day 100, which has figures of its own.
+   * Undoes an exporter downtime that was only a wrong clock. If the calendar is whole days ahead of the system clock,
+   * up to that many days are removed from the latest downtime. Example: the exporter restarts on day 100 with a clock
+   * that says day 110, so days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and
+   * day 110 becomes day 101. It does not become day 100, which has figures of its own.
    */
   #withoutFalseDowntime(calendar: Calendar): Calendar {
     const { now, wall, days } = calendar

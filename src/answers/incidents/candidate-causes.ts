@@ -73,13 +73,15 @@ export function candidateCausesOf(record: RecordFacts): readonly CandidateCause[
  */
 const shutdownMs = 30_000
 /**
- * How long after its first symptom a failed disk or a changed config is seen at the latest (25 s). The first symptom of
- * any fault switches the polls to the fast pace.
+ * How long after its first symptom a failed disk or a changed config is seen at the latest (25 s). The value uses the
+ * short poll interval, because the first symptom of any fault switches the polls to that interval.
  */
 const pollMs = sources.disks.pace.alertMs + sources.disks.pace.deadlineMs
 
 /**
- * When a fault may have begun, so that its first effects are not taken for its cause. For one that is seen at 100 s:
+ * The earliest time at which a fault may have begun, so that its first effects are not taken for its cause. A clean
+ * stop or a failed disk begins with the first demotion (a broker loses leaderships or leaves ISRs) shortly before it is
+ * seen. For a fault that is seen at 100 s:
  * - A clean stop began with the first demotion since 70 s, or at 90 s if there was none.
  * - A disk failed with the first demotion since 75 s, or at 75 s if there was none.
  * - A setting changed at 75 s at the earliest.
@@ -106,8 +108,9 @@ export function shareServer(a: CandidateCause, b: CandidateCause): boolean {
 
 /**
  * How far apart a quorum server and the brokers may become unreachable and still belong to one unconfirmed failure.
- * Their probes time out at different times. The value is a choice that covers a calm poll of the quorum (due within 5
- * s, and up to 1.5 s long). With less, a fault in the exporter's network would be reported as failed quorum servers.
+ * Their probes time out at different times. The value is a choice that covers one poll of the quorum at the normal
+ * interval (due within 5 s, and up to 1.5 s long). With less, a fault in the exporter's network would be reported as
+ * failed quorum servers.
  */
 const probeTimeoutMs = 10_000
 

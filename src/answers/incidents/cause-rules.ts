@@ -28,17 +28,17 @@ const symptomRules = {
   brief: isBrief,
 
   /**
-   * Almost any fault brings about an unspecific symptom, such as throttled replicas that are out of sync. If a crashed
-   * broker is in sync again at 90 s, the crash explains such a symptom that is gone by 110 s.
+   * Any fault explains an unspecific symptom that is gone within `resumeMs` (20 s) of the full recovery from the fault.
+   * A symptom is unspecific if almost any fault brings it about, such as throttled replicas that are out of sync.
    */
   unspecific: (symptom, { until, serverFailure }) =>
     traitsOf(symptom).evidence === 'unspecific' &&
     symptom.seenUntil <= (serverFailure === undefined ? until : (serverFailure.overAt ?? Infinity)) + resumeMs,
 
   /**
-   * A fault explains the symptoms of its own server, which replicates nothing and misses its heartbeats. A symptom that
-   * lasts well beyond the fault is a new fault. If broker 2 hangs until 60 s, the hang explains "broker 2 was not
-   * replicating" if that symptom is over by 80 s.
+   * A fault explains the symptoms of its own server, which replicates nothing and misses its heartbeats. But a symptom
+   * that outlasts the fault by more than `resumeMs` (20 s) is a new fault. If broker 2 hangs until 60 s, the hang
+   * explains "broker 2 was not replicating" if that symptom is over by 80 s.
    */
   sameServer: (symptom, fault) =>
     shareServer(symptom, fault) &&
@@ -54,8 +54,9 @@ const symptomRules = {
     symptom.kind === 'session_expired' && fault.serverFailure !== undefined && shareServer(symptom, fault),
 
   /**
-   * Writes wait for a failed follower until Kafka drops it, but not for one that only the exporter cannot reach. If the
-   * follower's session expires at 18 s, its failure explains a stall that is over by 23 s.
+   * A broker's failure explains a stall that ends within `minOutageMs` (5 s) after Kafka has dropped the broker,
+   * because writes wait for a failed follower until then. An unconfirmed failure explains no stall: writes do not wait
+   * for a broker that only the exporter cannot reach.
    */
   waitsForLostBroker: (symptom, { kind, serverFailure, until }) =>
     serverFailure?.kind === 'broker' &&
@@ -107,9 +108,9 @@ function failsProbes(candidate: CandidateCause, fault: CandidateCause): boolean 
 }
 
 /**
- * Whether an expired session explains the server failure. For a broker that fails at 100 s, the session must be missing
- * from 100 s or earlier until after 102 s. A shorter time proves nothing: any start or stop deregisters a broker for a
- * moment.
+ * Whether an expired session explains the server failure. The session must already be missing when the server fails,
+ * and stay missing for more than 2 s afterwards. A shorter time proves nothing: any start or stop deregisters a broker
+ * for a moment.
  */
 const isSessionOf = (failure: CandidateCause, { kind, from, until }: CandidateCause): boolean =>
   kind === 'session_expired' && from <= failure.from && until > failure.from + simultaneousWithinMs
@@ -127,8 +128,9 @@ function beganDuring(candidate: CandidateCause, { earliest, until, serverFailure
 }
 
 /**
- * Until when a fault explains a symptom: usually its end. A failed disk explains stuck replication only until the
- * failure is reported, because its replicas are offline from then on, and no leader waits for them.
+ * The time until which a fault explains a symptom, usually the end of the fault. A failed disk explains stuck
+ * replication only until the disk failure is reported. From then on its replicas are offline, and no leader waits for
+ * them.
  */
 const expectedUntil = (symptom: CandidateCause, fault: CandidateCause): number =>
   isOfDisk(fault) && traitsOf(symptom).about === 'replication' ? fault.from : fault.until
@@ -138,8 +140,9 @@ const isStall = ({ degraded, kind }: CandidateCause): boolean => degraded !== un
 const rankOf = (candidate: CandidateCause): number => evidenceRanks.indexOf(traitsOf(candidate).evidence)
 
 /**
- * Orders two candidates, so that they cannot explain each other away. Of two symptoms the earlier one stays or, within
- * 5 s, the one of higher rank. A broken link at 0 s comes after a degraded broker at 3 s, but before one at 8 s.
+ * Orders two candidates, so that they cannot explain each other away. Of two symptoms, the earlier one comes first. If
+ * they begin within 5 s of each other, the one with stronger evidence comes first. A broken link at 0 s comes after a
+ * degraded broker at 3 s, but before one at 8 s.
  */
 function comesBefore(fault: CandidateCause, symptom: CandidateCause): boolean {
   if (traitsOf(fault).evidence === 'observed') return !failsProbes(fault, symptom)
@@ -163,8 +166,8 @@ const bystanderRules = {
       (serverFailure.isRemoved === true && isPlanned(serverFailure) && (serverFailure.leaderless ?? 0) === 0)),
 
   /**
-   * The fault predates the incident and had no impact. An empty log directory of broker 1 has been offline for a day,
-   * and the incident begins with a crash of broker 2: only the crash is a cause.
+   * The fault predates the incident and had no impact. Example: an empty log directory of broker 1 has been offline for
+   * a day, and the incident begins with a crash of broker 2: only the crash is a cause.
    */
   older: (candidate, all, { from, isStartSeen }) =>
     isStartSeen &&
@@ -174,8 +177,9 @@ const bystanderRules = {
     ),
 
   /**
-   * A restart was over before anything failed, and shares the incident only because the two were close in time. Broker
-   * 1 is in sync again at 30 s, and a crash of broker 2 at 40 s reopens the incident: only the crash is a cause.
+   * A restart was over before anything failed, and shares the incident only because the two were close in time.
+   * Example: broker 1 is in sync again at 30 s, and a crash of broker 2 at 40 s reopens the incident: only the crash is
+   * a cause.
    */
   finishedRestart: (candidate, all, { impact: { periods = [] } }) => {
     // The rule does not apply if a quorum server fails next, because its exit may be the next step of the planned work.

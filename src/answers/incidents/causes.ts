@@ -22,7 +22,10 @@ export interface CauseAnalysis {
   readonly unexplainedFrom: number | undefined
 }
 
-/** In a calm cluster, disks are polled so rarely that a fault shows up to this long (70 s) after its effects. */
+/**
+ * How long after its effects a disk fault can first be seen (70 s), because the disks of a healthy cluster are polled
+ * rarely.
+ */
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 
 export const diagnose = memoize((record: RecordFacts): CauseAnalysis => {
@@ -47,9 +50,9 @@ function unlessAll(
 }
 
 /**
- * The start of an impact that no root explains. Example: writes stop at 0 s, and the first root is a crash at 40 s. At
- * least 10 s of impact precede the crash, so the first cause is unknown. A failed disk that is found at 40 s does
- * explain the impact, because its poll can be 70 s late.
+ * The start of an impact that no root explains: one that had lasted at least 10 s before the first root was seen.
+ * Example: writes stop at 0 s, and the first root is a crash at 40 s, so the first cause is unknown. A failed disk that
+ * is found at 40 s does explain the impact, because its poll can be 70 s late.
  */
 function unexplainedFrom(first: CandidateCause | undefined, { from, impact }: RecordFacts): number | undefined {
   const seenAt = first?.from ?? Infinity

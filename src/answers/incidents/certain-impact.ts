@@ -67,8 +67,8 @@ const sharesOf = memoize(
   ): CertainImpact => {
     const stalledSince = new Map(Array.from(stalls?.rows ?? [], (row, i) => [row, stalls?.since[i]]))
     /**
-     * Since when the partition certainly takes no writes. Infinity: from now on. undefined: only the unconfirmed
-     * failures make it look unwritable.
+     * The time from which the partition certainly takes no writes. Infinity means from now on. undefined means that
+     * only the unconfirmed failures make the partition look unwritable.
      */
     const failingSince = (row: number): number | undefined => {
       const since = health.unwritableSince[row] ?? Infinity

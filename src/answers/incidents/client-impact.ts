@@ -1,7 +1,8 @@
 /**
  * Adds up the impact of one incident: for how long each topic took no writes and no reads, for how long each group was
- * blocked, and the longest period in each state. The ledger timestamps the periods. This file clips them to the
- * incident, and bridges short gaps in observation. Topics and groups are visited only when the affected set changes.
+ * blocked, and the longest period in each state. The ledger (the engine's record of downtime) supplies the start and
+ * end of each period. This file clips the periods to the incident, and bridges short gaps in observation. Topics and
+ * groups are visited only when the affected set changes.
  */
 import { offsetsTopic } from '../../model/facts/groups.ts'
 import type { Event, TopicImpact } from '../../model/records/incident.ts'
@@ -37,8 +38,8 @@ export const maxBridgedGapMs = 60_000
  */
 const maxEventfulGapMs = 5_000
 /**
- * The calm poll interval of the offsets. A stall that outlasts a gap is timestamped with the first poll after the gap,
- * so it can seem to begin this much later.
+ * The normal poll interval of the offsets. A stall that outlasts a gap is timestamped with the first poll after the
+ * gap, so it can seem to begin this much later.
  */
 const firstPollMs = 5_000
 /** Bounds memory if topics or groups are created without end during an incident. */
@@ -82,7 +83,10 @@ export interface SavedImpact extends ImpactPeriods {
 
 /** How the ledger's periods relate to the incident. */
 export interface ImpactTiming {
-  /** The start of the incident, or the end of the last period whose impact was taken back. */
+  /**
+   * The earliest time from which impact counts: the start of the incident, or the end of the last period whose impact
+   * was removed because the failure proved not to be real.
+   */
   readonly from: number
   readonly lastGap: Period | undefined
   /** A server, a leader or an ISR changed after `lastGap` began, so the fault after the gap may be a different one. */
@@ -94,7 +98,8 @@ export interface ImpactTiming {
 }
 
 /**
- * From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period.
+ * The time from which a fault counts. A fault that is seen on both sides of a short gap in observation counts through
+ * the gap. `since` is its start in the ledger, and `countedUntil` the end of its previous period.
  *
  * Example: a topic takes no writes when a gap begins at 100 s. The gap ends at 130 s, and the ledger has the fault
  * again since 132 s. It counts from 100 s. If a leader changed meanwhile, it may be another fault, and counts from
@@ -128,7 +133,9 @@ type MutableTotal = { -readonly [Key in keyof Total]: Total[Key] }
 
 /** For how long each topic, or each group, has been affected. */
 class Durations {
-  /** For the names in `#current`, the time from `until` to `#seenAt` has yet to be added. */
+  /**
+   * The total time of each name. For the names in `#current`, the time from `until` to `#seenAt` has yet to be added.
+   */
   readonly #totals: Map<string, MutableTotal>
   readonly #savedCount: number
   #current = nothingAffected
@@ -145,7 +152,10 @@ class Durations {
     return Math.max(this.#savedCount, count)
   }
 
-  /** Returns the earliest start of a period that has begun and the latest end of one that is over, or else `now`. */
+  /**
+   * Records the names that are affected now. Returns the earliest start of the periods that have just begun, and the
+   * latest end of those that have just ended. Each is `now` if there is no such period.
+   */
   observe(affected: AffectedByName, now: number, timing: ImpactTiming, closed?: Periods['closed']): Period {
     this.#seenAt = now
     if (affected === this.#current) return { from: now, until: now }

@@ -17,13 +17,14 @@ export interface UnconfirmedFailure {
   readonly wasAlive: boolean
 }
 
-/** The verdict that speaks most for a real failure comes first. */
+/** The confirmations, ordered from the strongest evidence of a real failure to the weakest. */
 const byStrength: readonly Confirmation[] = ['confirmed', 'probable', 'one_sided', 'unwitnessed', 'improbable']
 
 /**
- * Whether a broker's failure is separate from the unconfirmed failure that began at `from`. Example: broker 1 times out
- * from 0 s on, and broker 2 crashes at 10 s. The crash does not confirm that broker 1 failed, and it still counts if
- * broker 1 proves to have worked.
+ * Whether a broker's failure is separate from the unconfirmed failure that began at `from`. It is separate if the
+ * unconfirmed failure began with brokers that were only unresponsive, and more than that is known about this broker.
+ * Example: broker 1 times out from 0 s on, and broker 2 crashes at 10 s. The crash does not confirm that broker 1
+ * failed, and it still counts if broker 1 proves to have worked.
  */
 export function isOwnFailure(failure: ServerFailure, from: number, failures: readonly ServerFailure[]): boolean {
   return !isOnlyUnresponsive(failure) && beganWithUnresponsiveBroker(from, failures)

@@ -62,8 +62,8 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  // A time with unreachable brokers and no confirmed failure, say 20 s to 60 s, is shown as a gap in observation. The
-  // exception is when clients were already affected before 20 s, and stayed affected beyond its middle, 40 s.
+  // A period with unreachable brokers and no confirmed failure is shown as a gap in observation. The exception is a
+  // period for which clients were already affected before it began, and stayed affected beyond its middle.
   const isCounted = (unconfirmed: Period): boolean =>
     periods.some(
       (period) => period.from < unconfirmed.from && period.until > unconfirmed.from + lengthOf(unconfirmed) / 2,
@@ -216,8 +216,9 @@ function failureEpisode(failure: ServerFailure, record: IncidentRecord): ServerE
     !record.losses.some(
       (other) => other !== failure && other.electedAt === failure.electedAt && hasElection(other, record),
     )
-  // The gaps of at least 5 s after which the server was still down: it may have started and failed again in them. A
-  // server that is seen back within 2 s of a gap was not still down, because the first probes take that long.
+  // Find the gaps in observation of at least 5 s after which the server was still down. The server may have started and
+  // failed again during such a gap. A server that is seen back within 2 s of a gap does not count as still down,
+  // because the first probes take that long.
   const gaps = record.gaps.filter(
     (gap) =>
       lengthOf(gap) >= minOutageMs &&

@@ -71,7 +71,10 @@ export interface SavedDraft {
     (UnconfirmedFailure & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
 }
 
-/** A period whose impact was taken back, and the runs of other faults that still count in it. */
+/**
+ * A period whose impact was removed because the failure proved not to be real, and the runs of other faults that still
+ * count in that period.
+ */
 interface Refuted {
   readonly period: Period
   readonly remainingRuns: readonly ImpactRun[]
@@ -138,7 +141,7 @@ export class IncidentDraft {
     return this.#facts
   }
 
-  /** The start of the impact that is probably not real. */
+  /** The start of the current unconfirmed failure, if that failure is probably not real. */
   get unconfirmedSince(): number | undefined {
     return this.#unconfirmed?.isProbable === false ? this.#unconfirmed.from : undefined
   }
@@ -225,8 +228,8 @@ export class IncidentDraft {
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
       crashLoopFrom: this.#facts.crashLoopFrom ?? crashLoopStart(state),
-      // Skip the urgent parts of a condition. Each makes its general condition overdue, and only the general condition
-      // is judged against maintenance.
+      // Skip the conditions in `urgentParts`. Each of them also makes its general condition overdue, and only the
+      // general condition takes maintenance into account.
       wasOverdue:
         this.#facts.wasOverdue ||
         state.conditions.some(({ condition, isOverdue }) => isOverdue === true && !urgentParts.has(condition)),
@@ -412,7 +415,8 @@ export class IncidentDraft {
   #isWorthListing(state: ObservedSituation, before: ObservedSituation): boolean {
     const now = state.at.wall
     const { from, losses, degraded, gaps } = this.#facts
-    // Wait for the cause, so that the next stop of a rolling restart is never listed as an incident of its own.
+    // Wait up to 5 s for the cause of a failure before listing it, so that the next stop of a rolling restart is never
+    // listed as an incident of its own.
     const isDown = losses.some(
       (failure) =>
         hasExplanation(failure) &&

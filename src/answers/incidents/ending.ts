@@ -70,7 +70,7 @@ function unobservedEnding(
   return endsUnconfirmed ? ending(isOpen, 'the exporter could not reach all brokers') : undefined
 }
 
-/** Without an impact, an incident ends with the last of its faults. */
+/** The ending of an incident that had no impact on clients: the end of its last fault. */
 function recoveryOf(record: RecordFacts): EndingChange | undefined {
   const { losses } = record
   const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
@@ -108,8 +108,9 @@ function clearingOf(candidate: CandidateCause, record: RecordFacts): EndingChang
 // The end of an impact
 
 /**
- * A change is seen up to this long after the impact that it ends, because different polls show the two. The value is a
- * choice: less would leave endings unknown, and more would credit changes that came after the recovery.
+ * How long after the end of an impact the change that ended it, such as a failover, may be seen. The delay arises
+ * because the impact and the change come from different polls. The value is a choice: less would leave endings unknown,
+ * and more would name changes that came after the recovery.
  */
 const seenLateMs = 3_000
 
@@ -170,8 +171,9 @@ type TimedChange = EndingChange & { readonly at: number }
 
 /** The return of servers or the failover from them, whichever is closer to the end. */
 function serverChange(record: RecordFacts, period: Period, beforeMs: number): EndingChange | undefined {
-  // A change can be seen after its effect, but that is less likely, so such a distance counts three times (a choice).
-  // If the impact ends at 20 s, a failover at 18 s (distance 2) wins over a return at 21 s (distance 3).
+  // The distance of a change from the end of the impact. A change can be seen after its effect, but that is less
+  // likely, so time after the end counts three times (a choice). If the impact ends at 20 s, a failover at 18 s
+  // (distance 2) wins over a return at 21 s (distance 3).
   const distanceOf = ({ at }: TimedChange): number => (at <= period.until ? period.until - at : 3 * (at - period.until))
   return [failoverOf(record, period), returnOf(record, period)]
     .flatMap((change) => (isAtEnd(period, change?.at, beforeMs) ? (change ?? []) : []))
@@ -188,14 +190,17 @@ function realFailures(record: RecordFacts, { until }: Period): readonly ServerFa
     .filter((failure) => hasExplanation(failure) && failure.lostAt < until + seenLateMs)
 }
 
-/** The servers that came back during the impact. One that was in sync over 10 s before its end did not end it. */
+/**
+ * The servers that came back during the impact. A server is left out if it was in sync more than 10 s before the impact
+ * ended, because its return did not end the impact.
+ */
 function returnOf(record: RecordFacts, period: Period): TimedChange | undefined {
   const all = realFailures(record, period).filter(
     ({ lostAt, backAt, overAt = Infinity }) =>
       lostAt < period.until && isAtEnd(period, backAt, Infinity) && period.until - overAt <= briefMs,
   )
-  // A return in the last 5 s of the impact rules out those after its end. If the impact ends at 60 s, and brokers 1 and
-  // 2 are back at 57 s and 62 s, only broker 1 is named.
+  // If a server returned in the last 5 s of the impact, leave out the servers that returned after the impact. If the
+  // impact ends at 60 s, and brokers 1 and 2 are back at 57 s and 62 s, only broker 1 is named.
   const before = all.filter(({ backAt = 0 }) => backAt <= period.until)
   const back = before.some(({ backAt }) => isAtEnd(period, backAt, minOutageMs)) ? before : all
   if (back.length === 0) return undefined
@@ -214,8 +219,8 @@ function failoverOf(record: RecordFacts, period: Period): TimedChange | undefine
   )
   if (dropped.length === 0) return undefined
   const at = Math.max(...dropped.map(({ givenUpAt = 0 }) => givenUpAt))
-  // Example: a disk hangs at 0 s, and its broker is killed at 90 s. No server failed in the first 10 s of the impact,
-  // so the ending is the exit: Kafka did not fail over by itself.
+  // If the brokers exited and no server failed in the first 10 s of the impact, the ending is the exit, because Kafka
+  // did not fail over by itself. Example: a disk hangs at 0 s, and its broker is killed at 90 s.
   const beganWithFailure = failures.some(({ lostAt }) => lostAt - period.from < briefMs)
   if (beganWithFailure || !dropped.every(({ hasEnded }) => hasEnded))
     return {

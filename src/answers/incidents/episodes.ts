@@ -38,7 +38,8 @@ export function nextServerFailures(
   state: ObservedSituation,
 ): readonly ServerFailure[] {
   const now = state.at.wall
-  // A pod's restart does not count here, because an incident treats the impact of a turn as accepted.
+  // Only a turn (a restart lock) counts as maintenance here. A pod's restart does not, because an incident treats the
+  // impact of maintenance as accepted.
   const turns = state.turns.map((turn) => ({ until: turn.until, maintenance: serversInMaintenance({ turns: [turn] }) }))
   const members = newestMembers(state)
   const withTurn = (failure: ServerFailure): ServerFailure => {
@@ -50,7 +51,8 @@ export function nextServerFailures(
     if (failure.overAt !== undefined) return withLateVerdict(failure, member)
     if (member !== undefined && isSameFailure(failure, member)) {
       const { lostAt, turnUntil, isSpare, nodeId, lostHost = hostFailedWith(failure, state) } = failure
-      // A crash is no part of a turn. The stop may only have been presumed clean when `isInTurn` was set.
+      // Clear `isInTurn` for a crash, which is never planned work. When the flag was set, the stop may only have been
+      // presumed clean.
       const isInTurn = member.cause === 'crash' ? undefined : failure.isInTurn
       return withTurn({ ...member, lostAt, isInTurn, turnUntil, isSpare, nodeId, lostHost })
     }
@@ -144,7 +146,7 @@ export function isSucceededBy(period: DegradedPeriod, next: DegradedPeriod): boo
   return next.id === period.id && next.from === period.until && next.reason !== period.reason
 }
 
-/** `earliest` limits the backdating of a broker's first symptom. */
+/** Updates the periods in which brokers were degraded. `earliest` limits the backdating of a broker's first symptom. */
 export function nextDegraded(
   before: readonly DegradedPeriod[],
   state: ObservedSituation,
@@ -172,7 +174,10 @@ export function nextDegraded(
 
 const keyOf = ({ kind, brokers, subject }: FaultOrigin): string => `${kind} ${brokers.join()} ${truncate(subject)}`
 
-/** `calm` is the state before the incident, if this is its first sample. */
+/**
+ * Updates the periods of the other faults. `calm` is the state before the incident, and is set only for the incident's
+ * first sample.
+ */
 export function nextFaults(
   before: readonly FaultPeriod[],
   state: ObservedSituation,

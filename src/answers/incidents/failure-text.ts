@@ -66,7 +66,7 @@ export function failureTitle(
   return `${how} and${isFound || hasNeverServed === true ? '' : ' later'} could not start (${why})`
 }
 
-/** The title of a restart that took longer than its turn allowed. */
+/** The title of a restart that took longer than its turn (restart lock) allowed. */
 export function overdueTitle(servers: readonly ServerIdentity[], times = 1): string {
   return `${serversWere(servers)} stopped${times > 1 ? ` ${times} times` : ''} and did not recover in time`
 }

@@ -51,7 +51,10 @@ const included = [] as const
 /** Marks a fault that interrupts no partition, or is only about what the exporter sees. */
 const noCause = [] as const
 
-/** The most topics that a raised min ISR names. One change of a broker default raises the min ISR of every topic. */
+/**
+ * The most topics that are named in the cause "min ISR was raised". One change of a broker default raises the min ISR
+ * of every topic.
+ */
 const maxNamedTopics = 3
 
 export const inBrackets = (text: string): string => (text === '' ? '' : ` (${text})`)

@@ -54,8 +54,8 @@ export function outcomeOf(facts: Facts): string | undefined {
 
 /**
  * The topics that failed over: their outage began before the election, and lasted no longer than the failover. The
- * unlisted topics (`moreTopics`) had shorter outages, but their starts are not known. So with unlisted topics, none
- * counts unless the whole impact began before the election.
+ * unlisted topics (`moreTopics`) had shorter outages, but their starts are not known. So if there are unlisted topics,
+ * the result is empty unless every period of impact began before the election.
  */
 function failedOverOf(topics: readonly TopicImpact[], facts: Facts): readonly TopicImpact[] {
   const { failover, impactPeriods, moreTopics } = facts

@@ -14,7 +14,7 @@ export interface Period {
 
 /** One stop or failure of one server. */
 export interface ServerFailure extends FailedServer {
-  /** The server stopped cleanly during a turn. */
+  /** The server stopped cleanly during a turn (a restart lock from may-stop). */
   readonly isInTurn?: boolean | undefined
   /** When that turn expires, or would have expired. */
   readonly turnUntil?: number | undefined

@@ -44,19 +44,23 @@ const relapseMs = 15_000
  */
 const aftermathMs = 120_000
 /**
- * A new failure in an incident that has not changed for `chronicMs` (1 hour) is a new incident. While partitions take
- * no writes, this longer time applies. So a second crash 3 hours into an outage belongs to that outage, but a topic
- * that has been offline for 2 days does not absorb every later failure.
+ * How long an incident with unwritable partitions may stay unchanged before a new failure begins a new incident.
+ * Without such partitions, the limit is `chronicMs` (1 hour). So a second crash 3 hours into an outage belongs to that
+ * outage, but a topic that has been offline for 2 days does not absorb every later failure.
  */
 const chronicOutageMs = 86_400_000
-/** After a longer gap, the list of incidents no longer counts as complete for the days before. */
+/**
+ * The longest gap in observation that the list of incidents tolerates. After a longer gap, the list counts as complete
+ * only from the end of the gap.
+ */
 const maxUnrecordedMs = 86_400_000
 /**
- * The time that the first polls after a gap get to prove a recovery: three polls of the metadata at the calm pace. With
- * less, an incident that ended in the gap would include all of it. With more, later recoveries would be backdated.
+ * How long after a gap a recovery may be seen and still count as having happened in the gap: three metadata polls at
+ * the normal interval. With less, an incident that ended in the gap would include the whole gap. With more, later
+ * recoveries would be backdated.
  */
 const firstProofMs = 15_000
-/** While the cluster is calm and nothing changes, the timeline rows are extended this often. */
+/** While the cluster is healthy and nothing changes, the timeline rows are extended this often. */
 const calmIntervalMs = 900
 const pruneIntervalMs = 60_000
 /** An incident's timeline rows reach this share of its length beyond each end, to show the healthy state around it. */
@@ -95,11 +99,14 @@ export class IncidentRecorder {
   #observedSince: number | undefined
   /** When the cluster was first proven healthy since `#observedSince`. */
   #provenAt: number | undefined
-  /** The first failure of the brokers that have not been stable since. Later records may yet join a crash loop. */
+  /**
+   * The time of the first failure among the brokers that have not been stable since they failed. The records from that
+   * time on may yet be joined into a crash loop.
+   */
   #unstableSince = Infinity
   #prunedAt = -Infinity
   readonly #clock = new ClockFollower()
-  /** Since when (`mono` ms) this process has seen the system clock run without a step. */
+  /** The time (`mono` ms) since which this process has seen no step of the system clock. */
   #steadySince: number | undefined
   #test: { readonly servers: readonly ServerName[]; readonly startedAt: number } | undefined
   #recordedSince: number | undefined
@@ -118,7 +125,9 @@ export class IncidentRecorder {
     return this.#draft?.facts
   }
 
-  /** Since when the list of incidents is complete, within the last 30 days. undefined before the first sample. */
+  /**
+   * The time from which the list of incidents is complete, within the last 30 days. undefined before the first sample.
+   */
   get recordedSince(): number | undefined {
     const expired = this.#finished.findLast((record) => isExpired(record, this.#sampledAt ?? 0))
     return expired?.until === undefined ? this.#recordedSince : Math.max(this.#recordedSince ?? 0, expired.until)
@@ -184,7 +193,7 @@ export class IncidentRecorder {
     this.#finished = this.#finished.map((other) => (other === record ? { ...record, alerts } : other))
   }
 
-  /** The id of the incident in which the alert fired that began at `startsAt`. */
+  /** The id of the incident in which an alert fired. The alert is identified by its name and its `startsAt`. */
   idOfAlert(name: string, startsAt: number): string | undefined {
     const records = [...this.#finished, ...(this.#draft?.facts.isListed === true ? [this.#draft.facts] : [])]
     return records.findLast(({ alerts }) => alerts.some((alert) => alert.name === name && alert.at === startsAt))?.id
@@ -330,9 +339,9 @@ export class IncidentRecorder {
   }
 
   /**
-   * The first symptom of the faults that this sample shows, and the start that it gives an incident. A sample at 100 s
-   * shows a broker that has been degraded since 60 s. The incident starts at 70 s, because `maxBackdatingMs` is 30 s.
-   * It never starts before the end of the last gap or of the previous incident.
+   * The time of the first symptom of the faults in this sample, and the resulting start of the incident. The incident
+   * starts with the first symptom, but at most `maxBackdatingMs` (30 s) before the sample, and never before the end of
+   * the last gap or of the previous incident.
    */
   #startOf(
     { at, unwritable }: ImpactSample,
@@ -495,8 +504,9 @@ function withAlert(
 const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs
 
 /**
- * Drops the oldest records. Within the 30 days outages stay longest, so that a flapping replica cannot push them out.
- * Of 301 records, it drops the first among the oldest 150 that is expired or no outage, or else the oldest of all.
+ * Drops expired records, and then the oldest records until the limits are met. Outages stay longest, so that a flapping
+ * replica cannot push them out. The record to drop is the first one in the older half that is expired or is no outage.
+ * If there is none, it is the oldest of all.
  */
 function withinLimits(
   records: readonly IncidentRecord[],

@@ -38,7 +38,10 @@ type Record = Omit<IncidentRecord, 'lanes'>
  * This is twice the interval at which Kafka moves them back (leader.imbalance.check.interval.seconds, 300 by default).
  */
 const maxPauseMs = 600_000
-/** A server that was stopped without a turn, and stays down for longer than this, is not being restarted. */
+/**
+ * A server that was stopped without a turn (a restart lock), and stays down for longer than this, does not count as
+ * being restarted.
+ */
 export const maxRestartMs = 900_000
 /** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
 const maxQuorumRestartMs = 120_000
@@ -58,13 +61,15 @@ function isRestart(failure: ServerFailure, all: readonly ServerFailure[], now: n
   if (isPlanned(failure)) return failure.isInTurn === true || downMs <= maxRestartMs
   if (failure.kind === 'broker' || !failure.hasEnded || failure.cause !== 'unknown' || downMs > maxQuorumRestartMs)
     return false
-  // An operator waits for a server before stopping the next, and takes turns for all nodes or for none.
+  // The checks below assume orderly work: an operator waits for a server to return before stopping the next one, and
+  // takes a turn either for every node or for none.
   const isLeftDown = all.some(({ lostAt }) => lostAt > failure.lostAt + minOutageMs && lostAt < failure.lostAt + downMs)
   const isOtherNodeDown = all.some(
     ({ host, lostAt, backAt = now }) =>
       host !== failure.host && lostAt < failure.lostAt - minOutageMs && backAt > failure.lostAt,
   )
-  // Nothing links an exit to the stop of a broker on another node, however close the two are.
+  // A planned stop at the same time explains this exit only if it is on the same host. A stop on another host does not,
+  // however close in time it is.
   const stops = all.filter(
     (other) =>
       isPlanned(other) &&
@@ -217,7 +222,8 @@ export function joined(earlier: Record, later: Record): Record {
     seenUntil: later.seenUntil,
     impact: sumOfImpacts(earlier.impact, later.impact),
     dataLoss: sumOfDataLoss(
-      // The later check covers what the earlier one had left to do.
+      // Count a pending data loss check of the earlier record as passed, because the later record's check covers what
+      // remained.
       earlier.dataLoss.check === 'pending' ? { ...earlier.dataLoss, check: 'passed' } : earlier.dataLoss,
       later.dataLoss,
     ),

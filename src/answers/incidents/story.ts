@@ -163,8 +163,9 @@ export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, '
 export const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
 
 /**
- * An outage is only a `failover` if Kafka handled it as designed: a broker crashes, and others take over after 19 s. It
- * stays an `outage` if that takes over 45 s, if a second broker crashes 10 s later, or if records are lost.
+ * The category of an incident. An outage counts as a `failover` if Kafka handled it as designed: there was a single
+ * failure, other brokers took over within 45 s, no records were lost, and the only consequence was partitions under min
+ * ISR.
  */
 function categoryOf({
   kind,
@@ -283,8 +284,8 @@ function availabilityClause(facts: FactsWithImpact): string {
 }
 
 /**
- * A share of the whole impact: of 20 s, 18 s need no remark, 15 s are "most" and 10 s are "part". A report's tables have
- * the duration of each topic and group.
+ * Words how much of the whole impact `ms` covers: nothing for at least 90 %, "most" for more than half, and "part"
+ * otherwise. A report's tables have the exact duration of each topic and group.
  */
 function shareText(ms: number, facts: FactsWithImpact): string {
   const { impactMs } = facts
@@ -326,7 +327,8 @@ function topicsWithDurations(topics: readonly TopicImpact[], { moreTopics, isLow
 }
 
 /**
- * An internal topic is named only if it was affected clearly longer than all user topics: 20 s against 18 s or less.
+ * The topics to name. An internal topic is named only if it was affected clearly longer than all user topics, that is,
+ * if they were affected for at most 90 % of its time.
  */
 function namedTopics({ topics }: FactsWithImpact): readonly TopicImpact[] {
   const ofUsersMs = Math.max(0, ...topics.map(({ isInternal, unwritableMs }) => (isInternal ? 0 : unwritableMs)))

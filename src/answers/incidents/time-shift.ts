@@ -1,4 +1,4 @@
-/** Names the points in time of the incident that is being recorded. They move when the system clock is set. */
+/** Lists the fields of the current incident that are timestamps. They are shifted when the system clock is set. */
 import type { AlertEvent, Event } from '../../model/records/incident.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../model/time/time-shift.ts'
 import { failedServerShifts } from '../../engine/tracking/failovers/server-loss.ts'

@@ -44,7 +44,7 @@ const clientRows: Partial<Record<ImpactSeverity, { name: string; phase: string; 
     unwritable: { name: 'writes', phase: 'unwritable', labelOf: (size) => count(size, 'partition') },
     stalled_groups: { name: 'groups', phase: 'stalled', labelOf: (size) => `${count(size, 'group')} blocked` },
   }
-/** The phase of a segment that stands for several. */
+/** The phase of a segment that was made by joining several segments. */
 const joined = 'joined'
 
 const kindOrder: readonly TimelineRow['kind'][] = ['server', 'quorum', 'writes', 'groups']
@@ -91,7 +91,7 @@ export class TimelineRecorder {
     for (const row of this.#rows.values()) row.segments = [...retracted(row, period)]
   }
 
-  /** `unconfirmed` is shown as if it had been retracted. */
+  /** The timeline rows for a period. An outage within `unconfirmed` is shown as "not confirmed", as after `retract`. */
   lanes({ from, until }: Period, unconfirmed?: Period): readonly TimelineRow[] {
     const lanes = [...this.#rows.values()].map((row): TimelineRow => {
       const segments = (unconfirmed ? retracted(row, unconfirmed) : row.segments)
@@ -119,7 +119,7 @@ function extend(segments: StoredSegment[], reading: RowState, now: number, previ
     segments[segments.length - 1] = { ...last, state, until: now, label }
     return
   }
-  // A fault that is detected at 12 s and began at 10 s is drawn from 10 s, but only over a healthy segment.
+  // Draw a fault from when it began, and not from when it was detected. It may reach back only into a healthy segment.
   const from = isAdjacent && last.state === 'ok' ? Math.max(last.from, Math.min(since, now)) : now
   if (isAdjacent) segments[segments.length - 1] = { ...last, until: from }
   segments.push({ from, until: now, phase, state, label })

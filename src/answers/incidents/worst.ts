@@ -40,7 +40,8 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): ImpactRun | un
 }
 
 /**
- * The adjacent intervals that cost most. Only the partitions that were affected in all of them count.
+ * Finds the sequence of adjacent intervals with the highest cost, which is the number of partitions times the square of
+ * the duration. Only the partitions that were affected in all of these intervals count.
  *
  * Example: 40 partitions take no writes for 20 s, which costs 40 × 20² = 16,000. If 2 of them stay so until 60 s, the
  * whole costs 2 × 60² = 7,200, and the first 20 s are the worst. Until 100 s, the whole costs 20,000 and is the worst.

@@ -340,8 +340,8 @@ export interface Entry {
   readonly message: string
   readonly fields: Fields
   /**
-   * Set if the entry describes what the exporter found when it started: a `normal` state, a fault of unknown age, or a
-   * fault whose beginning (Unix ms) the state file has.
+   * Set if the entry describes what the exporter found when it started. `normal` is a healthy state, and `undated` a
+   * fault of unknown age. `since` (Unix ms) is the start of a fault according to the state file.
    */
   readonly found?: 'normal' | 'undated' | { readonly since: number }
   /** Facts for the page's sentence that are not logged. */

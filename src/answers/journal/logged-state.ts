@@ -6,7 +6,10 @@
 /** Bounds memory. A server that leaves while it has a fault never becomes healthy, so its entry would stay forever. */
 const maxSubjects = 10_000
 
-/** The value for `hasChanged`: a fault that is not found is over only if `isEndProven`, and otherwise unknown. */
+/**
+ * Builds the value to pass to `hasChanged`. A fault that is not found counts as over only if `isEndProven`. Otherwise
+ * its state is unknown.
+ */
 export function faultOrEnd(fault: string | boolean | undefined, isEndProven: boolean): string | boolean | undefined {
   if (fault) return fault
   return isEndProven ? false : undefined

@@ -53,7 +53,7 @@ class MembershipTracker<T> {
   #known: ReadonlySet<T> | undefined
   #missing: ReadonlySet<T> = new Set()
 
-  /** Whether the same list again would change nothing. */
+  /** Whether passing the same list to `next` again would change nothing. */
   get isSettled(): boolean {
     return this.#known !== undefined && this.#missing.size === 0
   }

@@ -10,8 +10,8 @@ import { entry, type Entry } from './kinds.ts'
 
 export class RecoveryEntries {
   /**
-   * When writes were last seen failing (`mono` ms). Set from the entry that says that they still fail until the one
-   * that says that they succeed.
+   * When writes were last seen failing (`mono` ms). It is set when an entry reports that writes still fail, and cleared
+   * when an entry reports that they succeed.
    */
   #failingAt: number | undefined
 

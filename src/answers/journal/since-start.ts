@@ -86,7 +86,8 @@ const subjects: Readonly<Partial<Record<KindName, Subject>>> = {
   no_controller: { wasKnown: ({ judgement }) => judgement.controller !== undefined },
   partitions_unavailable: { wasKnown: werePartitionsKnown, since: sinceCondition('leaderless', 'unreachable_leader') },
   partitions_wait: {
-    // Once the partitions are known, `partitions_unavailable` has reported what the exporter found.
+    // Known partitions count as knowledge of this subject too, because `partitions_unavailable` has then already
+    // reported what the exporter found.
     wasKnown: (before) => before.judgement.awaited !== undefined || werePartitionsKnown(before),
     since: sinceCondition('leaderless'),
   },

@@ -1,6 +1,6 @@
 /**
- * Journal entries for three events: a turn expires, a turn completes, or a server stops during its turn. Taking and
- * releasing a turn are logged in may-stop/turn-requests.ts, which knows the caller.
+ * Journal entries about turns (restart locks), for three events: a turn expires, a turn completes, or a server stops
+ * during its turn. Taking and releasing a turn are logged in may-stop/turn-requests.ts, which knows the caller.
  */
 import {
   isHeld,

@@ -1,6 +1,7 @@
 /**
- * The public answers of may-stop and of the restart plan. Parses the query, lets may-stop/may-stop.ts judge the stop, and
- * converts the verdict to JSON. Turns are taken in turn-requests.ts.
+ * The public answers of may-stop and of the restart plan. Parses the query, lets may-stop/may-stop.ts judge the stop,
+ * and converts the result to JSON. A premise is a safety check, and an objection is a reason why one fails. A turn is a
+ * restart lock. Turns are taken in turn-requests.ts.
  */
 import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
 import { judgeStop, type Premise, type StopVerdict } from './may-stop.ts'

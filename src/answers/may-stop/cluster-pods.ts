@@ -18,7 +18,7 @@ import { UnusedTurns, type EndEviction } from './unused-turns.ts'
 
 export interface PodQuestions {
   serversIn(pod: Pod): readonly ServerName[]
-  /** Why this pod has to let other callers take a turn first. undefined if it does not have to. */
+  /** Why this pod has to let other callers take a turn (a restart lock) first. undefined if it does not have to. */
   whyYield(pod: Pod): string | undefined
   /** Whether the cluster has responded since the start, so that its servers have names. */
   hasFoundServers(): boolean
@@ -49,7 +49,10 @@ export class ClusterPods implements PodQuestions {
     this.update()
   }
 
-  /** Updates the servers' pods in the store. This triggers a judgement only if the pod of a server has changed. */
+  /**
+   * Updates the servers' pods in the store. This triggers a new evaluation of the cluster only if the pod of a server
+   * has changed.
+   */
   update(): void {
     const { state } = this.#store
     const access = this.#reader.access()

@@ -1,8 +1,8 @@
 /**
  * Decides whether servers may be stopped now. A premise is a requirement for a safe stop, and an objection says why a
- * premise fails. A yes requires that fresh facts confirm every premise in the table `premises`.
- * The may-stop answer, `kafka_ha_broker_stop_allowed` and the restart plan all come from `judgeStop`. The sentences are
- * in may-stop/stop-text.ts.
+ * premise fails. A yes requires that fresh facts confirm every premise in the table `premises`. A turn is a restart
+ * lock that the caller holds after a yes. The may-stop answer, `kafka_ha_broker_stop_allowed` and the restart plan all
+ * come from `judgeStop`. The sentences are in may-stop/stop-text.ts.
  */
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -146,7 +146,8 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
   const found = judge(noServers)
   const restart = isEmptyStop(held) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
   const alone = restart !== undefined || mayNeedNewAddress(situation, stop) ? found.map(withOnlyCopy) : found
-  // The leaving servers block the stop if their absence adds an objection that the caller has not accepted.
+  // The servers that are leaving (in a turn, or with a terminating pod) block the stop if their absence adds an
+  // objection that the caller has not accepted.
   const isBlocked = !isEmptyStop(held) && !addedObjections(alone, judge(held)).every(isAccepted)
   const overlaps = isBlocked ? whyLeaving(situation, held) : []
   const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
@@ -318,7 +319,8 @@ const costsOfAnyRestart: readonly ObjectionCause[] = [
   'slow_broker',
   'slow_response',
   'migration_repair',
-  // The steps have checked the quorum. The faulty broker may be the one that fails to forward the exporter's request.
+  // The next two causes are waived because the next steps have already checked the quorum. The exporter's own request
+  // to the controller may fail only because the faulty broker does not forward it.
   'controller_silent',
   'controller_unread',
 ]

@@ -1,7 +1,7 @@
 /**
- * The premise of may-stop that the remaining replicas are replicating. The ISR does not prove that: Kafka keeps a
- * follower that copies nothing in the ISR for up to 45 s, or indefinitely while its partitions are idle, and may elect
- * it leader.
+ * The premise (safety check) of may-stop that the remaining replicas are replicating. An objection is a reason why the
+ * check fails. The ISR does not prove replication: Kafka keeps a follower that copies nothing in the ISR for up to 45
+ * s, or indefinitely while its partitions are idle, and may elect it leader.
  */
 import { sharedLeadership } from '../../engine/questions/what-if/shared-isrs.ts'
 import type { StopEffects } from '../../engine/questions/what-if/without.ts'
@@ -20,7 +20,8 @@ export function areOthersReplicating(question: StopQuestion, { faultyReplica }: 
   const isKnown = isProgressKnown(situation, running)
   const isUnreadable = !situation.sources.has('offsets') || areLogEndsWithheld(situation)
   const unknownProgress: Objection | undefined = isUnreadable || isKnown ? undefined : { cause: 'progress_unknown' }
-  // The caller can accept the first objection, so it must not hide the others.
+  // Report both objections together. The caller can accept the one from `aboutToBeOnlyCopy`, so it must not hide the
+  // other.
   const found = [aboutToBeOnlyCopy(question), faultyReplica ?? unknownProgress]
   const objections = found.filter((objection) => objection !== undefined)
   if (objections.length > 0) return { objections }
@@ -29,7 +30,7 @@ export function areOthersReplicating(question: StopQuestion, { faultyReplica }: 
 
 /**
  * Objects to stopping a leader that its followers cannot fetch from, while its ISRs are still full. The leader may
- * shrink them to itself between the answer and the stop.
+ * shrink the ISRs to itself between the answer and the stop.
  */
 function aboutToBeOnlyCopy({ situation, running }: StopQuestion): Objection | undefined {
   const advice = degradedAdvice(situation).find(

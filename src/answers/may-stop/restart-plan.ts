@@ -36,7 +36,7 @@ export interface RestartOrder {
 
 /**
  * Returns undefined if the partitions are not known. If the facts were read again for a request that arrived at
- * `takenAt`, the first round is judged like a request for a turn.
+ * `takenAt`, the first round is judged like a request for a turn (a restart lock).
  */
 export function planRestarts(situation: GateSituation, takenAt?: number): RestartOrder | undefined {
   const table = situation.judgement.partitions

@@ -1,6 +1,7 @@
 /**
- * The turns of the other clusters of a fleet. Two names can lead to one Kafka cluster or to one ZooKeeper ensemble, and
- * a reload can rename a cluster in the middle of a restart. A stop must not overlap with a turn under another name.
+ * The turns (restart locks) of the other clusters of a fleet. Two names can lead to one Kafka cluster or to one
+ * ZooKeeper ensemble, and a reload can rename a cluster in the middle of a restart. A stop must not overlap with a turn
+ * under another name.
  */
 import { parseAddressText } from '../../model/helpers/address.ts'
 import { list, timeOfDay } from '../../model/text/text.ts'
@@ -126,8 +127,9 @@ function isSameName(a: string, b: string): boolean {
 }
 
 /**
- * Says which turns of other clusters forbid this stop. As within one cluster, a turn for the same servers does not. The
- * eviction of a pod depends on that, because it takes a turn under every name of the cluster.
+ * Says which turns of other clusters forbid this stop. As within one cluster, a turn for the same servers does not
+ * forbid it. The eviction of a pod relies on this exception, because an eviction takes a turn under every name of the
+ * cluster.
  */
 function objectionTo(stop: Stop, own: Holdings, others: readonly Holdings[], nowMs: number): string | undefined {
   const stopping = serversIn(stop)

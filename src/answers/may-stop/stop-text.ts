@@ -1,5 +1,6 @@
 /**
- * The sentences of may-stop: for each premise, assumption and objection, and for the whole answer.
+ * The sentences of may-stop: for each premise (a safety check), assumption and objection (a reason why a check fails),
+ * and for the whole answer. A turn is the restart lock that a caller holds after a yes.
  */
 import type { StopVerdict } from './may-stop.ts'
 import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
@@ -674,7 +675,10 @@ function missingReplicas(state: State, objections: readonly Objection[]): readon
   })
 }
 
-/** Says how old the topic configs are. It is added to a yes that takes no turn, because that uses cached configs. */
+/**
+ * Says how old the topic configs are. The sentence is added to a yes that takes no turn, because such an answer uses
+ * cached configs.
+ */
 export function settingsAge(state: State): readonly string[] {
   const age = minIsrAge(state)
   if (age?.isOld !== true) return []

@@ -1,4 +1,7 @@
-/** The three requests of may-stop: query, take a turn, release a turn. answers.ts answers whether a server may stop. */
+/**
+ * The three requests of may-stop: query, take a turn (a restart lock), release a turn. answers.ts answers whether a
+ * server may stop.
+ */
 import { entry, type Entry } from '../journal/kinds.ts'
 import { turnFields } from '../journal/turns.ts'
 import { parseDuration } from '../../model/time/instant.ts'
@@ -195,7 +198,10 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     return refusal ?? answer
   }
 
-  /** Moves a request's time so that only facts count that were read after another replica last ended a turn. */
+  /**
+   * Postpones a request's time if necessary, so that the request is judged only on facts that were read after another
+   * replica of the exporter last ended a turn.
+   */
   function afterLastTurn(requestedAt: number): number {
     return Math.max(requestedAt, (lease?.endedAt ?? -Infinity) + sharedReadMs)
   }

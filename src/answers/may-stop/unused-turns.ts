@@ -1,5 +1,5 @@
 /**
- * Ends the turns of evictions that did not happen, and keeps their retries from starving other callers.
+ * Ends the turns (restart locks) of evictions that did not happen, and keeps their retries from starving other callers.
  *
  * A PodDisruptionBudget or another webhook can refuse an eviction that the exporter has allowed, and Kubernetes does not
  * report that. The only evidence is a pod that does not terminate. Everything here follows from the turns and the pods,
@@ -89,9 +89,9 @@ export class UnusedTurns {
   }
 
   /**
-   * When this pod may take a turn again. After an unused turn, the order is: a pod that is not ready, because it has
-   * used up the PodDisruptionBudget; the callers that have had no turn; then the pods that left a turn unused,
-   * beginning with the one that has waited longest.
+   * The time at which this pod may take a turn again. After an unused turn, callers get their chance in this order.
+   * First comes a pod that is not ready, because it has used up the PodDisruptionBudget. Next come the callers that
+   * have had no turn. Last come the pods that left a turn unused, beginning with the one that has waited longest.
    */
   #nextChanceOf({ uid, isReady }: Pod): number {
     const place = this.#unused.findIndex(({ eviction }) => eviction.uid === uid)

@@ -204,11 +204,11 @@ export function fixesOf(
     planBlocker === undefined ? cordonText : reassignmentBlockerTexts[planBlocker],
   )
   const steps = [
-    // First, because only this risk has a deadline.
+    // Certificate renewals come first, because only this risk has a deadline.
     ...renewalSteps(context),
     ...internalTopicSteps(context),
     ...uncleanElectionSteps(context),
-    // Before the reassignment, which sets a throttle of its own.
+    // Leftovers, such as an old throttle, are removed before the reassignment, which sets a throttle of its own.
     ...leftoversOf(state, tools).map(({ kind, fix, commands }) => linked(fix, [kind], commands)),
     ...reassignmentSteps(context, reassignment),
     ...minIsrSteps(context),
@@ -419,7 +419,8 @@ function reassignmentSteps(context: Context, reassignment: ReassignmentFix): rea
     `The brokers need disk space for the copies. The throttle of ${throttleRate / 1e6} MB/s per broker must exceed the rate of writes to these partitions.`,
     'Save the assignment that the command prints: it is the way back.',
   ].join(' ')
-  // If the preparation was skipped because of an ELR, the reassignment must not start either.
+  // The step that prepares min ISR is skipped while a partition has eligible leader replicas (ELR). Guard the
+  // reassignment with the same condition, so that it does not start unprepared.
   const isPrepared = fixes.beforeMoves.length > 0 && mayHaveElr(context.state) ? [tools.hasNoElr()] : []
   const verify =
     'Wait until every partition is complete. The command times out after about an hour: if partitions are still in progress, repeat it. The last --verify removes the throttle, which would otherwise slow down the recovery from later failures.'
@@ -534,8 +535,9 @@ function minIsrSteps(context: Context): readonly LinkedStep[] {
 }
 
 /**
- * Sets the value for each broker, because a cluster default would not override a broker's own dynamic config. Kafka
- * forbids that with eligible leader replicas, but brokers then cannot differ either.
+ * The step that gives all brokers the same default min ISR. It sets the value for each broker, because a cluster
+ * default would not override a broker's own dynamic config. Kafka forbids a value per broker if eligible leader
+ * replicas are enabled, but the brokers' values cannot differ in that case either.
  */
 function sameDefaultSteps(context: Context): readonly LinkedStep[] {
   const { state, found, fixes, tools } = context

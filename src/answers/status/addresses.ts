@@ -1,4 +1,7 @@
-/** The wording for an exporter that can use no broker, and for quorum addresses that lead to the wrong place. */
+/**
+ * The wording for an exporter that can use no broker, and for a configured ZooKeeper or controller address that does
+ * not lead to the cluster's quorum.
+ */
 import { mayHaveRegisteredBrokers } from '../../engine/questions/brokers/presence.ts'
 import { lostLogCaution, possibleLossCaution } from '../advice/metadata-steps.ts'
 import { quorumToStart, recoverQuorum } from '../advice/recovery.ts'

@@ -107,8 +107,8 @@ function changeTexts(entries: readonly Entry[]): ReadonlyMap<Entry, string> {
 }
 
 /**
- * The line for an entry, or undefined if it gets none. What the exporter finds at its start is no change, so of that
- * only the faults are listed, and one line for the start itself.
+ * The line for an entry, or undefined if it gets none. What the exporter finds at its start is not a change. So for the
+ * start, only the faults are listed, and one line that says that the exporter started.
  */
 function changeText(entry: Entry): string | undefined {
   const text = pageText(entry)

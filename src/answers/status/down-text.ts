@@ -43,7 +43,8 @@ export function downClause(state: State, findings: readonly TypedFinding[], quot
   const brokers = downBrokers(state, findings).map((id) => ({ kind: 'broker', id: String(id) }) as const)
   const members = downMembers(state, quoted)
   const hostOf = (server: ServerName): string | undefined => unreachableHostOf(state, server)
-  // "No broker answers" needs no list of brokers, but their hosts are news.
+  // If no broker answers, the headline says so already. Leave out the list of brokers then, but still name the
+  // unreachable hosts.
   const isTotal = state.judgement.reachable !== true
   const hosts = unreachableHosts(state).filter(
     ({ host }) => isTotal || [...brokers, ...members].some((server) => hostOf(server) === host),

@@ -145,8 +145,8 @@ function titleOf({ members }: Failover): string {
 }
 
 /**
- * Makes the cause unknown if a server's failures mix clean stops with other causes. A title counts all of them, so it
- * must call neither a crash a clean stop, nor the reverse.
+ * Sets a server's cause to unknown if it failed several times, and only some of the failures were clean stops. The
+ * title gives one cause for all the failures, and must not call a crash a clean stop, or a clean stop a crash.
  */
 function withCommonCause(member: FailedServer): FailedServer {
   const { cause, earlierCauses = [] } = member
@@ -237,7 +237,7 @@ function lastCauseText(state: Situation, broker: number): string | undefined {
     return undefined
   if (isDisprovedByStart(reason, startError) && outageOf(state, 'broker', broker) === undefined) return undefined
   if (reason === 'start_interrupted') return 'Check whether a liveness probe or a start timeout stops it too early.'
-  // The finding's own sentence has the cause.
+  // Do not repeat the cause, because the finding's own sentence already names it.
   if (cannotStart(state, broker)) return 'Fix the cause before the next start.'
   return `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
 }

@@ -30,7 +30,7 @@ export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
   readonly serves?: boolean
   /** Set if the headline covers this finding: the part of its text that the headline leaves unsaid. */
   readonly rest?: string
-  /** Set if `advice` consists of the sentences for these steps, followed by their caution. */
+  /** Set if `advice` consists of the sentences for these steps, followed by their caution (what not to do). */
   readonly steps?: readonly Step[]
 }
 

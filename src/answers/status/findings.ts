@@ -34,8 +34,8 @@ export function findingsOf(state: State, option = asFlag): readonly TypedFinding
 }
 
 /**
- * The finding for a cluster that tolerates no more broker failure, when no other fault says why. That is the case while
- * a broker that has just returned is unproven.
+ * The finding for a cluster that tolerates no more broker failure, when no other fault says why. That happens when a
+ * broker has just returned, and the exporter has not yet confirmed that it works.
  */
 function lostMargin(state: State): readonly TypedFinding[] {
   const unconfirmed = unconfirmedBrokers(state)
@@ -62,8 +62,8 @@ function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
   const problems = problemsOf(state)
   const noAccess = leading.find(({ kind }) => kind === 'no_access')
   if (noAccess !== undefined) {
-    // A lost quorum explains unresponsive brokers. Add it only to a critical finding, because it would displace one
-    // about a wrong setting, which is not critical.
+    // Add the lost quorum, because it explains unresponsive brokers. Do so only if the no-access finding is critical. A
+    // finding about a wrong setting is not critical, so the lost quorum would displace it.
     const lost = problems.filter(({ kind }) => kind === 'quorum_lost' && noAccess.severity === 'critical')
     const quorums = lost.map((problem) => findingOf(state, problem, false, option))
     const explained = withStartSteps(state, { ...noAccess, steps: lost.flatMap(({ steps }) => steps) }, option)
@@ -129,7 +129,8 @@ export function headlineOf(state: State, findings: readonly Finding[] = findings
   for (const { severity, text, advice } of findings) {
     if (severity !== 'note') return { level: severity, summary: text, advice }
   }
-  // "Writes verified" would seem to deny an error that the canary's own records do not cause.
+  // If a server keeps logging an error, say so instead of "writes verified". The canary's records may not trigger the
+  // error, so those words would seem to deny it.
   const error = errorClause(state)
   const serving = error === undefined ? servingText(state) : `Serving, but ${error}`
   return { level: 'ok', summary: `${serving}.${marginSuffix(state)}`, advice: '' }

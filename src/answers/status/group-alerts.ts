@@ -15,7 +15,8 @@ export function groupAlertsOf(state: State, { alerts, known }: Decisions): Group
   const decided = new Map(known.map((decision) => [alertKeyOf(decision), decision.state]))
   const open = [...alerts.any, ...alerts.all].flatMap((alert) => {
     const id = alert.labels['consumergroup']
-    // An alert keeps firing while its group cannot be read, although it then has no decision.
+    // Fall back on the alert's own state. While a group cannot be read, its alert has no current decision, but keeps
+    // firing.
     const is = decided.get(alertKeyOf(alert)) ?? (isFiring(alert) ? 'firing' : 'inactive')
     return id === undefined || is === 'inactive'
       ? []

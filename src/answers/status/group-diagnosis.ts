@@ -77,8 +77,8 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
 }
 
 /**
- * Like `diagnosisText`, but without the remark on offsets before the log start. That holds for the whole topic, so a
- * second diagnosis would repeat it.
+ * Like `diagnosisText`, but without the remark on offsets before the log start. The remark applies to the whole topic,
+ * so the text of a second diagnosis would only repeat it.
  */
 export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
   if ('worst' in diagnosis) return partitionText(diagnosis, verdict)

@@ -17,8 +17,8 @@ interface PartitionOutage {
 }
 
 /**
- * An outage of expendable partitions yields to a larger outage. Any other outage keeps the headline, because its steps
- * come first.
+ * Moves a larger outage to the front if the first finding affects only expendable partitions. Any other outage keeps
+ * the headline, because its steps come first.
  */
 export function largestOutageFirst(situation: Situation, all: readonly TypedFinding[]): readonly TypedFinding[] {
   const { partitions } = situation.judgement

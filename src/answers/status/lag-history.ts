@@ -3,10 +3,13 @@ import type { State } from '../../engine/store.ts'
 import type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 import { judgeGroups, pollFactsOf } from '../../engine/questions/groups/states.ts'
 
-/** Twice the calm poll interval of the source `groups`, so that each interval gets a sample. */
+/** The time between two samples: twice the normal poll interval of the groups, so that each interval gets a sample. */
 export const sampleIntervalMs = 30_000
 export const keptSamples = 60
-/** Limits the history to about 3 MB. Beyond it, the groups with the highest lag are kept. */
+/**
+ * The most groups that have a history, which limits its size to about 3 MB. If there are more groups, those with the
+ * highest lag are kept.
+ */
 export const maxTrackedGroups = 5_000
 
 const units = ['records', 'seconds'] as const

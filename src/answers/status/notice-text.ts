@@ -29,7 +29,7 @@ import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
-/** Gets all faults of one kind and severity. */
+/** Words a notice. It receives all faults of one kind and severity. */
 type NoticeText<Kind extends NoticeKind> = (
   faults: readonly ShownFault<Kind>[],
   state: State,
@@ -38,7 +38,7 @@ type NoticeText<Kind extends NoticeKind> = (
 
 type Detailed<Detail> = readonly { readonly detail: Detail }[]
 
-/** One finding for each fault. */
+/** Builds a `NoticeText` that makes one finding of each fault. */
 function each<Detail>(textOf: (detail: Detail, option: OptionName) => Wording) {
   return (faults: Detailed<Detail>, _: State, option: OptionName): readonly Wording[] =>
     faults.map(({ detail }) => textOf(detail, option))
@@ -49,14 +49,15 @@ const detailsOf = <Detail>(faults: Detailed<Detail>): readonly Detail[] => fault
 const unprovenQuorumTexts = (faults: Detailed<UnprovenQuorum>, state: State, option: OptionName): readonly Wording[] =>
   detailsOf(faults).map((quorum) => unknowns.unprovenQuorumText(quorum, state, option))
 
-/** In the order of the findings, within one severity. */
+/** The wording for each kind of notice. Within one severity, the findings appear in the order of these entries. */
 const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   no_access: (faults, state, option) => detailsOf(faults).map((detail) => noAccessText(detail, option, state)),
   records_truncated: (faults, { judgement }) => [truncationText(detailsOf(faults), judgement.brokers.size === 1)],
   unclean_election: (faults) => [uncleanElectionText(detailsOf(faults))],
   loss_unchecked: each(uncheckedText),
   stalled_groups: (_, state) => {
-    // No fault with steps explains an offsets topic that has never been writable.
+    // If the offsets topic has never been writable, give the advice for that here, because no fault with steps covers
+    // the case.
     const causes = detailsOf(shownFaults(state, ['internal_topic_unusable'])).filter(({ use }) => use === 'groups')
     const texts = stalledGroupTexts(state.judgement.stalledGroups ?? [])
     return causes.length === 0

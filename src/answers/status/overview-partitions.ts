@@ -74,7 +74,10 @@ export interface ReplicaLayout {
 const maxListed = 20
 const maxPlacements = 2
 const maxRanges = 3
-/** Placements are examples, so a topic with thousands of affected partitions is not searched to its end. */
+/**
+ * How many of a topic's affected partitions are searched for placements. Placements are only examples, so a topic with
+ * thousands of affected partitions is not searched to its end.
+ */
 const maxRowsForPlacements = 100
 
 export function affectedPartitions(state: State): AffectedPartitions {

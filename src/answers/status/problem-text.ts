@@ -77,9 +77,12 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
   return { ...finding, advice: textOf(sentences), steps }
 }
 
-/** By default the advice is the steps, and the table of faults has the runbook. */
+/**
+ * The wording of one problem. Unless it sets `advice` and `runbook`, the advice is the problem's steps, and the runbook
+ * section comes from the table of faults.
+ */
 interface ProblemWording extends Partial<Pick<Finding, 'advice' | 'runbook'>> {
-  /** The claim, and then its causes. */
+  /** The sentence that states the problem, followed by the sentences about its causes. */
   readonly text: string | readonly string[]
   readonly figures?: readonly string[]
 }

@@ -50,8 +50,8 @@ function note(text: string, advice = ''): TypedFinding {
 }
 
 /**
- * A note on a stopped server that has shown no start for a minute. There is none during maintenance, whose advice has
- * the same sentences.
+ * A note on a stopped server that has shown no attempt to start for a minute. The note is left out during maintenance,
+ * because the advice for maintenance has the same sentences.
  */
 function missingStart(state: State): readonly TypedFinding[] {
   if (state.judgement.service.isManaged || maintainedServers(state).length > 0) return []
@@ -67,8 +67,8 @@ function missingStart(state: State): readonly TypedFinding[] {
 }
 
 /**
- * A note on the quorum servers that only the exporter cannot reach. Such brokers have the fault `cannot_connect`
- * instead, and an ensemble of which no server responds has `zookeeper_silent`.
+ * A note on the quorum servers that only the exporter cannot reach. The note does not cover two cases that have their
+ * own fault: brokers (`cannot_connect`), and an ensemble of which no server responds (`zookeeper_silent`).
  */
 function unreachableQuorumServers(state: State): readonly TypedFinding[] {
   if (state.judgement.quorums.get('zookeeper')?.isProvenByBroker === true) return []

@@ -1,4 +1,4 @@
-/** The pods whose servers are in maintenance without a turn, in their public form. */
+/** The pods whose servers are in maintenance without a turn (a restart lock), in their public form. */
 import { podText } from '../../model/facts/pods.ts'
 import type { ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../../engine/situation.ts'

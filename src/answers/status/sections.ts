@@ -1,5 +1,6 @@
 /**
- * The sections below the verdict, in a neutral form that both the status page and the terminal render.
+ * The sections below the verdict (the headline of the status), in a neutral form that both the status page and the
+ * terminal render.
  */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { timeOfDay, count, capitalize, durationText } from '../../model/text/text.ts'
@@ -63,7 +64,7 @@ export function sectionsOf(
   const troubled = withAdviceOnce(status.groupsInTrouble?.worst ?? [])
   const lagging = groupsBehind?.furthest ?? []
   const brokers = status.nodes.flatMap(({ servers }) => servers.filter(({ kind }) => kind === 'broker'))
-  // A critical line of a server's log names the cause, so newer changes do not push it out.
+  // Keep a critical line of a server's log even beyond `maxChanges`, because it names the cause of the failure.
   const shownChanges = changes.filter(({ severity }, i) => i < maxChanges || severity === 'critical')
   const moreChanges = changes.length - shownChanges.length
   const all = [

@@ -1,4 +1,4 @@
-/** The line that says which service was recognized, and what the exporter therefore does not judge. */
+/** The line that says which service was recognized, and what the exporter therefore does not check. */
 import { hasRealIsr, type ServiceName } from '../../model/facts/service.ts'
 import { count, fullList } from '../../model/text/text.ts'
 import { hidesQuorum } from '../../engine/questions/quorum/proof.ts'
@@ -25,7 +25,7 @@ const titles: Readonly<Record<ServiceName, string>> = {
   compatible: 'a Kafka-compatible service',
 }
 
-/** undefined for plain Kafka, of which everything is judged. */
+/** Describes the recognized service. undefined for plain Kafka on which the exporter can check everything. */
 export function serviceStatusOf(situation: Situation): ServiceStatus | undefined {
   const { name, isDeclared, isManaged } = situation.judgement.service
   const gaps = notJudged(situation)

@@ -19,7 +19,10 @@ export function tooLargeText(partitions: number): Wording {
   return { text: `${excessText(partitions)}: ${effect}.`, advice }
 }
 
-/** Adds the likely cause to the text on a stale fact, so that the brokers are not blamed for a slow exporter. */
+/**
+ * If the cluster is too large, adds that as the likely cause to a text about stale data, so that the brokers are not
+ * blamed for a slow exporter.
+ */
 export function withSizeAsCause(state: State, wording: Wording): Wording {
   const [fault] = shownFaults(state, ['too_large'])
   return fault === undefined ? wording : { text: `${wording.text} ${excessText(fault.detail)}.`, advice }

@@ -1,4 +1,7 @@
-/** Describes the exporter's own sources for people: whether the data of each is current, and if not, why. */
+/**
+ * Describes the exporter's own sources (its pollers, one for each kind of data) for people: whether the data of each is
+ * current, and if not, why.
+ */
 import { missingAclTexts } from '../advice/setup-text.ts'
 import type { LeaseStatus } from '../../model/records/lease.ts'
 import type { SourceStatus } from '../../model/source-status.ts'

@@ -49,7 +49,7 @@ export interface Status {
   readonly failovers?: readonly FailoverStatus[] | undefined
   /** Absent only in the response of an older exporter. */
   readonly turns?: readonly TurnStatus[] | undefined
-  /** The pods whose servers are in maintenance without a turn. Absent if there is none. */
+  /** The pods whose servers are in maintenance without a turn (a restart lock). Absent if there is none. */
   readonly restartingPods?: readonly RestartingPod[] | undefined
   readonly changes: readonly RecentChange[]
   readonly margin?: MarginStatus | undefined
@@ -70,16 +70,18 @@ export interface Status {
  */
 export const maxVerdictWords = 44
 
-/** What the terminal and the page show of `advice`, `nextSteps` and `findings`: each thing once. */
+/**
+ * The parts of `advice`, `nextSteps` and `findings` that the terminal and the page show. Nothing in them is repeated.
+ */
 export interface Brief {
   /** Follows `summary` on the first line. */
   readonly action: string
   /** The advice of a headline without steps, if it does not fit on that line. */
   readonly lead: string
   readonly steps: readonly Pick<StepStatus, 'text' | 'why'>[]
-  /** The cautions and forecasts that belong to no single step. */
+  /** The cautions (what not to do) and forecasts that belong to no single step. */
   readonly remark: string
-  /** What the headline and the steps leave unsaid of the findings. */
+  /** The parts of the findings that neither the headline nor the steps have said. */
   readonly also: readonly Finding[]
 }
 

@@ -1,4 +1,7 @@
-/** The next steps of the status, the first action for its first line, and what the two leave unsaid. */
+/**
+ * Builds the next steps of the status, the action on its first line, and the remaining advice that neither of them
+ * contains.
+ */
 import type { OptionName } from '../../model/text/option-names.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { wordCount } from '../../model/text/text.ts'
@@ -39,7 +42,7 @@ export function stepsOf(
   // The headline's steps that the list lacks, such as the wait for the failover of a broker that also has to be
   // started.
   const omitted = unlisted(steps, listed)
-  // The list has the steps of all problems, so it needs the cautions of all.
+  // Add the cautions (what the operator must not do) of all problems, because the list has the steps of all problems.
   const cautions = unsaid(cautionsBeside(state, [...listed, ...omitted], all), obstaclesOf(state, listed))
   const remark = textOf([...runningText(omitted, state, option), ...cautions])
   const actions = ownAdvice === '' && worded.length > 0 ? firstActions(state, worded) : [ownAdvice]
@@ -64,8 +67,8 @@ export function stepsOf(
     // "Start brokers 2 and 3" would blur it.
     const further = unlisted(own, [...listed, ...omitted]).filter((step) => !isRecovery(step) && step.action !== 'wait')
     const todo = own.length === 0 ? finding.advice : adviceOf(further, state, option)
-    // In `check`, an uncertainty can displace the headline that covered this finding. The finding then keeps its whole
-    // text.
+    // Shorten the finding to its `rest` only if the headline covers it. In `check`, an uncertainty can replace that
+    // headline, and the finding then keeps its whole text.
     const isCovered = rest !== undefined && headline?.rest !== undefined && todo === ''
     return publicFinding({ ...finding, text: isCovered ? rest : text, advice: todo })
   }
@@ -95,8 +98,8 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
     ? `Check ${unreachableHosts(state).length === 1 ? "the host's" : "the hosts'"} power and network.`
     : instruction
   const isRisky = justifiedBy[step.action] !== 'any'
-  // A check of a host replaces no disk, but it may start a broker. So it needs the general cautions, and not the step's
-  // own precautions.
+  // If the action is a check of hosts, leave out the step's own precautions, because that check replaces no disk. It
+  // still needs the general cautions, because it may start a broker.
   const own = isForHosts ? [] : precautions.filter((each) => isRisky || isCaution(each))
   const others = [...worded.flatMap((each) => each.precautions.filter(isCaution)), ...cautionsBeside(state, [])]
   const cautions = unsaid(withEachCautionOnce([...own, ...others], [instruction].filter(isCaution)), [instruction])
@@ -105,7 +108,10 @@ function firstActions(state: State, worded: readonly Worded[]): readonly string[
   return [textOf([action, ...why, ...cautions.map(withoutReason)]), textOf([action, 'Read the cautions below first.'])]
 }
 
-/** The steps for the servers of one host become one, and a caution stays only with the first step that has it. */
+/**
+ * Removes repetitions from the steps. The steps for the servers of one host are merged into one, and a caution stays
+ * only with the first step that has it.
+ */
 function withEachThingOnce(worded: readonly Worded[]): Brief['steps'] {
   const steps = worded.map(({ step }) => step)
   const merged = groupBy(worded, ({ step }) => firstWithHostsOf(step, steps))

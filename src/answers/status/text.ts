@@ -32,7 +32,8 @@ export function statusText(status: Status): string {
     const asController = otherRoles.map((role) => `; as controller: ${role.text}`).join('')
     return { pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}`] }
   })
-  // In an outage, the last changes repeat its open failovers, and the earlier failovers distract from them.
+  // During an outage, show only the open failovers. The last changes would repeat them, and earlier failovers would
+  // distract from them.
   const open = status.level === 'critical' ? (status.failovers ?? []).filter(({ until }) => until === undefined) : []
   const shown =
     open.length === 0

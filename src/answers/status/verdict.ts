@@ -3,7 +3,7 @@ import type { State } from '../../engine/store.ts'
 import type { TypedFinding } from './finding.ts'
 import { findingsOf } from './findings.ts'
 
-/** In the order of their values in `kafka_ha_verdict`, which never change. */
+/** The possible verdicts. The index of each is its value in `kafka_ha_verdict`, so the order must never change. */
 export const verdicts = [
   'serving',
   'writes_not_checked',

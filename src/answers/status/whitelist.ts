@@ -1,10 +1,13 @@
-/** Says what the exporter lacks because of ZooKeeper's whitelist of four-letter words. That changes no level. */
+/**
+ * Says what the exporter lacks because of ZooKeeper's whitelist of four-letter words. This does not affect the level of
+ * the status.
+ */
 import { fullList } from '../../model/text/text.ts'
 import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { code } from '../advice/sentences.ts'
 
-/** What each word adds to `srvr`. */
+/** What each four-letter word reports beyond `srvr`. */
 const facts: Readonly<Record<string, string>> = {
   mntr: "the leader's count of followers and most zk_* metrics",
   conf: "the servers' ids",

@@ -50,8 +50,9 @@ function headlineSentences(
   impact: string | undefined,
 ): readonly string[] {
   const { claim = first.text, causes = [] } = first.parts ?? {}
-  // Replace these claims with the clause about all that is down. They would name only the broker of a node that is down
-  // as a whole, or only count the voters.
+  // If the first finding is about a broker that is down or about missing voters, open the headline with the clause
+  // about everything that is down. The finding's own sentence would name only the broker of a node that is down as a
+  // whole, or would only count the voters.
   const isAboutVoters = first.kind === 'voters_missing'
   const isReplaced = (first.kind === 'broker_down' || isAboutVoters) && first.serves === true
   const whole = isReplaced ? downClause(state, findings, isAboutVoters ? first : undefined) : ''

@@ -1,5 +1,6 @@
 /**
- * What a Lease says about turns. Replicas of different releases read it side by side, so fields may only be added.
+ * The document in a Kubernetes Lease that holds the turns (restart locks). Exporter replicas of different releases read
+ * it side by side, so fields may only be added.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
@@ -18,8 +19,8 @@ const documentSchema = z.object({
    */
   lineage: z.string(),
   /**
-   * A random id that changes whenever a server stops being held. It shows a replica that a turn has ended, even one
-   * that the replica never saw.
+   * A random id that changes whenever a turn stops locking a server. It shows a replica that a turn has ended, even if
+   * the replica never saw that turn.
    */
   epoch: z.string(),
   turns: arrayOf(leasedTurn),
@@ -30,8 +31,8 @@ export type LeasedTurn = z.infer<typeof leasedTurn>
 export type LeasedServer = LeasedTurn['servers'][number]
 
 /**
- * The length above which the samples of led partitions are left out: half of what Kubernetes allows for the annotations
- * of an object.
+ * The longest document that is written in full: half of what Kubernetes allows for the annotations of an object. A
+ * longer one omits each server's sample of the partitions that it led (`led`).
  */
 const comfortableLength = 128 * 1_024
 
@@ -46,7 +47,8 @@ export function parseDocument(text: string | undefined): LeaseDocument | undefin
 
 export function contentOf(document: LeaseDocument): LeaseContent {
   const full = JSON.stringify(document)
-  // The samples of led partitions can be spared. They only let a turn end sooner after every replica has restarted.
+  // It is safe to omit the samples of partitions that the servers led. Their only use is to let a turn end sooner after
+  // every exporter replica has restarted.
   const withoutSamples = (key: string, value: unknown): unknown => (key === 'led' ? undefined : value)
   const held = heldIn(document.turns)
   return {

@@ -1,6 +1,7 @@
 /**
- * Keeps the store's turns in step with the Lease, without any I/O. The Lease decides which turns exist. A turn without
- * a `grant` is not in the Lease yet, and is added by the next write.
+ * Keeps the store's turns (restart locks) in step with the Kubernetes Lease that the exporter's replicas share, without
+ * any I/O. The Lease decides which turns exist. A turn without a `grant` is not in the Lease yet, and is added by the
+ * next write.
  */
 import { randomUUID } from 'node:crypto'
 import type { Clock } from '../../model/time/instant.ts'
@@ -58,7 +59,8 @@ export class LeaseMirror {
    */
   adopt(document: LeaseDocument | undefined, serverNow: number, decided: readonly Turn[] = []): void {
     this.merge()
-    // Deleting the Lease releases nothing: the holders still believe that they may stop their servers.
+    // Keep the turns if the Lease was deleted or replaced, because their holders still believe that they may stop their
+    // servers.
     const isReplaced = this.#document !== undefined && document?.lineage !== this.#document.lineage
     const isLost = document === undefined || isReplaced
     const leasedTurns = document?.turns ?? []
@@ -125,8 +127,8 @@ export class LeaseMirror {
       turn?.servers.some((server) => server.phase === 'running' && serverText(server) === name) === true
     const progress = restored.servers.map((server): [string, TurnProgress] => {
       const name = serverText(server)
-      // If the server went down here while the Lease still had it as running, a renewal is about that same stop, so
-      // keep its progress.
+      // Keep the progress of a server that this replica saw go down while the Lease still listed it as running. A
+      // renewal of the turn is then about that same stop.
       const own = isRunningIn(earlier?.leased, name) ? earlier?.progress.get(name) : undefined
       return [name, own?.server.phase === 'down' ? own : firstProgress(server, renewed, state)]
     })

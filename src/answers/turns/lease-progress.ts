@@ -1,9 +1,11 @@
 /**
- * Combines what this replica has seen of a server in a shared turn with what the Lease says.
+ * Combines what this exporter replica has seen of a server in a shared turn (a restart lock) with what the Kubernetes
+ * Lease says.
  *
- * Each replica follows the phases on its own facts (engine/tracking/turn-phases.ts). Another replica's phase, judged on
- * facts of a different age, would look like a second stop or a return. The Lease only supplies what a replica has
- * missed. The progress in the Lease never goes back, so two replicas that disagree cannot overwrite each other forever.
+ * Each replica derives a server's phase from its own polls (engine/tracking/turn-phases.ts). Another replica's phase
+ * rests on polls of a different age, so copying it would look like a second stop or a return. The Lease therefore only
+ * supplies what a replica has missed. The progress in the Lease never goes back, so two replicas that disagree cannot
+ * overwrite each other forever.
  */
 import { isSameServer, type Turn, type TurnServer } from '../../model/records/turns.ts'
 import { enterTurn } from '../../engine/tracking/turn-phases.ts'
@@ -43,7 +45,8 @@ export function firstProgress(restored: TurnServer, renewed: Turn | undefined, s
   // A replica that has just started takes the Lease's state as it is, because all of its facts will be newer than the
   // Lease.
   if ((liveness ?? topology ?? quorum ?? zookeeper) === undefined) return progressOf(restored)
-  // Drop the sample of led partitions: compared with this replica's older metadata, it would look like a restart.
+  // Drop the sample of partitions that the broker led. Compared with this replica's older metadata, the sample would
+  // suggest that the broker has restarted.
   const leased = { ...restored, seen: { ...restored.seen, ledBefore: undefined } }
   if (leased.phase === 'catching_up' || leased.phase === 'back') return progressOf(leased)
   const earlier = renewed?.servers.find((server) => isSameServer(server, leased))
@@ -53,8 +56,9 @@ export function firstProgress(restored: TurnServer, renewed: Turn | undefined, s
     if (leased.phase === 'running') return { ...progressOf(own), mayLagUntil: state.at.mono + maxLagMs }
     return progressOf(own.seen === undefined ? leased : own)
   }
-  // A broker can take the Lease's phase, because it counts as back only on metadata that is newer than the phase. A
-  // voter cannot: it would count as back at once, on older facts.
+  // For a broker, use the phase from the Lease. That is safe because a broker counts as back only on metadata that is
+  // newer than the phase. For a voter, use this replica's own phase, because older polls would make it count as back at
+  // once.
   return progressOf(leased.kind === 'broker' ? leased : own)
 }
 
@@ -79,7 +83,7 @@ function withoutLag(progress: TurnProgress, nowMs: number): TurnProgress {
   const { server, wasClean, mayLagUntil } = progress
   if (mayLagUntil === undefined) return progress
   if (server.phase !== 'down') return progressOf({ kind: server.kind, id: server.id, phase: 'running', since: nowMs })
-  // From now on, only new evidence counts for the stop.
+  // Once `mayLagUntil` has passed, forget what was seen so far, so that only new evidence counts for the stop.
   return nowMs < mayLagUntil ? progress : { server: { ...server, seen: {} }, wasClean }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Shares the turns of one cluster with other replicas through a Lease. Every change reads the Lease, decides, and
- * writes on the condition that no other replica has written since. The watch only says when to read, so no decision
- * depends on it.
+ * Shares the turns (restart locks) of one cluster with the exporter's other replicas through a Kubernetes Lease. Every
+ * change reads the Lease, decides, and writes on the condition that no other replica has written since. The watch only
+ * says when to read, so no decision depends on it.
  */
 import type { Clock } from '../../model/time/instant.ts'
 import type { LeaseAccess, LeaseFailure, LeaseResult, LeaseStatus, StoredLease } from '../../model/records/lease.ts'
@@ -31,8 +31,8 @@ const syncTimeoutMs = 5_000
 const lifecycleTimeoutMs = 2_000
 const retryMs = { conflict: 0, unreachable: 2_000, denied: 30_000 } as const
 /**
- * How often a change is tried. Each conflict means that another write succeeded, so this many mean that something other
- * than a replica keeps writing.
+ * The most attempts to write one change. Each conflict means that another write succeeded. So many conflicts in a row
+ * mean that something other than an exporter replica keeps writing.
  */
 const maxAttempts = 20
 
@@ -78,7 +78,10 @@ export class LeasedTurns {
     return this.#hasShared || this.#status.state !== 'unused'
   }
 
-  /** When this replica last learned that another had ended a turn (`mono` ms). Older facts may not show that stop. */
+  /**
+   * When this replica last learned that another replica had ended a turn (`mono` ms). Data that was polled before this
+   * time may not show the stop that the turn allowed.
+   */
   get endedAt(): number {
     return this.#endedAt
   }
