@@ -76,7 +76,10 @@ export class ActiveAlerts {
     this.#filter = common
   }
 
-  /** `earlier` has the common labels of the alerts that fired before a reload. */
+  /**
+   * Sets the labels that all alerts of this cluster have. `earlier` has the common labels of the alerts that fired
+   * before a reload.
+   */
   relabel(common: Labels, earlier: readonly Labels[]): void {
     this.#common = common
     const shared = Object.entries(common).filter(([name, value]) => earlier.every((labels) => labels[name] === value))
@@ -158,7 +161,7 @@ export class ActiveAlerts {
       : undefined
   }
 
-  /** The labels that can have come from a group and its entry of `group.limits`. */
+  /** The alert's labels that may have come from a consumer group and its entry of `group.limits`. */
   #ownLabels(labels: Labels): Labels {
     const others = ['alertname', 'component', ...clusterLabels, ...Object.keys(this.#common)]
     return Object.fromEntries(

@@ -34,7 +34,9 @@ interface Row {
   readonly title: (...subject: string[]) => string
   /** The cluster's next steps do not fix this problem. */
   readonly standsAlone?: true
-  /** The advice for when the cluster has no next step, or an alert that stands alone has no finding. */
+  /**
+   * The fallback advice. It is used if the cluster has no next step, or if an alert with `standsAlone` has no finding.
+   */
   readonly otherwise?: string
 }
 
@@ -261,8 +263,8 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
 }
 
 /**
- * The cautions to append to the alert's own advice. If the cluster has advice, it already includes the cautions of all
- * alerts whose faults are known to hold, so those are not repeated.
+ * The cautions (what the operator must not do) to append to the alert's own advice. If the cluster has advice, that
+ * advice already includes the cautions of all alerts whose faults are known to be present, so those are not repeated.
  */
 function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[] {
   if (holds === false) return []
@@ -305,8 +307,8 @@ function wordsOf(alert: Alert, state: State): AlertText {
 }
 
 /**
- * Adds a note that the broker has a turn and may be shutting down. A broker leaves the ISRs before its port closes, and
- * its stop is known to be maintenance only once the port has closed.
+ * Adds a note that the broker has a turn (a restart lock) and may be shutting down. A broker leaves the ISRs before its
+ * port closes, and its stop is known to be maintenance only once the port has closed.
  */
 function turnTextOf({ name, labels: { broker } }: Alert, { turns }: State): readonly string[] {
   if (name !== 'KafkaPartitionsUnderReplicated') return []

@@ -41,14 +41,17 @@ const maxStepsLength = 220
  * still fit.
  */
 const maxProblemLength = 300
-/** Beyond this, the description leaves out the affected clients. The rest of the room is for summaries and the time. */
+/**
+ * The length above which the description leaves out the affected clients. The remaining room is needed for summaries
+ * and the time.
+ */
 const maxDescriptionLength = 700
 
 export const affectedOf = memoize((state: State): string => chatSafe(affectedText(state, findingsOf(state))))
 
 /**
- * Whether a caution is about consumers. Such a caution guards no step on a server, so it appears only in the alert
- * about the consumers.
+ * Whether a caution (a sentence on what not to do) is about consumers. Such a caution guards no step on a server, so it
+ * appears only in the alert about the consumers.
  */
 const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
 

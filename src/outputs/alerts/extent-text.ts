@@ -1,4 +1,7 @@
-/** Where a fault is and how large it is, for the alerts whose first sentence would not say so. A pager may show no more. */
+/**
+ * Says where a fault is and how large it is, for the alerts whose first sentence would not say so. A pager may show
+ * nothing but that sentence.
+ */
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
@@ -63,7 +66,7 @@ const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
   },
   KafkaQuorumNoFailureMargin: (situation, { kind }) => {
     const quorum = kind === 'kraft' ? 'kraft' : 'zookeeper'
-    // Without a count, the finding names the servers itself.
+    // Give no extent if the voters could not be counted, because the finding then names the servers itself.
     if (situation.judgement.quorums.get(quorum)?.uncounted !== undefined) return undefined
     const down = quorumServers(situation, quorum)
       .filter(({ state }) => state === 'down')
@@ -84,8 +87,8 @@ const ofPartitions =
   }
 
 /**
- * The extents for an alert without a finding, which would otherwise give these figures. The status has no finding for a
- * fault that another fault explains.
+ * The extents for an alert that has no finding. A finding would normally give these figures, but the status has none
+ * for a fault that another fault explains.
  */
 const extentsWithoutFinding: typeof extents = {
   ...extents,

@@ -24,8 +24,9 @@ import type { Parts } from './outgoing-alerts.ts'
 
 export interface RuleText extends AlertSubject, Parts {
   /**
-   * Identifies this version of the text, and changes with the content. A series that ends while Prometheus restarts
-   * stays visible for 5 minutes, and its piece of the old text must not become part of the next one.
+   * Identifies this version of the text, and changes with the content. The id keeps the pieces of two versions apart: a
+   * series that ends while Prometheus restarts stays visible for 5 minutes, and its piece of the old text would
+   * otherwise become part of the new one.
    */
   readonly id: number
   readonly brief: AlertBrief
@@ -72,19 +73,23 @@ const keepReplacedMs = 60_000
 const maxReplaced = 3
 
 /**
- * How long a text is kept if only its figures have changed, because each new text starts new series. It is a minute,
- * which is how often Prometheus resends an alert, and up to 10 minutes if many alerts fire.
+ * How long a text is kept if only its figures have changed. Keeping it limits the number of series, because each new
+ * text starts new ones. The time is a minute, which is how often Prometheus resends an alert, and grows to 10 minutes
+ * if many alerts fire.
  */
 const keepFiguresMs = (alerts: number): number => Math.min(Math.max(60_000, 3_000 * alerts), 600_000)
 /**
- * How long the text of a group's alert may be kept despite any change other than in its advice. The worst partition of
- * a slow group changes with every poll.
+ * How long the text of a group's alert may be kept as long as its advice stays the same. Other changes are ignored for
+ * this time, because the worst partition of a slow group changes with every poll.
  */
 const maxKeepGroupTextMs = 120_000
 
 const stepsOf = memoize((state: State) => chatSafe(steadyAdviceOf(state)))
 
-/** Leaves only the order of magnitude of counts and durations. The ids of servers, offsets and the digits in names stay. */
+/**
+ * Masks the counts and durations in a text, so that only their number of digits remains. The ids of servers, offsets
+ * and the digits in names stay.
+ */
 export function withoutFigures(text: string): string {
   return text.replaceAll(
     /((?:broker|controller|server|offset)s? (?:\d+|, | and )+|[a-z_][\w.:-]*)|\d[\d,]*(?:\.\d+)?/gi,
@@ -114,7 +119,10 @@ export class AlertsForRules {
   #decided: State | undefined
   #deferrals: readonly AlertDeferral[] | undefined
   #texts: ReadonlyMap<string, Worded> = new Map()
-  /** The texts of the alerts on which the decision is `firing`. The plain rules also hold others. */
+  /**
+   * The texts of the alerts on which the decision is `firing`. The plain rules can keep further alerts firing, whose
+   * texts are not in this list.
+   */
   #firingTexts: readonly RuleText[] = []
   /** The links that the last scrape used. Undefined before the first scrape, when no text is needed. */
   #links: RuleLinks | undefined
@@ -181,18 +189,18 @@ export class AlertsForRules {
     return this.#firingTexts
   }
 
-  /** The texts of all alerts that the plain rules hold, by `alertKeyOf`. They include those of `texts`. */
+  /** The texts of all alerts that the plain rules keep firing, by `alertKeyOf`. They include the result of `texts`. */
   heldTexts(state: State, links: RuleLinks = {}): ReadonlyMap<string, { readonly text: RuleText }> {
     this.#update(state, links)
     return this.#texts
   }
 
-  /** As of the last call of `texts`. */
+  /** The next steps if they have changed since the alerts began, as of the last call of `texts`. */
   get newSteps(): NewSteps | undefined {
     return this.#newSteps
   }
 
-  /** As of the last call of `texts`. */
+  /** The texts that were replaced or resolved within `keepReplacedMs`, as of the last call of `texts`. */
   replacedTexts({ at: now }: State): readonly RuleText[] {
     const replaced = [...[...this.#texts.values()].flatMap((worded) => worded.replaced), ...this.#ofResolved]
     return replaced.filter(({ at }) => now.mono - at < keepReplacedMs).map(({ text }) => text)
@@ -313,8 +321,8 @@ function firingAlerts({ known, alerts }: Decisions): readonly Alert[] {
 }
 
 /**
- * Builds an `Alert` for each held alert that fires, without needing a `firing` decision. A new process may already see
- * the fault while its own wait is still running.
+ * Builds an `Alert` for each alert that the plain rules keep firing, even if this process has not decided on `firing`.
+ * A new process may already see the fault while its own wait is still running.
  */
 function undecidedAlerts(held: HeldAlerts, { known, alerts }: Decisions, { at }: State): readonly Alert[] {
   const pending = new Set(known.filter(({ state }) => state === 'pending').map(alertKeyOf))

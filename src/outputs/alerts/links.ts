@@ -47,9 +47,9 @@ function openIncidentId({ recorder }: IncidentLog): string | undefined {
 }
 
 /**
- * The id of the incident to which an alert links. While the problem holds, that is the open incident, even if the alert
- * has kept firing since an earlier one. Afterwards it is the last incident in which the problem held. A data loss
- * belongs to the incident that caused it.
+ * The id of the incident to which an alert links. While the problem is present, that is the open incident, even if the
+ * alert has kept firing since an earlier one. Afterwards it is the last incident in which the problem was present. A
+ * data loss belongs to the incident that caused it.
  */
 export function incidentOfAlert(
   incidents: IncidentLog,

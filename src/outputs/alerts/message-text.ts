@@ -37,13 +37,13 @@ export interface Announced {
 }
 
 interface Room {
-  /** How many alerts get their sentences, and how many groups get a link. */
+  /** How many alerts are described in full, and how many groups get a link. */
   readonly alerts: number
-  /** The characters for each list of titles. */
+  /** The most characters in each list of titles. */
   readonly titles: number
 }
 
-/** Discord rejects a longer message. The other services allow more. */
+/** The longest message. Discord rejects a longer one, and the other services allow more. */
 const maxLength = 2_000
 const maxPart = 600
 const ample: Room = { alerts: 3, titles: 250 }
@@ -54,7 +54,10 @@ const tight: Room = { alerts: 1, titles: 0 }
  */
 const maxFreshMs = 90_000
 
-/** `encode` escapes the text for the service, which counts the escaped length. */
+/**
+ * Builds the text of a message. `encode` escapes the text for the service, whose length limit applies to the escaped
+ * text.
+ */
 export function messageText(content: Content, encode = (text: string): string => text): string {
   const textOf = (room: Room, todo: string): string => encode(linesOf(content, room, todo).join('\n'))
   // Use the longest version that fits, because the service rejects a message that is too long. Drop the steps as a
@@ -303,8 +306,8 @@ function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] 
 }
 
 /**
- * Leaves out the alerts that maintenance causes. An alert can outlast its fault and hold again during maintenance, and
- * the status then says what is wrong.
+ * Leaves out the alerts that maintenance causes. Such an alert may have outlasted its original fault, and have its
+ * condition met again during maintenance. The status then says what is wrong.
  */
 function unplanned(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
   return alerts.filter(({ isPlanned }) => !isPlanned)

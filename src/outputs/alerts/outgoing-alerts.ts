@@ -31,7 +31,10 @@ export interface AlertTexts {
     readonly steps?: string
     readonly steps_at?: string
     readonly status_url?: string
-    /** The alert's cautions, for templates that show no steps. The steps already include them. */
+    /**
+     * The alert's cautions (what the operator must not do), for templates that show no steps. The steps already include
+     * them.
+     */
     readonly caution?: string
     readonly runbook_url: string
     readonly cluster_id?: string
@@ -226,7 +229,8 @@ function wordsOf(alert: Alert, state: State, context: AlertContext): AlertTexts 
   const { name } = alert
   const incident = externalUrl === undefined ? undefined : incidentOf?.(alert)
   const { text, advice } = alertTextOf(alert, state)
-  // The steps are not narrowed to the alert's broker: that would drop the brokers that have to start before it.
+  // Use the steps of the whole cluster. Narrowing them to the alert's broker would drop the brokers that have to start
+  // before it.
   const { affected, todo } = hasClusterSteps(alert) ? clusterTextsOf(state) : calmSummary
   const parts = descriptionParts({ problem: chatSafe(text), advice: chatSafe(advice), affected, todo })
   const ownAnnotations = [...parts, ['caution', textOf(cautionsOfAlert(state, name))] as const].filter(

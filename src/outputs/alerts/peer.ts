@@ -1,6 +1,6 @@
 /**
- * Asks another exporter of the same cluster which servers are in maintenance. Only the exporter that granted a turn
- * knows about it.
+ * Asks another exporter of the same cluster which servers are in maintenance. Only the exporter that granted a turn (a
+ * restart lock) knows about the maintenance.
  */
 import * as z from 'zod'
 import type { Instant } from '../../model/time/instant.ts'

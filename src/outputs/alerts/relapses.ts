@@ -33,7 +33,10 @@ export class Relapses {
     this.#linked = new Set(linked)
   }
 
-  /** The alerts that hold in an incident to which the last message did not link. */
+  /**
+   * The alerts that need a message about a relapse: their problem has returned, in an incident to which the last
+   * message did not link.
+   */
   due(announced: readonly OutgoingAlert[], { mono }: Instant): readonly OutgoingAlert[] {
     if (mono - this.#relapseAt < this.#gapMs) return []
     return announced.filter(({ holds, isPlanned, since, incident }) => {

@@ -70,11 +70,14 @@ export class AlertSender {
   #waits: ReadonlyMap<string, number> = new Map()
   #minSeverity: AlertsConfig['severity'] = 'warning'
   #routings: readonly Labels[] = []
-  /** A reload updates it in place, because the webhooks hold it. */
+  /**
+   * The labels and links for all alerts. A reload updates this object in place, because the webhooks keep a reference
+   * to it.
+   */
   readonly #context: AlertContext
   /**
-   * By alert, the common labels with which it fired, if a reload has changed them since. With new labels, it would be
-   * a new alert to every receiver, and the old one would never resolve.
+   * For each alert that fired before a reload changed the common labels, the labels with which it fired. The alert
+   * keeps them. With new labels, every receiver would see a new alert, and the old one would never resolve.
    */
   #earlierLabels: ReadonlyMap<string, Labels> = new Map()
   /** The incident to which each fired alert last linked, by `firingKeyOf`. */
@@ -87,8 +90,8 @@ export class AlertSender {
   #restored: readonly InheritedAlert[] = []
   #orphans: readonly Orphan[] = []
   /**
-   * The current conditions. Those caused by maintenance are marked as planned, even if a peer exporter granted the
-   * turn.
+   * The current conditions. Those caused by maintenance are marked as planned, even if a peer exporter granted the turn
+   * (the restart lock).
    */
   #conditions: readonly ConditionState[] = []
   #overdue = 0

@@ -1,7 +1,7 @@
 /**
- * Creates Alertmanager silences for the alerts that maintenance causes. Only the exporter that granted a turn knows
- * about the maintenance, so other exporters still send those alerts. A silence works with any routing, and expires by
- * itself if this exporter dies.
+ * Creates Alertmanager silences for the alerts that maintenance causes. Only the exporter that granted a turn (a
+ * restart lock) knows about the maintenance, so other exporters still send those alerts. A silence works with any
+ * routing, and expires by itself if this exporter dies.
  */
 import * as z from 'zod'
 import { labelsKey, type Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'

@@ -1,4 +1,7 @@
-/** During a repair the next step changes, although no alert does. This decides when a webhook gets the new step. */
+/**
+ * Decides when a webhook gets a message about a new next step. During a repair the next step changes, although no alert
+ * does.
+ */
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { memoize } from '../../model/helpers/memoize.ts'

@@ -18,7 +18,10 @@ const saved = z.array(
   }),
 )
 
-/** Adds the part `webhooks` to the section of the alerts, so that both are always of the same moment. */
+/**
+ * Adds the part `webhooks` to the section of the alerts, so that the alerts and what the webhooks have received are
+ * always saved together.
+ */
 export function withWebhooks(alerts: Section, receivers: () => readonly Receiver[]): Section {
   return {
     write() {

@@ -51,7 +51,10 @@ interface AlertsByState {
   /** Announced, and not known to be over. */
   readonly ongoing: readonly OutgoingAlert[]
   readonly unannounced: readonly OutgoingAlert[]
-  /** What a message announces: an inherited alert counts only once this process has confirmed it. */
+  /**
+   * The alerts that a message announces. An alert of an earlier exporter process counts only once this process has
+   * confirmed it.
+   */
   readonly open: readonly OutgoingAlert[]
   /** Resolved, and not yet reported as such. */
   readonly resolved: readonly OutgoingAlert[]
@@ -224,7 +227,7 @@ function newsOf(
 class SentMessages {
   /** The time of the last message that announced or repeated an alert (monotonic ms). */
   lastAt = -Infinity
-  /** The same in Unix ms, for the state file. */
+  /** `lastAt` in Unix ms, for the state file. */
   #lastWall = 0
   /** The brokers that the message at `lastAt` listed as down. */
   #listedBrokers: readonly number[] = []

@@ -1,4 +1,7 @@
-/** The families that the alert rules and the dashboards read: the exporter's decisions, their texts, and the verdict. */
+/**
+ * The metric families that the alert rules and the dashboards read: the exporter's decisions, their texts, and the
+ * verdict.
+ */
 import { templateSafe } from '../alerts/chat-safe.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
@@ -191,7 +194,8 @@ function* topicSeries(state: State, moreLabels: (limit: GroupLimit) => string | 
 
 /**
  * Ranks how much of the cluster this exporter sees, so that the rules can prefer the texts of the best-informed
- * exporter. An exporter gives different steps if it is isolated, watches no quorum, or does not know of a turn.
+ * exporter. An exporter gives different steps if it is isolated, watches no quorum, or does not know of a turn (a
+ * restart lock).
  */
 function rankOf({ judgement, sources, turns }: State): number {
   const reached = [...judgement.brokers.values()].filter(({ state }) => state === 'up').length

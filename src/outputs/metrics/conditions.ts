@@ -14,8 +14,8 @@ import { aggregation, gauge, series, type Family } from './family.ts'
 const aggregationOfConditions = `${aggregation.min} For leaderless, under_min_isr, under_replicated, writes_stalled, broker_degraded and broker_unregistered, aggregate with max.`
 
 /**
- * The conditions without their urgent parts. An urgent part only makes its general condition overdue, so nothing but
- * its duration is exported.
+ * The conditions that get alerting series, which excludes `urgentParts`. An urgent part is a special case of a
+ * condition that only makes the general condition overdue sooner, so nothing but its duration is exported.
  */
 const alerting = conditionNames.filter((name) => !urgentParts.has(name))
 

@@ -72,7 +72,9 @@ export const aggregation = {
   none: 'Do not aggregate exporters.',
 } as const
 
-/** For the help text of a family whose values are held (engine/subjects/held/age.ts). */
+/**
+ * The sentence for the help text of a family that keeps its last values during an outage (engine/subjects/held/age.ts).
+ */
 export const heldHelp = 'Held in an outage; absent once no broker has responded for 2 minutes.'
 
 export function gauge(name: string, help: string, labels: readonly string[], rows: Family['rows']): Family {

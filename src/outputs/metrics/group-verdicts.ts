@@ -1,4 +1,7 @@
-/** The verdict on each consumer group, and its limits. No family has a series for each partition. */
+/**
+ * The metric families for the diagnosis of each consumer group, and for its limits. No family has a series for each
+ * partition.
+ */
 import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { labelsOf } from '../../model/settings/limit-matching.ts'
@@ -15,7 +18,7 @@ const forEachGroup = (rowsOf: (verdict: GroupVerdict, situation: Situation) => r
     for (const verdict of judgeGroups(state) ?? []) for (const row of rowsOf(verdict, state)) yield row
   }
 
-/** A value that is not finite has no series. */
+/** Builds one series for each group from `valueOf`. A group whose value is not finite gets no series. */
 const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => number): Family['rows'] =>
   function* (state) {
     for (const verdict of judgeGroups(state) ?? []) {
@@ -25,8 +28,9 @@ const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => 
   }
 
 /**
- * The reading of both clocks with which monotonic times are converted. It is reused until the system clock is set,
- * because each new reading can differ by a millisecond, and a changed timestamp would look like progress.
+ * A simultaneous reading of the monotonic and the system clock, used to convert monotonic times to timestamps. It is
+ * reused until the system clock is set, because each new reading can differ by a millisecond, and a changed timestamp
+ * would look like progress.
  */
 let clockReading: Instant | undefined
 

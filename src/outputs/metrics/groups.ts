@@ -135,7 +135,7 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
   }
 }
 
-/** kafka_exporter's families, whose values are held, and the age of those values. */
+/** kafka_exporter's families, which keep their last values during an outage, and the age of those values. */
 function heldFamilies(granularity: Granularity, wantsTopic: (topic: string) => boolean): readonly Family[] {
   const family = (name: string, help: string, labels: readonly string[], columns: (offsets: GroupOffsets) => Columns) =>
     columnGauge(name, `${help} ${heldHelp} ${aggregation.max}`, labels, (state) => {

@@ -33,7 +33,8 @@ export function heldAlertFamilies(exporterState: () => ExporterState = () => ({}
       labelNames,
       (state) => {
         const texts = exporterState().forRules?.heldTexts(state, exporterState())
-        // The rules fire on any value above 0, so a missing text must not give 0.
+        // The value of a firing alert is the id of its text. Fall back to 1 if the text is missing, because the rules
+        // fire only on a value above 0.
         const idOf = (alert: AlertSubject): number => texts?.get(alertKeyOf(alert))?.text.id ?? 1
         return (reported(state) ?? []).map((alert) => series(labelsOf(alert), alert.isFiring ? idOf(alert) : 0))
       },

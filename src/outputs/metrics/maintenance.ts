@@ -1,4 +1,4 @@
-/** The family that shows which servers have a turn from may-stop. */
+/** The metric family that shows which servers have a turn (a restart lock) from may-stop. */
 import { heldServers, serversIn } from '../../model/records/turns.ts'
 import { aggregation, gauge, series } from './family.ts'
 

@@ -1,4 +1,4 @@
-/** Families for margins: how many more brokers may fail, and the impact of losing each broker. */
+/** Metric families for margins: how many more brokers may fail, and the impact of losing each broker. */
 import type { State } from '../../engine/store.ts'
 import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import { stoppableBrokers } from '../../answers/may-stop/may-stop.ts'

@@ -20,7 +20,7 @@ export const nextStepFamily = gauge(
       .slice(0, maxSeries),
 )
 
-/** The cautions that forbid the restart of any running broker. */
+/** The scopes of the cautions (sentences on what not to do) that forbid the restart of any running broker. */
 const againstRestarts = new Set<CautionScope | undefined>([
   'all_servers',
   'brokers_without_metadata',
@@ -41,7 +41,7 @@ export const adviceFamily = gauge(
     const steps = steadyAdviceOf(state, {
       maxLength: maxLabelBytes,
       omitsCommands: true,
-      // The rules that read this family add their alerts' cautions themselves.
+      // Leave out the alerts' cautions, because the rules that read this family add them.
       cautions: [],
       pointer: 'More: status page.',
     })

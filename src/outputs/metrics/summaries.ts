@@ -1,4 +1,7 @@
-/** Families that put several of the engine's answers into one series, so that a dashboard only has to display it. */
+/**
+ * Metric families that combine several of the exporter's conclusions (verdicts) into one series, so that a dashboard
+ * only has to display that series.
+ */
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
 import type { Broker } from '../../engine/subjects/brokers/details.ts'
@@ -60,15 +63,15 @@ export const summaryFamilies: readonly Family[] = [
 ]
 
 /**
- * Returns the count, but returns 0 only if the facts are complete. A fault that was seen is certain, whereas "none"
- * needs every fact.
+ * Returns the count, but turns 0 into undefined unless the data is complete. A fault that was seen is certain, whereas
+ * "none" can be said only if nothing is missing.
  */
 const countIf = (isComplete: boolean, count: number | undefined): number | undefined =>
   count !== 0 || isComplete ? count : undefined
 
 /**
- * Whether the probes are current. The last verdicts on brokers outlast stale probes, and are then no evidence that a
- * broker is up.
+ * Whether the probes are current. A broker keeps its last state when the probes go stale, so `up` is no evidence then
+ * that the broker is running.
  */
 const isProbing = ({ view }: State): boolean => view.liveness !== undefined
 
@@ -78,7 +81,8 @@ function brokerRows(state: State): readonly Row[] {
     const isPlanned = planned.some(({ subject }) => subject['broker'] === String(id))
     const verdict = verdictOn(broker, isPlanned)
     const probed = asProbed(broker)
-    // A hung disk is the cause of its broker's timeouts, so the reason for being degraded comes first.
+    // Prefer the reason why the broker is degraded to the reason why its probes fail. A hung disk, for example, is the
+    // cause of its broker's timeouts.
     const reason = broker.degraded?.reason ?? (probed.state === 'down' ? probed.reason : undefined) ?? ''
     if (verdict === undefined || (verdict === 'up' && !isProbing(state))) return []
     return [series({ broker: id, reason }, brokerVerdicts.indexOf(verdict))]

@@ -22,14 +22,14 @@ export interface ListOptions extends ReportOptions {
 }
 
 export interface StripOptions extends Pick<ListOptions, 'hrefOf'> {
-  /** Since when the record of incidents is complete. A day without an incident is drawn as calm only from then on. */
+  /** The time from which the record of incidents is complete. Only days after it are drawn as free of incidents. */
   readonly recordedSince?: number | undefined
 }
 
-/** As long as the state file keeps incidents. */
+/** The number of days in the strip. The state file keeps incidents for just as long. */
 export const stripDays = 30
 
-/** The worst category first, each with the words for its total. */
+/** The words for the total of each category, the worst category first. */
 const totalTexts = new Map<Category, (number: number) => string>([
   ['outage', (number) => count(number, 'outage')],
   ['failover', (number) => count(number, 'routine failover')],

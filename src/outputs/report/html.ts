@@ -45,9 +45,14 @@ interface Context {
   readonly level: number
 }
 
-/** Further rows of a table go into a fold-out, so that the chronology stays near. */
+/**
+ * The most rows of a table that are shown at once. Further rows go into a fold-out, so that the chronology stays near.
+ */
 const maxOpenRows = 10
-/** Keeps the page of a rolling restart of 100 brokers, or of a broker that flaps for a day, under 200 kB. */
+/**
+ * The most chronology entries that are shown at the start, and at the end. The limit keeps the page of a rolling
+ * restart of 100 brokers, or of a broker that flaps for a day, under 200 kB.
+ */
 const maxEntriesAtEachEnd = 200
 /** The chart shows this fraction of the incident's duration before and after it. */
 const chartMargin = 0.05

@@ -26,7 +26,10 @@ export interface IncidentListJson {
 export interface SpanJson {
   readonly from: string
   readonly until: string | null
-  /** So far, while the incident is open. null if the incident is over and the end of this span was not seen. */
+  /**
+   * The length of the span, or its length so far while the incident is open. null if the incident is over and the end
+   * of this span was not seen.
+   */
   readonly seconds: number | null
 }
 
@@ -145,7 +148,7 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
     title: incident.title,
     summary: incident.summary,
     causes: incident.causes.map(({ kind, at, servers, text, isStartUnseen = false }) => ({
-      // The model cannot import this type, which is derived from the table of origins.
+      // The cast is needed because the model cannot import `CauseKind`, which is derived from the table of origins.
       kind: kind as CauseKind,
       at: iso(at),
       servers: servers.map((server) => ({ kind: server.kind, id: server.id })),

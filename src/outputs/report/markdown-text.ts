@@ -6,14 +6,15 @@ import { withoutControlCharacters } from '../../model/text/text.ts'
 
 /** Inline syntax, or what a renderer turns into a link, mention or emoji. `_` inside a word has no meaning. */
 const syntax = /[\\`*[\]<>&|~$@#]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|:\/\/|:[a-z][\w+-]*:|www\./iu
-/** Renderers disagree on these inside a code span in a table. */
+/** Characters that must not go into a code span, because renderers disagree on them inside a table. */
 const unsafeInCode = /[\\`|]/
 const punctuation = /[!-/:-@[-`{-~]/g
 
 /** A word with Markdown syntax becomes a code span, which is easier to read in the source than backslashes. */
 export function markdownText(text: string): string {
   const words = withoutControlCharacters(text).trim().split(' ').map(wordOf)
-  // At the start of a list item these would begin a nested list or a rule.
+  // Escape a leading list marker such as `1.` or `-`. At the start of a list item, it would begin a nested list or a
+  // rule.
   return words.join(' ').replace(/^(\d+(?=[.)](?: |$))|(?=[-+](?:[- ]|$)))/, '$1\\')
 }
 

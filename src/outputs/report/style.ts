@@ -26,7 +26,10 @@ export const colourCss = `
 }
 `
 
-/** The chart's label for a bar is shown from the first of these track widths, in px, at which it fits. */
+/**
+ * The track widths, in px, at which labels appear. A bar's label is shown from the first of these widths at which it
+ * fits.
+ */
 export const trackWidths = [240, 320, 440, 600, 800, 1_000] as const
 
 const labelRules = trackWidths

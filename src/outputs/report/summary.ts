@@ -77,7 +77,7 @@ export function openText({ until, origin, isProvisional }: Incident): string | u
   return origin === 'logs' ? 'End not in the logs' : 'Ongoing'
 }
 
-/** A lower bound of nothing says nothing. */
+/** Formats a lower bound. A bound of 0 says nothing, so it becomes "not known". */
 export const atLeast = (ms: number): string => (Math.round(ms) > 0 ? `at least ${elapsedText(ms)}` : 'not known')
 
 /**
@@ -172,7 +172,7 @@ function statements(texts: Readonly<Record<string, string | undefined>>): Statem
   return Object.entries(texts).flatMap(([name, text]) => (text === undefined ? [] : [{ name, text }]))
 }
 
-/** What follows the opening paragraph. */
+/** The statements that follow the opening paragraph of a report. */
 export function statementsOf(incident: Incident, now: number, zone: TimeZone, cluster?: string): Statement[] {
   return statements({
     Provisional: provisionalText(incident, now, zone),
@@ -305,8 +305,8 @@ export interface Entry {
 type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
 
 /**
- * The time by which an entry is sorted. The start of an impact is sorted 2 ms later, because the ledger's times are
- * converted from another clock, so an impact can seem to begin just before its cause.
+ * The time by which an entry is sorted. The start of an impact is sorted 2 ms later, because its time is converted from
+ * another clock. The impact could otherwise seem to begin just before its cause.
  */
 const placeOf = ({ at, source, tone }: Happening): number => (source === 'clients' && tone !== undefined ? at + 2 : at)
 

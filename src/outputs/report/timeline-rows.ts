@@ -30,7 +30,7 @@ export interface ChartRow {
   readonly isMerged: boolean
 }
 
-/** About 3 px a column on a laptop, and 1 px on a phone. */
+/** The number of columns in the chart. A column is about 3 px wide on a laptop, and 1 px on a phone. */
 export const columnCount = 400
 /** However short a fault is, it gets this many columns, so that it is visible on a phone. */
 const minFaultColumns = 2
@@ -122,7 +122,7 @@ function merged(rows: readonly ChartRow[], name: string): ChartRow {
     for (let i = 0; i < columnCount; i++) columns[i] = Math.max(columns[i] ?? 0, row.columns[i] ?? 0)
   }
   const isAffected = rows.some((row) => row.isAffected)
-  // Unaffected rows are alike, so one of them speaks for all.
+  // If no row is affected, all rows are alike, so use the periods of the first.
   const periods = isAffected
     ? rows.flatMap((row) => row.periods)
     : (first?.periods ?? []).map((period) => ({ ...period, lane: name }))

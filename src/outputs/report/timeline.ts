@@ -33,15 +33,15 @@ export const stateNames: Readonly<Record<SegmentState, string>> = {
   critical: 'critical',
 }
 
-/** The longest periods of a row get a label and a tooltip. More would not fit. */
+/** The most periods of a row that get a label and a tooltip. The longest are chosen, and more would not fit. */
 const maxLabelsPerRow = 8
-/** The fold-out lists the longest periods. */
+/** The most periods that the fold-out lists. The longest are chosen. */
 const maxListedPeriods = 60
 const maxLabelLength = 60
 /** The average width of a character at 12 px in a wide font (DejaVu Sans), with a margin. */
 const characterPx = 7.2
 const labelPaddingPx = 5
-/** The axis needs two ticks of whole seconds. */
+/** The shortest window of the chart, because the axis needs two ticks of whole seconds. */
 const minWindowMs = 2_000
 
 export function timelineSvg(
@@ -130,7 +130,7 @@ const percent = (columns: number): string => `${Number(((100 * columns) / column
 const statesIn = (rows: readonly Pick<ChartRow, 'columns'>[]): SegmentState[] =>
   statesByRank.filter((_, rank) => rows.some(({ columns }) => columns.includes(rank)))
 
-/** Keeps the order of `periods`. */
+/** The `limit` longest periods, in their original order. */
 function longest(periods: readonly Period[], limit: number): readonly Period[] {
   if (periods.length <= limit) return periods
   const kept = new Set(periods.toSorted((a, b) => b.until - b.from - (a.until - a.from)).slice(0, limit))
@@ -177,9 +177,9 @@ interface Tick {
   readonly isMinor: boolean
 }
 
-/** A phone shows every other tick, and has room for four. */
+/** The most ticks on the axis. A phone shows every other tick, and has room for four. */
 const maxTicks = 8
-/** A label with a date is twice as wide. */
+/** The most ticks if their labels have a date, which makes them twice as wide. */
 const maxDatedTicks = 4
 const tickStepsMs = [
   ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1_000),

@@ -36,9 +36,9 @@ and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachabl
 export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
 
 /**
- * The alerts that wait for minutes and need all exporters to agree. For these, the rules use each exporter's last state
- * of the past two minutes, so an outdated "inactive" can hold the alert back for that long. That matters little here,
- * but would be too long for an alert about an outage.
+ * The alerts that wait for minutes and need all exporters to agree. For these alerts, the rules use each exporter's
+ * last state of the past two minutes, so an outdated "inactive" can delay the alert for that long. The delay matters
+ * little here, but would be too long for an alert about an outage.
  */
 const slowWithVeto = alertingKinds
   .map((kind) => faultKinds[kind].alert)
@@ -141,7 +141,8 @@ export function decidedRule(name: AlertName): Alerting {
   const time = eventTimes[name]
   const withoutDecision =
     time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
-  // A fixed caution is enough here, because the exporter's steps include the cautions that depend on the facts.
+  // A fixed caution (a sentence on what not to do) is enough here. The cautions that depend on the state of the cluster
+  // come with the exporter's steps.
   const caution = fixedCautionOf(name)
   return {
     alert: name,

@@ -1,6 +1,6 @@
 /**
- * The places in the rules at which a user's settings go. The `rules` command fills them in here, and the Helm chart in
- * templates/_rules.tpl. A test compares the two.
+ * The placeholders in the rules for a user's settings. The `rules` command fills them in with this file, and the Helm
+ * chart fills them in with templates/_rules.tpl. A test compares both results.
  */
 import { replicaLabels } from '../../model/settings/alerts.ts'
 import type { RuleSettings } from './settings.ts'
@@ -41,9 +41,9 @@ export function filledDefaults(expr: string, defaults: Readonly<Record<string, s
   return expr.replace('@defaults@', 'label_replace('.repeat(ends.length)).replace('@endDefaults@', () => ends.join(''))
 }
 
-/** The series with all labels of their target. */
+/** Matches the series that have all labels of their target. */
 const ofTarget = /\b(kafka_(?:ha|topic|consumergroup)_\w+|up|kafka_ha:(?:fleet|exporter):down)\b(\{?)/g
-/** The recorded series with only the labels of their cluster. */
+/** Matches the recorded series, which have only the labels of their cluster. */
 const ofCluster =
   /\b(kafka_ha:(?:cluster|source|alert|trouble|topic|consumergroup_\w+|canary_burn_rate):\w+|ALERTS)\b(\{?)/g
 

@@ -55,7 +55,7 @@ export const placed = {
     'KafkaPartitionNeverCommitted',
     'KafkaHaRemoteLogsNotRead',
   ],
-  /** Its rule looks further back than the exporter can, so trends.ts has it in PromQL. */
+  /** The rule of this alert looks further back than the exporter can, so trends.ts implements it in PromQL. */
   disks: ['KafkaDiskFullSoon'],
 } as const satisfies Readonly<Record<string, readonly AlertName[]>>
 

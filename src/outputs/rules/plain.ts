@@ -17,7 +17,7 @@ function expressionOf(name: AlertName): string {
   const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
   const ofAlert = `{alertname="${name}"}`
   const firing = `\n  kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])\n`
-  // The names of the labels from group.limits are not known here, so they can pass only through `without`.
+  // Aggregate with `without` and not with `by`, because the names of the labels from group.limits are not known here.
   if (isAboutGroup(name))
     return `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(firing))}) > 0`
   return [`max by (${labels}) (${firing}) > 0`, undecidable[name] ?? []].flat().join('\nor ')

@@ -1,7 +1,7 @@
 /**
- * Gives the alerts about consumer groups the labels of `group.limits`. Their names are not known here, so they can pass
- * only through `without`, and unusual target labels pass with them. Those may differ between exporters, and change with
- * a pod. The recording rule therefore picks the labels of one exporter, and keeps them.
+ * Gives the alerts about consumer groups the labels of `group.limits`. The names of these labels are not known here, so
+ * the rules must aggregate with `without`, which also keeps any unusual target labels. Target labels may differ between
+ * exporters, and change with a pod. The recording rule therefore picks the labels of one exporter, and keeps them.
  */
 import { cluster, replica, withDefaultLabels } from './placeholders.ts'
 import type { Recording } from './rule.ts'

@@ -31,7 +31,10 @@ export const defaultSettings: RuleSettings = {
   hasExtraAnnotations: true,
 }
 
-/** The labels that the alerts and their series already use. As a setting, one of them would merge or hide alerts. */
+/**
+ * The labels that the alerts and their series already use. A user must not choose one of them in the settings, because
+ * that would merge or hide alerts.
+ */
 export const labelsUsedByAlerts: readonly string[] = [
   ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble', 'routing_id'],
   ...['broker', 'kind', 'log_dir', 'topic', 'partition', 'address', 'problem', 'source', 'consumergroup'],

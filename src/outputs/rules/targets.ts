@@ -1,4 +1,4 @@
-/** What only Prometheus knows: which exporters it scrapes, and which clusters none of them watches. */
+/** The rules about what only Prometheus knows: which exporters it scrapes, and which clusters no exporter watches. */
 import { watchedClusters } from './lookups.ts'
 import { cluster, clusterName, defineAt, exporter, target } from './placeholders.ts'
 import type { PrometheusRule } from './rule.ts'

@@ -44,8 +44,8 @@ export function alertSection(
 const heldAlert = savedAlert.omit({ startsAt: true }).extend({ agreement: z.enum(['any', 'all']) })
 
 /**
- * Saves the alerts that the plain rules hold. They would otherwise resolve after a restart, while the new process is
- * still waiting or cannot check them.
+ * Saves the alerts that the plain rules keep firing. They would otherwise resolve after a restart, while the new
+ * process is still waiting or cannot check them.
  */
 export function heldAlertSection(held: HeldAlerts): Section {
   return {

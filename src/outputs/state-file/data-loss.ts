@@ -39,8 +39,8 @@ const maxDowntimeWithoutIdMs = 600_000
 const maxDowntimeForEpochEndsMs = 3_600_000
 /**
  * The maximum heap for loading the saved high watermarks: enough for 250,000 partitions or 50,000 topics. Further
- * topics are not saved. Otherwise the file could become too large to load, and the saved outage, turns and alerts would
- * be lost too.
+ * topics are not saved. Otherwise the file could become too large to load, and the saved outage, turns (restart locks)
+ * and alerts would be lost too.
  */
 const maxWatermarksCost = 64 * 1024 * 1024
 

@@ -48,7 +48,10 @@ export interface StateFileDeps {
   readonly maxHeapBytes?: number | undefined
   /** How much heap the unknown parts of all state files may take. Default: an eighth. */
   readonly maxKeptBytes?: number | undefined
-  /** Shared by the state files of a fleet, so that a hung disk cannot take all threads of the process. */
+  /**
+   * Limits the concurrent disk operations. The state files of a fleet share it, so that a hung disk cannot take all
+   * threads of the process.
+   */
   readonly disk?: DiskSlots | undefined
 }
 

@@ -93,7 +93,7 @@ function* rowsOf({ at, history }: State): Generator<object> {
   }
 }
 
-/** The order in which groups get room for their partitions. */
+/** The priorities with which groups get room in the file for their partitions, the highest first. */
 const urgencies = ['behind', 'periodic', 'current', 'unused'] as const
 
 function urgencyOf({
@@ -267,8 +267,8 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
       pasts: arrayOf(arrayOf(z.number().nullable())).default([]),
     })
     .transform((saved): TopicUsage => {
-      // If no commit histories were saved, observation of the topic starts again, so that its ages are based on the
-      // producer's timestamps.
+      // If no commit histories were saved, restart the observation of the topic now. The ages of its records are then
+      // based on the producer's timestamps.
       const observedSince = saved.pasts.length === 0 && saved.expiredAt === undefined ? nowMs : saved.observedSince
       return { ...saved, ...decodeCommitHistories(saved.pasts), observedSince, totals: noTopicTotals }
     })

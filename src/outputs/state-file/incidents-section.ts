@@ -81,7 +81,7 @@ const alert = objectOf<AlertEvent>({
   subject: z.string(),
   state: z.enum(['firing', 'resolved']),
   isDelivered: z.boolean().optional(),
-  // A later release may know more reasons.
+  // Read an unknown reason as absent, because a later release may know more reasons.
   undeliveredReason: z.enum(undeliveredReasons).optional().catch(undefined),
 })
 
@@ -216,7 +216,10 @@ const encodeFailures = (facts: Pick<IncidentRecord, 'losses'>): object => ({
 })
 const encodeRecords = memoize((records: readonly IncidentRecord[]) => records.map(encodeFailures))
 
-/** Must follow the section for failovers, whose records it takes over from a file without incidents. */
+/**
+ * Builds the section for incidents. It must come after the section for failovers: if a file has no incidents, they are
+ * built from its failover records.
+ */
 export function incidentSection(recorder: IncidentRecorder, store: Store): Section {
   // A generator, because `write` is called every second and the file is written far less often.
   function* savedProgress(): Generator<object> {

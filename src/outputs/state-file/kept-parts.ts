@@ -8,7 +8,8 @@ import { identityOf, isObject, unknownFields, withUnknownFields, type UnknownFie
 type Parts = Readonly<Record<string, unknown>>
 
 /**
- * The parts of this release, and what is kept of each. Any other part is kept whole.
+ * The parts (top-level keys) that this release knows, and which unknown data is kept of each. A part that is not listed
+ * is kept whole.
  * - `nothing`: the part describes the present, so an old field would pass for a current one.
  * - `fields`: the unknown fields of each record, for as long as the record exists.
  * - `records`: also the finished records that cannot be read, for example because of a new cause.

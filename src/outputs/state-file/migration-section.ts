@@ -1,4 +1,7 @@
-/** The state file's section for a migration to KRaft: what no server shows any more after a rollback or the finalization. */
+/**
+ * The state file's section for a migration to KRaft. It saves what the servers no longer show once the migration has
+ * been rolled back or finalized.
+ */
 import * as z from 'zod'
 import { noMigration, stages } from '../../engine/subjects/migration/memory.ts'
 import type { Section } from './file.ts'

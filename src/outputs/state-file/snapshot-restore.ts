@@ -1,6 +1,6 @@
 /**
- * Turns the outage snapshot in the state file (written by snapshot.ts) back into history for the verdicts, unless the
- * snapshot is too old to be trusted.
+ * Turns the outage snapshot in the state file (written by snapshot.ts) back into the history from which the cluster is
+ * evaluated, unless the snapshot is too old to be trusted.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'

@@ -35,7 +35,8 @@ export function turnSection(store: Store, clock: Clock): Section {
       // restored turns, so keep the turns that were taken in this process.
       const takenHere = store.state.turns.filter((turn) => !restored.some((other) => isSameTurn(other, turn)))
       const now = clock()
-      // A system clock that was set back must not prolong a turn.
+      // Never count from a time before the file was written, so that a system clock that was set back cannot prolong a
+      // turn.
       const from = Math.max(now.wall, writtenAt)
       restored = savedParts.parse(found).turns.map((turn) => restoreTurn(turn, from, now))
       if (restored.length > 0 || takenHere.length < store.state.turns.length)

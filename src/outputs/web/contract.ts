@@ -36,7 +36,10 @@ export interface WebDeps extends TurnRequests {
   readonly contentType: string
   /** Called once per scrape. The state that it renders must not change while the chunks are consumed. */
   render(options?: RenderOptions): Chunks
-  /** `waitingFor`: sources that have not been polled yet. `delaysScrapes`: offsets or lag depend on one of them. */
+  /**
+   * Whether the exporter is ready. `waitingFor` names the sources (pollers) that have not polled yet. `delaysScrapes`
+   * is set if offsets or lag depend on one of them.
+   */
   readiness(): { readonly ready: boolean; readonly waitingFor: readonly string[]; readonly delaysScrapes?: boolean }
   /** Runs `read`, which must be synchronous. All its reads see the same state, which is evaluated only once. */
   atOneInstant<Result>(read: () => Result): Result
@@ -46,7 +49,7 @@ export interface WebDeps extends TurnRequests {
   /** The incidents of at least the last 30 days, the newest first. Only the first one can still be open. */
   incidents(): readonly Incident[]
   incident(id: string): Incident | undefined
-  /** Of the least available topics, or of the given one. undefined before the first probe. */
+  /** The availability of the least available topics, or of the given topic. undefined before the first probe. */
   availability(topic?: string): Availability | undefined
   /** Unix ms since which the list of incidents is complete. */
   recordedSince(): number
@@ -60,7 +63,7 @@ export interface WebDeps extends TurnRequests {
   lagSamples(): LagSamples
   /** The state file and the receivers of direct alerts. */
   outputs(): Outputs
-  /** Reads the facts again first, like `takeTurn`. */
+  /** Plans a rolling restart. Like `takeTurn`, it polls the cluster again first. */
   restartPlan(): Promise<RestartPlan>
   readonly failoverTests: FailoverTestRequests
   /** The runbook in Markdown; undefined if the installation does not include it. */
@@ -89,7 +92,7 @@ export type ReloadResult =
       readonly removed: readonly string[]
       /** The options that have changed, but keep their old value until a restart. */
       readonly needsRestart: readonly string[]
-      /** All of the above for a person, without a final line break. */
+      /** The result of the reload as text for a person, without a final line break. */
       readonly text: string
     }
   /** The old configuration stays in use. `text` has one line for each error, and no secret. */
@@ -112,7 +115,10 @@ export interface WebLimits {
 
 export const defaultWebLimits: WebLimits = { maxScrapes: 40, responseTimeoutMs: 30_000 }
 
-/** In a fleet. Enough for several Prometheus servers, while 100 clusters together cannot use up the connections. */
+/**
+ * The most concurrent scrapes of one cluster in a fleet. That is enough for several Prometheus servers, while 100
+ * clusters together cannot use up the connections.
+ */
 export const maxScrapesOfCluster = 8
 
 /** Checks an Authorization header. `busy` means that too many password checks are queued. */

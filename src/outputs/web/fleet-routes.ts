@@ -27,7 +27,7 @@ const memberPath = /^\/clusters\/([^/]+)(\/.*)?$/
 
 export function fleetRoutes(deps: FleetDeps): Express {
   const rootPages = rootTable(deps)
-  // Weak, so that the routes of a cluster go when a reload removes it.
+  // The routes of each cluster. The map is weak, so that the routes are freed when a reload removes their cluster.
   const tables = new WeakMap<FleetCluster, readonly Page[]>()
   const tableOf = (cluster: FleetCluster): readonly Page[] => {
     const table = tables.get(cluster) ?? memberTable(deps, cluster)
@@ -46,7 +46,8 @@ export function fleetRoutes(deps: FleetDeps): Express {
     }
     const cluster = deps.clusters().get(decoded(name))
     if (cluster === undefined) return { path, handler: noSuchCluster(deps), methods: allMethods }
-    // The links of the overview are relative, and need the slash. So is the redirect, for a proxy's sub-path.
+    // Redirect to the path with a trailing slash, which the overview's relative links need. The redirect is relative
+    // too, so that it works under a proxy's sub-path.
     if (inner === undefined) return { path, handler: redirectTo(`./${name}/`) }
     const page = pageAt(tableOf(cluster), inner)
     return page && { ...page, handler: within(cluster, inner, page) }
@@ -69,7 +70,10 @@ function rootTable(deps: FleetDeps): readonly Page[] {
   ])
 }
 
-/** Each cluster counts its own scrapes, so that the slow ones of one cluster take no slot from another. */
+/**
+ * The routes of one cluster. Each cluster has its own limit of concurrent scrapes, so that one cluster's slow scrapes
+ * take no slot from another.
+ */
 function memberTable(deps: FleetDeps, cluster: FleetCluster) {
   const { telemetryPath, contentType, runbook, limits, reloadFailedAt, access } = deps
   const ofProcess = { telemetryPath, contentType, runbook, reloadFailedAt, access }
@@ -126,7 +130,7 @@ function readiness(deps: FleetDeps): RequestHandler {
     try {
       return cluster.readiness().ready
     } catch {
-      // Waiting does not help such a cluster.
+      // A cluster whose check throws counts as polled, because waiting would not help it.
       return true
     }
   }
@@ -147,7 +151,10 @@ function namesText(deps: FleetDeps): string {
   return names.length === 0 ? 'No cluster is configured.' : `The exporter watches ${names.join(', ')}.`
 }
 
-/** A cluster's route at the root. It is refused even in a fleet of one, whose next reload could add a second. */
+/**
+ * Handles a cluster's route that is requested at the root, without a cluster name. The request is refused even in a
+ * fleet of one cluster, because the next reload could add a second.
+ */
 function ambiguous(deps: FleetDeps): RequestHandler {
   return (request, response) => {
     const ways = [`${clusterPath('NAME')}${request.path}`, ...(isApi(request) ? ['--cluster=NAME'] : [])]
@@ -159,7 +166,10 @@ function noSuchCluster(deps: FleetDeps): RequestHandler {
   return (request, response) => refuse(deps, request, response, 404, `There is no such cluster. ${namesText(deps)}`)
 }
 
-/** The API refuses in the form of may-stop, whose callers then get "unknown" and the reason. */
+/**
+ * Sends a refusal. For the API it has the form of a may-stop answer, so that callers of may-stop get "unknown" and the
+ * reason.
+ */
 function refuse(deps: FleetDeps, request: Request, response: Response, status: number, text: string): void {
   if (isApi(request))
     sendJson(response, status, { ...refusal(status, text).body, released: [], clusters: namesOf(deps) })

@@ -68,8 +68,8 @@ function restartPlan(deps: WebDeps): RequestHandler {
 function mayStop(deps: WebDeps): RequestHandler {
   return async (request, response) => {
     const { status, body } = await mayStopReply(deps, request, response)
-    // Tell a read-only client now that it cannot take a turn. Otherwise it would wait for a yes, only to be refused the
-    // turn.
+    // Tell a read-only client now that it cannot take a turn (a restart lock). Otherwise it would wait for a yes, only
+    // to be refused the turn.
     const forbidden = request.method === 'GET' ? whyForbidden(request, deps.access?.()) : undefined
     sendJson(response, status, { ...body, forbidden })
   }

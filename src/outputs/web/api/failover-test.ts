@@ -16,7 +16,7 @@ export async function failoverTestReply(
   response: Response,
 ): Promise<Reply> {
   const query = stopQueryOf(request)
-  // A GET keeps a test alive, so it is protected too.
+  // Refuse cross-site requests of every method, because even a GET has an effect: it keeps a test alive.
   if (isFromAnotherSite(request))
     return refusal(403, 'Refused: cross-site requests cannot run a test. Scripts must not send an Origin header.')
   if (request.method === 'POST') {

@@ -1,4 +1,4 @@
-/** Handles /api/v1/may-stop: GET checks, POST takes the turn, DELETE releases it. */
+/** Handles /api/v1/may-stop: GET checks, POST takes the turn (the restart lock), DELETE releases it. */
 import type { Request, Response } from 'express'
 import type { StopAnswer } from '../../../answers/may-stop/answers.ts'
 import type { ReleaseAnswer, TurnRequests } from '../../../answers/may-stop/turn-requests.ts'

@@ -24,7 +24,10 @@ export function reloadPage(reload: Reload | undefined): Page {
   }
 }
 
-/** A reload belongs to the process, so the status of a cluster does not know of it. */
+/**
+ * Adds the time of a failed reload to a status. A reload belongs to the process, so a cluster's own status does not
+ * include it.
+ */
 export function withFailedReload<Body extends Pick<Status, 'level' | 'reloadFailedAt'>>(
   status: Body,
   { reloadFailedAt }: Pick<WebDeps, 'reloadFailedAt'>,

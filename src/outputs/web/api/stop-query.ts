@@ -12,7 +12,7 @@ export function stopQueryOf({ url }: Request): URLSearchParams {
 
 /**
  * Says which parameter lacks a value that it needs. An empty `accept` accepts nothing, and an empty `reason` or
- * `holder` stands for the default. But a release without a holder releases the turns of all holders.
+ * `holder` stands for the default. But a release without a holder releases the turns (restart locks) of all holders.
  */
 export function missingValue(query: URLSearchParams, method: string): string | undefined {
   const mayBeEmpty = ['accept', 'reason', ...(method === 'DELETE' ? [] : ['holder'])]

@@ -7,7 +7,7 @@
  */
 import type { TurnStatus } from '../../../answers/status/turns.ts'
 
-/** The `reason` of every turn that an eviction takes starts with this text. */
+/** The `reason` of every turn (restart lock) that an eviction takes starts with this text. */
 export const evictionReason = 'eviction of pod'
 
 /** All evictions of one drain arrive within this time, in any order and subject to the client's rate limit. */

@@ -119,7 +119,8 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
       const startedAt = clock().mono
       const isRead = await podReader.read({ namespace, name }, withinMs / 2)
       const pod = podReader.get({ namespace, name })
-      // This eviction stops nothing: Kubernetes answers "not found", or is deleting the pod anyway.
+      // Allow the eviction of a pod that is gone or terminating, because it stops nothing: Kubernetes answers "not
+      // found", or is deleting the pod anyway.
       if (isRead && (pod === undefined || pod.isTerminating)) return allow()
       if (pod === undefined) {
         const judge = judgeOf({ name, namespace, pod, isShared: call.isShared, isUnread: true })
@@ -128,7 +129,7 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
       if (!isRead && pod.workload === 'stateful') return refuse(unreadPod)
       return await judgePod(eviction, pod, { ...call, withinMs: withinMs - (clock().mono - startedAt) })
     } catch (error) {
-      // With `failurePolicy: Ignore`, an HTTP error would allow the eviction.
+      // Send a regular admission response. With `failurePolicy: Ignore`, an HTTP error would allow the eviction.
       deps.onError(failureMessage, error)
       return admissionOf(undefined)
     }
@@ -216,12 +217,12 @@ function reviewing(admit: Admit): RequestHandler {
   }
 }
 
-/** Extra time after the deadline, so that a judgement that ends at its deadline can still give its own reason. */
+/** Extra time after the deadline, so that a may-stop check that ends at its deadline can still give its own reason. */
 const graceMs = 200
 
 /**
- * Refuses the eviction if the judgement is late. This timer is needed because the deadlines within a judgement stretch
- * while the process is starved of CPU, but the API server's deadline does not.
+ * Refuses the eviction if the may-stop check is late. This timer is needed because the deadlines within the check grow
+ * longer while the process is starved of CPU, but the API server's deadline does not.
  */
 function inTime(admission: ReturnType<Admit>, withinMs: number): Promise<Admission | undefined> {
   let timer: NodeJS.Timeout | undefined

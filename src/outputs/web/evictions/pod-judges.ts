@@ -1,6 +1,7 @@
 /**
- * Finds who judges the eviction of a pod: the only cluster, or every cluster of a fleet that has a server in the pod.
- * A ZooKeeper ensemble can serve several clusters, and a host name without a namespace can match in several.
+ * Finds the judge of a pod's eviction, that is, the clusters whose may-stop must allow it and grant a turn (a restart
+ * lock). The judge is the only cluster, or every cluster of a fleet that has a server in the pod. There can be several,
+ * because a ZooKeeper ensemble can serve several clusters, and a host name without a namespace can match in several.
  */
 import type { Pod, PodName, PodReader } from '../../../model/facts/pods.ts'
 import { list } from '../../../model/text/text.ts'
@@ -56,16 +57,18 @@ function namesIn(cluster: PodCluster, { name, namespace, pod, isShared, isUnread
     ...((pod && pods?.serversIn(pod)) ?? []).map(({ kind, id }): Names[number] => [kind, id]),
   ]
   if (names.length > 0) return names
-  // Behind a shared webhook, the retry can reach a replica that has read the pod.
+  // For a pod that could not be read, answer "unknown" unless the current host names settle the question. Behind a
+  // shared webhook always do so, because the retry can reach a replica that has read the pod.
   if (isUnread === true && (isShared || pods?.areBrokersCurrent() !== true || !pods.areHostsPodNames()))
     return 'unknown'
-  // A replica that has lost contact with Kafka must not release a new broker that another replica protects.
+  // A replica that has lost contact with Kafka must not allow the eviction of a new broker that another replica
+  // protects.
   if (isShared && looksLikeServer(pod) && pods?.areBrokersCurrent() === false) return 'unknown'
   if (pod !== undefined && pods?.areAllPlaced() === true) return 'unrelated'
   if (isServer !== undefined) return isServer ? 'elsewhere' : 'no-server'
   if (pod === undefined || pods?.hasFoundServers() !== true) return 'unknown'
-  // The host of a stopped broker may stay unknown until the drain is over, so the drain must not wait for it. The pod
-  // may go if it is an application, or if that would be safe even with those brokers in it.
+  // The host of a stopped broker may stay unknown until the drain is over, so the drain must not wait for it. Allow the
+  // eviction if the pod is not stateful, or if it would be safe even if the pod ran all those stopped brokers.
   const stopped: Names = pods.brokersWithoutHost().map((id) => ['broker', String(id)])
   if (stopped.length === 0) return 'unknown'
   return pod.workload !== 'stateful' || cluster.mayStop(queryOf(stopped, []))?.answer === 'yes'
@@ -152,7 +155,8 @@ export function fleetJudges(clusters: () => Iterable<FleetCluster>): JudgeOf {
       names: guarded(cluster, () => namesIn(cluster, target)) ?? 'unknown',
     }))
     const owners = claims.filter((claim): claim is Owner => typeof claim.names !== 'string')
-    // A namespace and a name identify a pod, so it is then no pod of an unknown cluster that happens to have its name.
+    // If a cluster has identified the pod by namespace and name, ignore the clusters whose servers are unknown. The pod
+    // cannot be theirs, even if one of their pods has the same name.
     const isIdentified = owners.some(({ names }) => identifiesPod(names))
     const candidates = claims
       .filter(({ names }) => names === 'unknown' && !isIdentified)
@@ -183,7 +187,10 @@ export function canJudge(reader: PodReader | undefined, clusters: readonly Fleet
   return access === 'watching' && found.length === clusters.length
 }
 
-/** Keeps one cluster's error from deciding about the pods of the others. */
+/**
+ * Runs `read`, and returns undefined if it throws, so that an error in one cluster does not decide about the pods of
+ * the other clusters.
+ */
 export function guarded<Result>(cluster: FleetCluster, read: () => Result): Result | undefined {
   try {
     return read()
@@ -217,10 +224,12 @@ function jointJudge(owners: readonly Owner[], negotiating: Set<FleetCluster>): P
     mayStop: (options) => jointAnswer(owners, ask(options)),
     async takeTurn(options, caller) {
       if (owners.length === 1) return takeAllOrNone(owners, options, caller)
-      // Two evictions at once could each get some of the turns, and both give up, at every retry.
+      // Judge one such eviction at a time. Two at once could each get some of the turns and then both give up, at every
+      // retry.
       if (owners.some(({ cluster }) => negotiating.has(cluster)))
         return notKnown('Not yet: the eviction of another pod that several clusters share is being judged.')
-      // A drain retries every few seconds. It should not take and release a turn each time that another cluster objects.
+      // First ask all clusters without taking a turn. A drain retries every few seconds, and would otherwise take and
+      // release a turn each time that another cluster objects.
       const objections = ask(options).map((answer) => (isFinalNo(answer) ? answer : undefined))
       const objectors = owners.filter((_, index) => objections[index] !== undefined)
       if (objectors.length > 0) return jointAnswer(objectors, objections.filter(isFinalNo))
@@ -250,7 +259,8 @@ async function takeAllOrNone(owners: readonly Owner[], options: URLSearchParams,
   const answers = await Promise.all(owners.map(take))
   const answer = jointAnswer(owners, answers)
   if (answer.answer === 'yes') return answer
-  // A renewed turn stays: it is that of an earlier eviction of this pod, which was allowed.
+  // Release only the turns that this request has taken. A renewed turn belongs to an earlier eviction of this pod,
+  // which was allowed.
   const taken = owners.filter((_, index) => answers[index]?.answer === 'yes' && answers[index].isRenewed !== true)
   // Do not await the release. Waiting for the state file or the Lease could exceed the API server's deadline.
   for (const owner of taken) void release(owner, caller)
@@ -266,7 +276,10 @@ async function release({ cluster, names }: Owner, caller: Caller): Promise<void>
   }
 }
 
-/** Yes only if all agree. Otherwise the objections, each with its cluster. `answers` are in the order of `owners`. */
+/**
+ * Combines the clusters' answers. The result is yes only if all agree. Otherwise it lists the reasons against the stop,
+ * each with its cluster. `answers` are in the order of `owners`.
+ */
 function jointAnswer(owners: readonly Owner[], answers: readonly (StopAnswer | undefined)[]): StopAnswer {
   const named = owners.map(({ cluster }, index): StopAnswer => {
     const answer = answers[index] ?? notKnown('Not known: kafka-ha-exporter cannot judge this pod.')

@@ -1,6 +1,6 @@
 /**
- * Decides when this process joins and leaves the Service of the eviction webhook: it joins once it can judge, and after
- * its own eviction it leaves only when a successor has joined.
+ * Decides when this process joins and leaves the Service of the eviction webhook: it joins once it can decide on
+ * evictions. After its own eviction, it leaves only when a successor has joined.
  */
 import { randomUUID } from 'node:crypto'
 import type { RequestListener } from 'node:http'

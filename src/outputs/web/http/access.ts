@@ -35,7 +35,7 @@ export function whyForbidden(request: IncomingMessage, access: AccessPolicy | un
 
 export interface PortRule {
   readonly port: 'web' | 'evictions'
-  /** Whether the port accepts turns from every client. */
+  /** Whether the port lets every client take turns (restart locks). */
   readonly isOpen: boolean
   readonly text: string
 }

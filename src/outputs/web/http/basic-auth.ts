@@ -3,7 +3,10 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { type Comparer } from './bcrypt.ts'
 import type { Authenticate } from '../contract.ts'
 
-/** The cache also holds failures, because a misconfigured scraper repeats its wrong password for days. */
+/**
+ * The most entries in the cache of password checks. The cache also holds failures, because a misconfigured scraper
+ * repeats its wrong password for days.
+ */
 const maxCacheEntries = 100
 /** Bounds the queue of bcrypt comparisons. At 0.1 s each, the last one still finishes before a scrape times out. */
 const maxPending = 32

@@ -69,7 +69,7 @@ export function appOf(
   if (deps.auth) app.use(requireAuthentication(deps.auth))
   app.use(rejectMalformed)
   app.use(async (request, response, next) => {
-    // Looked up again, because a reload may have removed the cluster during the password check.
+    // Look the route up again, because a reload may have removed the cluster during the password check.
     const page = find(request)
     const forbidden = isChange(page, request) ? whyForbidden(request, deps.access?.()) : undefined
     if (page === undefined) sendText(response, 404, 'not found\n')

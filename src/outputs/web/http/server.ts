@@ -41,7 +41,10 @@ const timeouts = {
 }
 
 const maxConnections = 512
-/** More than `maxScrapesOfCluster` for each of several hundred clusters. */
+/**
+ * The connection limit for a fleet. It allows more than `maxScrapesOfCluster` connections for each of several hundred
+ * clusters.
+ */
 const maxConnectionsOfFleet = 4_096
 
 export function createWebServer(deps: ServerDeps): WebServer {

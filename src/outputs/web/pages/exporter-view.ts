@@ -1,4 +1,7 @@
-/** The view of the exporter itself: what its verdicts rest on, what it may not read, and where it writes to. */
+/**
+ * The view of the exporter itself: the data on which its conclusions rest, what it may not read, and where it writes
+ * to.
+ */
 import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { capitalize, count, durationText, fullList, truncate } from '../../../model/text/text.ts'
 import {

@@ -7,7 +7,7 @@ import { availabilityHtml } from '../../report/availability.ts'
 import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
 
-/** Keeps the page under 200 kB. The strip and the JSON cover all incidents. */
+/** The most incidents in the list, which keeps the page under 200 kB. The strip and the JSON cover all incidents. */
 const maxListed = 200
 
 /** The address of an incident's page, from a page at the root such as `/` or `/incidents`. */

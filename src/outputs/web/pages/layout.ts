@@ -37,7 +37,7 @@ const fleetSections = { overview: { label: 'All clusters', path: '' }, runbook: 
 
 /** What a view needs to link to other pages. */
 export interface Links {
-  /** The way from this page to the overview, ending in a slash: `./` or `../`. */
+  /** The relative path from this page to the overview, ending in a slash: `./` or `../`. */
   readonly root: string
   readonly hasRunbook: boolean
 }
@@ -53,7 +53,10 @@ export interface Frame extends Links {
   readonly query: URLSearchParams
 }
 
-/** Without JavaScript every refresh closes the fold-outs, so the reader has to be able to turn it off. */
+/**
+ * Whether the reader has turned off the refresh. That must be possible because, without JavaScript, every refresh
+ * closes the fold-outs.
+ */
 function isPaused({ query }: Frame): boolean {
   return query.get('refresh') === 'off'
 }
@@ -104,7 +107,8 @@ export function layout(view: PageContent, frame: Frame): RenderedPage {
   const isLive = view.isFinal !== true
   const refresh = isLive && !isPaused(frame) ? 'on' : 'off'
   const { name } = frame.status.cluster
-  // The script reloads the page if this changes, because it patches neither the style sheet nor itself.
+  // A hash of the style sheet, the script and the refresh mode. The script reloads the whole page if the hash changes,
+  // because it can patch neither the style sheet nor itself.
   const build = hashOf(`${styleHash} ${scriptHash} ${refresh}`).slice(0, 12)
   const html = markup`<!doctype html>
 <html lang="en">
@@ -162,7 +166,10 @@ function staleWarning(frame: Frame): Html {
   return markup`<p id="stale" role="alert"><strong>Out of date. ${cause}</strong> This page is from ${timeOfDay(status.time)} UTC. The current state of Kafka is unknown.</p>`
 }
 
-/** The reason stays in the log, because it can quote the configuration, which a page's reader may not be allowed to see. */
+/**
+ * The notice about a failed reload. The reason is only in the log, because it can quote the configuration, which a
+ * page's reader may not be allowed to see.
+ */
 function reloadNotice({ reloadFailedAt }: Frame): HtmlValue {
   if (reloadFailedAt === undefined) return false
   return markup`<div id="reload-failed" class="card">${symbolOf('warning')} <strong>The reload of the configuration failed at ${momentText(reloadFailedAt, utc)}.</strong> The old configuration stays in use. For the reason, search the exporter's log for "was not reloaded".</div>\n`

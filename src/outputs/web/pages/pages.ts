@@ -68,7 +68,8 @@ function oneIncident(deps: WebDeps, { path, status, links }: ViewRequest): Retur
 function markdownOfIncident(deps: WebDeps): RequestHandler {
   return (request, response) => {
     const incident = deps.incident(incidentIdIn(request.path))
-    // The status of a fleet's cluster can throw, and its incidents must then stay readable.
+    // In a fleet, take the name without building the status. The status of a fleet's cluster can throw, and its
+    // incidents must then stay readable.
     const cluster = deps.fleetMember ?? clusterNameOf(deps.status())
     // Browsers download text/markdown instead of showing it.
     response.type('text/plain')
@@ -81,7 +82,7 @@ function handlerOf(deps: WebDeps, section: SectionName, render: Render): Request
   return (request, response) => {
     const query = queryOf(request)
     const links = linksOf(request, deps)
-    // The parts of a page must not contradict each other.
+    // Read everything from one state, so that the parts of a page cannot contradict each other.
     const { status, content } = deps.atOneInstant(() => {
       const current = deps.status()
       return { status: current, content: render({ path: request.path, status: current, links, query }) }
@@ -112,12 +113,14 @@ export function forwardedPrefix(request: Request): string | undefined {
 }
 
 /**
- * The way from the requested page to the overview. A proxy may serve the overview at `/kafka`, where `./` would leave
- * the sub-path. The page's script corrects that. Without JavaScript only the proxy's X-Forwarded-Prefix can.
+ * The path from the requested page to the overview. A proxy may serve the overview at `/kafka`, where the relative path
+ * `./` would lead out of the proxy's sub-path. The page's script corrects such links. Without JavaScript, they are
+ * right only if the proxy sends X-Forwarded-Prefix.
  */
 function rootOf(request: Request): string {
   const prefix = forwardedPrefix(request)
-  // The overview of a cluster in a fleet always has its slash, and the prefix is that of the fleet.
+  // Do not use the prefix for a cluster in a fleet. Its overview always has a trailing slash, and the prefix leads to
+  // the fleet's page.
   const isAtRoot = request.path === '/' && request.url === request.originalUrl
   if (isAtRoot && prefix !== undefined) return `${prefix}/`
   const depth = request.path.split('/').length - 2

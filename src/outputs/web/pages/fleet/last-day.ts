@@ -16,7 +16,10 @@ interface StateInterval extends TimeWindow {
   readonly state: SegmentState
 }
 
-/** A column is several minutes wide. Shorter gaps are routine, as after a new topic, and would shred every strip. */
+/**
+ * The shortest gap that the strip shows. A column is several minutes wide, so routine short gaps, as after a new topic,
+ * would break up every strip.
+ */
 const minGapMs = 10_000
 /** The strip is narrow. However short a fault or a gap is, it gets this many columns, which are about 3 px. */
 const minColumns = 4

@@ -77,8 +77,8 @@ interface FleetReading<Details> {
 }
 
 /**
- * How long clusters are read before the liveness probes can run. A slice for each cluster would take many seconds
- * while the process is short of CPU.
+ * How long clusters are read at a time before the liveness probes can run. Yielding after each cluster instead would
+ * take many seconds while the process is short of CPU.
  */
 const sliceMs = 10
 

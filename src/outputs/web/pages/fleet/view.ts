@@ -62,7 +62,7 @@ function recentLine(incident: Incident, now: number, root: string): Html {
   return markup`<a href="${root}${incidentHref(incident)}">${categoryNameOf(incident)}</a> ${sentence(ago)} ago`
 }
 
-/** Not every problem has a step. Its advice is then all there is to do. */
+/** Shows the cluster's first step. If its problem has no step, shows the advice instead. */
 function firstStep({ firstStep: step, advice }: ClusterSummary, why = ''): HtmlValue {
   if (step !== undefined) return markup` <strong>${sentence(step)}</strong> <span class="quiet">${sentence(why)}</span>`
   return advice !== '' && markup` <span class="quiet">${sentence(advice)}</span>`

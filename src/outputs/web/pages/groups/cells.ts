@@ -10,7 +10,7 @@ import { numberText, unknownCell, type Column } from '../view-table.ts'
 
 export function groupLink(id: string, root: string): HtmlValue {
   const name = id === '' ? '(empty id)' : truncate(id, 120)
-  // The status shortens long ids, and no page exists under the shortened one.
+  // Do not link an id that the status has shortened, because no page exists under the shortened id.
   const isShortened = name !== id && id.endsWith('...')
   if (id.length > maxLinkedIdLength || isShortened) return name
   return markup`<a href="${root}groups?${new URLSearchParams({ group: id }).toString()}">${name}</a>`

@@ -1,4 +1,7 @@
-/** The overview's figures: the eight that people look for first, and the table of all. Unknown is never shown as 0. */
+/**
+ * The overview's figures: the eight that people look for first, and a table with all of them. An unknown value is never
+ * shown as 0.
+ */
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { decidingQuorum, type BrokerTally } from '../../../../answers/status/key-figures.ts'
 import type { AffectedPartitions, UnwritableCause } from '../../../../answers/status/overview-partitions.ts'
@@ -60,7 +63,7 @@ function partitionCounts({ partitions }: Status, { unwritable, whole, isMetadata
     faultCount('unwritable (acks=all)', unwritable, 'critical', shownWhole),
     faultCount('partitions unavailable', unavailable, 'critical', shownWhole),
     ofIsrs('under min ISR', underMinIsr, 'critical', shownWhole),
-    // Only this count includes the canary's partitions.
+    // This is the only count that includes the canary's partitions, so its total includes them too.
     ofIsrs('under-replicated', underReplicated, 'warning', shownWhole && partitions.total),
   ]
 }

@@ -12,11 +12,17 @@ import type { StepStatus } from '../../../../answers/status/status-json.ts'
 import { symbolOf } from '../layout.ts'
 import { card, foldOut, scrollable, thousands } from './parts.ts'
 
-/** Three racks of three tiles still fit on the first screen of a laptop. */
+/**
+ * The most brokers for which every broker gets a tile. Three racks of three tiles still fit on the first screen of a
+ * laptop.
+ */
 const maxBrokerTiles = 9
-/** In a larger cluster, the tiles share the card with the ids of all brokers. */
+/**
+ * The most tiles for brokers with a problem in a larger cluster, where the tiles share the card with the ids of all
+ * brokers.
+ */
 const maxProblemTiles = 3
-/** Bounds the page's size. Twice the largest supported cluster. */
+/** The most nodes that are shown, which bounds the page's size. It is twice the largest supported cluster. */
 const maxNodes = 200
 
 const worstFirst: readonly NodeLevel[] = ['critical', 'warning', 'unknown', 'maintenance', 'ok']
@@ -54,7 +60,7 @@ function racksOfTiles(brokers: readonly NodeOverview[]): Html {
 }
 
 function manyBrokers(brokers: readonly NodeOverview[], steps: readonly StepStatus[]): HtmlValue {
-  // The tiles follow the steps, so that they do not point at a broker that must not start first.
+  // Order the tiles like the next steps, so that they do not point at a broker that must not start first.
   const targets = steps.flatMap((step) => (step.kind === 'broker' ? step.targets : []))
   const stepOrder = ({ id }: NodeOverview): number => (targets.includes(id) ? targets.indexOf(id) : targets.length)
   const troubled = brokers
@@ -96,7 +102,7 @@ function tiles(nodes: readonly NodeOverview[]): Html {
 
 function tile(node: NodeOverview): Html {
   const { kind, id, name, address, answers, level, state, details, disk, stop } = node
-  // The reader is about to log in to the host of a broker that does not answer.
+  // Show the address of a broker that does not answer, because the reader is about to log in to its host.
   const facts = [...(answers || address === undefined ? [] : [address]), ...factsOf(node)]
   return markup`<li class="tile ${level}" id="${kind}-${id}">
 <p class="tile-head"><strong>${symbolOf(level)} ${name}</strong> <span class="${level}">${state}</span></p>
@@ -107,7 +113,7 @@ ${(disk !== undefined || stop !== undefined) && markup`<p class="tile-foot">${di
 }
 
 function factsOf({ role, leaders, writeMs, doWritesFail, answers }: NodeOverview): readonly string[] {
-  // A broker that is down is worth a leader count only while Kafka still lists it as a leader.
+  // For a broker that is down, show the leader count only while Kafka still lists it as a leader.
   const showsLeaders = leaders !== undefined && (answers || leaders > 0)
   return [
     ...(role === undefined ? [] : [role]),

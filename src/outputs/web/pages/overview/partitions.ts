@@ -14,7 +14,7 @@ import { ageText } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { card, foldOut, thousands } from './parts.ts'
 
-/** More rows would push the timeline off the first screen of a laptop. */
+/** The most rows outside the fold-out. More would push the timeline off the first screen of a laptop. */
 const maxOpenRows = 4
 
 const faultTexts: Readonly<Record<PartitionFault, string>> = {

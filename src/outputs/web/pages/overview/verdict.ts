@@ -13,10 +13,13 @@ import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, runbookLink, symbolOf, type Level, type Links } from '../layout.ts'
 import { foldOut, thousands } from './parts.ts'
 
-/** An outage has many consequences, and each is a finding. More of them would push the nodes off the first screen. */
+/**
+ * The most findings outside the fold-out. An outage has many consequences, each of which is a finding, and more would
+ * push the nodes off the first screen.
+ */
 const maxOpenFindings = 2
 
-/** Two lines on a laptop. A longer headline gets smaller type. */
+/** The longest headline in the normal type size, which is two lines on a laptop. A longer one gets smaller type. */
 const maxShortSummary = 120
 
 export function verdictCard(status: Status, ongoing: Incident | undefined, links: Links): Html {
@@ -51,7 +54,11 @@ ${
 </section>\n`
 }
 
-/** The status has no level for maintenance. It reports a warning, which comes after all other findings. */
+/**
+ * The level to show, which can be `maintenance`. The status has no such level: it reports maintenance as a warning that
+ * comes after all other findings. So a warning counts as maintenance if servers are in maintenance and there is no
+ * other problem.
+ */
 export function shownLevel({ level, findings, turns = [], restartingPods }: Status): Level {
   const problems = findings.filter(({ severity }) => severity !== 'note')
   const isPlanned =

@@ -78,7 +78,7 @@ function migrationCard(status: Status): HtmlValue {
   return lines.length > 0 && card('migration', 'Migration to KRaft', lines)
 }
 
-/** Keeps the log of changes from being longer than the rest of the page. */
+/** The most lines outside the fold-out, so that the log of changes is not longer than the rest of the page. */
 const maxOpenLines = 6
 
 function listOf({ id, lines, more }: StatusSection, links: Links): Html {
