@@ -1,6 +1,6 @@
 /**
- * Wires up one watched cluster: its sources, store, journal, state file and alerts. The set of clusters belongs to
- * fleet.ts. Ports, signals and everything else about the process belong to app.ts.
+ * Wires up one watched cluster: its sources (pollers), store, journal, state file and alerts. The set of clusters
+ * belongs to fleet.ts. Ports, signals and everything else about the process belong to app.ts.
  */
 import { randomUUID } from 'node:crypto'
 import { ruleLinksOf } from '../outputs/alerts/links.ts'
@@ -63,12 +63,15 @@ import { turnSection } from '../outputs/state-file/turns-section.ts'
 import type { WebDeps } from '../outputs/web/contract.ts'
 import { migrationSection } from '../outputs/state-file/migration-section.ts'
 
-/** After an exception, good news about the cluster is withheld for this long. A lasting bug throws again sooner. */
+/**
+ * How long the state is not trusted after an exception: may-stop does not say yes, and a cluster of a fleet serves its
+ * state only if that shows an outage. A lasting bug throws again within this time.
+ */
 const distrustMs = 10_000
 
 /**
- * What the HTTP routes can read of one cluster. All data comes from the in-memory state. Only taking a turn and
- * planning a restart send requests to Kafka.
+ * What the HTTP routes can read of one cluster. All data comes from the in-memory state. Only taking a turn (a restart
+ * lock) and planning a restart send requests to Kafka.
  */
 export interface ClusterView extends Pick<
   WebDeps,
@@ -146,7 +149,7 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
 /**
  * Creates the cluster's components. Data normally flows from the sources to the store, which holds the state. Four
  * things flow back to the sources:
- * - the pace
+ * - the pace (how often the sources poll)
  * - the times of scrapes
  * - requests to poll immediately
  * - whether ZooKeeper has lost its quorum
@@ -427,7 +430,8 @@ export function viewOf(
   // Warn about collisions at the start, and not at the first scrape.
   currentFamilies()
   let isInstantHeld = false
-  // Stays true once set, so that a failure in the first seconds neither withdraws the readiness nor delays a scrape.
+  // Whether the first polls are done. It stays true once set, so that a failure in the first seconds neither withdraws
+  // the readiness nor delays a scrape.
   let hasStarted = false
   // Check for stale facts before each read, and not only on the timer. After a process pause, an HTTP request may be
   // handled before the timer fires.
@@ -454,8 +458,9 @@ export function viewOf(
     return statusFor(state, currentConfig(), build, changes.changes, stateFileProblem, forRules?.latest)
   }
   /**
-   * After an exception, the state may lack the fact that caused it. A cluster of a fleet then still shows an outage, but
-   * nothing better. A single cluster keeps its routes, as in every release, and only may-stop is withheld.
+   * The current state, or an error if it cannot be trusted. After an exception, the state may lack the poll result that
+   * caused the exception. A cluster of a fleet then serves its state only if that shows an outage. A single cluster
+   * keeps serving its routes, as in every release, and only may-stop stops saying yes.
    */
   const trustedState = (): State => {
     const state = currentState()

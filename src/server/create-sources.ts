@@ -1,6 +1,4 @@
-/**
- * Creates each source from the configuration, including its TLS and SASL options.
- */
+/** Creates each source (a poller for one kind of data) from the configuration, including its TLS and SASL options. */
 import { isSame, isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config, ClientTls, Credential, TokenSource } from '../config/config.ts'
 import { readSmallFile, readText } from '../config/input/read-file.ts'
@@ -56,11 +54,11 @@ import { serverNameOptions } from '../collect/net/trust.ts'
 /** What the sources need from the rest of the program. */
 export interface SourceDeps {
   readonly clock: Clock
-  /** Replaces the paces in the table of sources. */
+  /** Overrides a source's pace (its poll intervals and deadline) from the table of sources. */
   readonly paceOf?: ((name: FactName) => Pace) | undefined
   /** Requests an immediate poll of a source. */
   readonly trigger: (name: FactName) => void
-  /** Requests an immediate poll of a source, and switches all sources to alert pace. */
+  /** Requests an immediate poll of a source, and switches all sources to alert pace, their short poll interval. */
   readonly alert: (name: FactName) => void
   readonly gates: Gates
   readonly logins: Logins
@@ -136,7 +134,10 @@ export class ClusterAccess {
   readonly brokers: ListenerAccess
   zookeeperTls: ConnectionOptions['tls']
   remoteLogs: RemoteLogsSettings
-  /** Only in a fleet. They outlive a restart of a source, so that a reload neither shrinks nor multiplies them. */
+  /**
+   * The cluster's limits within a fleet, and undefined otherwise. They outlive a restart of a source, so that a reload
+   * neither shrinks nor multiplies them.
+   */
   readonly capacityShare: CapacityShare | undefined
   readonly frameBudget: FrameBudget | undefined
   readonly #warn: SourceDeps['warn']
@@ -165,7 +166,10 @@ export class ClusterAccess {
     return this.#controllers ?? this.brokers
   }
 
-  /** Replaces an object if its sources are restarted anyway, and otherwise updates it in place. */
+  /**
+   * Applies reloaded settings. An object with connection options is replaced if its sources are restarted anyway.
+   * Otherwise it is updated in place.
+   */
   update(config: Config): void {
     const before = this.#config
     this.#config = config
@@ -383,7 +387,7 @@ function remoteLogsOf({ remoteLogs, logs, kafka, zookeeper }: Config): RemoteLog
   }
 }
 
-/** The timeouts within a poll grow with its deadline. */
+/** The timeouts within a ZooKeeper poll, scaled in proportion to the poll's deadline. */
 function zookeeperTimeouts({ deadlineMs }: Pace): Timeouts {
   const factor = deadlineMs / sources.zookeeper.pace.deadlineMs
   return { ...usualTimeouts, pollMs: usualTimeouts.pollMs * factor, connectMs: usualTimeouts.connectMs * factor }

@@ -18,11 +18,15 @@ import type { FleetCluster } from '../outputs/web/fleet-contract.ts'
  * differ within the shorter intervals of the sources.
  */
 const startStepMs = 53
-/** The offsets wrap around at the calm interval of most sources. */
+/**
+ * The window within which all clusters start. The start offsets wrap around after it, and it equals the normal poll
+ * interval of most sources.
+ */
 const startWindowMs = 5_000
 /**
- * Concurrent operations on state files. A hung file leaves a slot for its directory, a hung directory leaves one for
- * the others, and all of them leave one of libuv's four threads for DNS lookups.
+ * The limits for concurrent operations on state files. If one file hangs, a slot remains for the other files in its
+ * directory. If a directory hangs, a slot remains for the other directories. If all hang, one of libuv's four threads
+ * remains for DNS lookups.
  */
 const stateFileSlots = { perDirectory: 2, total: 3 }
 
@@ -135,7 +139,7 @@ class FleetMember {
   #cluster: WatchedCluster
   #restored: Promise<void> | undefined
   #startTimer: NodeJS.Timeout | undefined
-  /** The last step of the cluster's life. Steps run in order. */
+  /** The most recent lifecycle operation on the cluster. Each operation waits for the previous one. */
   #step: Promise<void> = Promise.resolve()
   #isStopped = false
 

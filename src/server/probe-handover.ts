@@ -61,7 +61,8 @@ export class ProbeHandover {
     if (!isComplete && this.#clock().mono < this.#holdsBackUntil) return { kind: 'held_back' }
     this.isOver = this.#isSameCluster || cluster !== undefined
     if (this.isOver) return { kind: 'fact', fact }
-    // No new bootstrap server has responded, so a response from an old broker says nothing about the configured cluster.
+    // No new bootstrap server has responded, so pass on only the failed probes. A response from an old broker says
+    // nothing about the configured cluster.
     return { kind: 'fact', fact: { ...fact, targets: new Map([...targets].filter(([, state]) => !state.up)) } }
   }
 

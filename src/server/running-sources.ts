@@ -1,6 +1,6 @@
 /**
- * Runs the sources of one cluster. After a reload, it restarts only the sources whose settings have changed, and keeps
- * the brokers' gates and unanswered logins.
+ * Runs the sources (pollers) of one cluster. After a reload, it restarts only the sources whose settings have changed.
+ * It keeps the brokers' gates (request limiters) and unanswered logins.
  */
 import { isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config } from '../config/config.ts'
@@ -50,7 +50,7 @@ export class RunningSources {
   readonly #catchUp = createCatchUp()
   readonly #logins: SourceDeps['logins']
   readonly #runners = new Map<FactName, AnyRunner>()
-  /** They outlive a restart of their source. */
+  /** The counters of each source. They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
   readonly #schedules = new ScrapeSchedules()
   #config: Config
@@ -144,7 +144,8 @@ export class RunningSources {
     )
     if (changed.includes('liveness'))
       this.#handover = new ProbeHandover(this.#store.state, before, config, this.#deps.clock, this.#handover)
-    // The lines that were read before the reload must not be counted again.
+    // Ignore `fromStart` if logs were already followed, so that the lines that were read before the reload are not
+    // counted again.
     const logs = { ...config.logs, fromStart: config.logs.fromStart && !before.sources.logs }
     await Promise.all(changed.map((name) => this.#restart(name, { ...config, logs })))
   }
@@ -218,7 +219,10 @@ export class RunningSources {
     else if (outcome.kind === 'other_cluster') this.#deps.onOtherCluster(outcome)
   }
 
-  /** While a fleet overloads the event loop, only the clusters that are in trouble keep the alert pace. */
+  /**
+   * Chooses between a source's normal poll interval (`calm`) and its short one (`alert`). While a fleet overloads the
+   * event loop, only the clusters with a current problem keep the short interval.
+   */
   #mode(name: FactName, { isBulk }: Pace): 'calm' | 'alert' {
     const { state } = this.#store
     const mode = isBulk === true ? this.#store.bulkMode(name) : this.#store.mode

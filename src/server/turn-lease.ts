@@ -1,4 +1,7 @@
-/** Connects a cluster's turns to its Lease. The Kubernetes client is loaded only if a Lease is configured. */
+/**
+ * Connects a cluster's turns (restart locks) to its Lease. The Kubernetes client is loaded only if a Lease is
+ * configured.
+ */
 import { createHash } from 'node:crypto'
 import type { Config } from '../config/config.ts'
 import { LeasedTurns, type LeasedTurnsDeps } from '../answers/turns/leased-turns.ts'

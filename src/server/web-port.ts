@@ -56,7 +56,8 @@ export function createWebPort({ listen, tls, telemetryPath }: Config['web'], isF
       handle = routes
       report = onError
       for (const [what, error] of errors.splice(0)) onError(what, error)
-      // Drop the requests of clients that have disconnected. They must not take a turn, or a slot for a scrape.
+      // Drop the requests of clients that have disconnected. They must not take a turn (a restart lock), or a slot for
+      // a scrape.
       for (const [request, response] of held.splice(0)) if (request.socket.writable) routes(request, response)
     },
   }

@@ -36,9 +36,9 @@ export interface LoadAttempt {
 
 type Load = (readFile: ReadFile, isDirectory: IsDirectory) => Loaded
 
-/** Includes the wait behind the other files of a fleet. */
+/** The timeout for reading a file. It includes the wait behind the other files of a fleet. */
 const readTimeoutMs = 5_000
-/** One hung file leaves a slot for the others. */
+/** The number of concurrent reads. With two, one hung file leaves a slot for the other files. */
 const diskSlots = 2
 
 export class ConfigFiles {
@@ -55,7 +55,7 @@ export class ConfigFiles {
     this.#inUse = this.#attempt(new Map(), { contents: new Map(), checkedPaths: new Set() })
   }
 
-  /** Only the first configuration can be invalid. */
+  /** The configuration in use. It can be invalid only if it is the first one. */
   get loaded(): Loaded {
     return this.#inUse.loaded
   }
@@ -69,7 +69,10 @@ export class ConfigFiles {
     return this.#attempt(given, this.#inUse)
   }
 
-  /** A path in use is not checked again. The check is synchronous, so one cluster's hung disk would stop all clusters. */
+  /**
+   * Validates the configuration. A path that is already in use is not checked again for being a directory. That check
+   * is synchronous, so one cluster's hung disk would stop all clusters.
+   */
   #attempt(given: Contents, before: Omit<LoadAttempt, 'loaded'>): LoadAttempt {
     const contents = new Map<string, Uint8Array | Error>()
     const checkedPaths = new Set<string>()

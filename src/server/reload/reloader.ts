@@ -44,8 +44,8 @@ export class Reloader {
   /** The reload that has not begun yet. Further requests share it. */
   #next: Promise<ReloadResult> | undefined
   /**
-   * What the watch compares with: the files with settings as last loaded. After an error, also the files that they
-   * refer to, because a Secret can arrive later than the ConfigMap that names it.
+   * The contents with which the watch compares the files: the files with settings, as last loaded. After an error it
+   * also has the files that these refer to, because a Secret can arrive later than the ConfigMap that names it.
    */
   #watched: Contents
   #change: { readonly contents: Contents; readonly polls: number } | undefined

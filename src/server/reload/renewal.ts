@@ -49,7 +49,8 @@ function fileGroups(
   for (const { name, kafka, zookeeper, alerts, remoteLogs } of clusters?.values() ?? [config]) {
     for (const { tls, commandConfig } of listenersOf(kafka)) {
       const stores = filesOf(tls?.ca, tls?.client)
-      // A store and its password in client.properties change together.
+      // If client.properties has changed, renew it together with its stores, because a store and its password change
+      // together.
       if (commandConfig !== undefined && changed.has(commandConfig))
         add(propertiesGroup, [commandConfig, ...stores], name)
       add(
@@ -136,7 +137,7 @@ export class Renewal {
       if (loaded.ok && (first.what !== propertiesGroup || hasSameSettings(before, loaded))) {
         await this.#use(attempt, loaded, some, changed)
       } else if (some.length > 1) {
-        // Halving finds one broken group among hundreds with few validations.
+        // Retry each half separately. That finds one broken group among hundreds with few validations.
         await renewGroups(some.slice(0, some.length / 2))
         await renewGroups(some.slice(some.length / 2))
       } else {
@@ -153,7 +154,8 @@ export class Renewal {
     }
     await renewGroups(groups.filter(({ what }) => what === propertiesGroup))
     await renewGroups(groups.filter(({ what }) => what !== propertiesGroup && what !== otherGroup))
-    // One at a time, because only the effect of such a file shows whether it has the users.
+    // Renew the remaining files one at a time, because only a file's effect on the configuration shows whether it holds
+    // the basic-auth users.
     for (const group of groups) if (group.what === otherGroup) await renewGroups([group])
   }
 

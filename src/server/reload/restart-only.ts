@@ -3,7 +3,7 @@ import { isSame } from '../../config/comparison.ts'
 import type { Config } from '../../config/config.ts'
 import type { Valid } from './config-files.ts'
 
-/** By option, the part of the process's configuration that is fixed at the start. */
+/** For each option that needs a restart, the part of the process's configuration that it sets. */
 export const restartOnly: Readonly<Record<string, (config: Config) => unknown>> = {
   'web.listen-address': ({ web }) => web.listen,
   'web.telemetry-path': ({ web }) => web.telemetryPath,
@@ -34,7 +34,10 @@ export interface Applicable {
   readonly needsRestart: readonly string[]
 }
 
-/** `started` is the process's configuration at its start. `running` has the clusters' configurations in use. */
+/**
+ * Works out the configurations that can be applied without a restart. `started` is the process's configuration at its
+ * start. `running` has the clusters' configurations in use.
+ */
 export function applicable(wanted: Valid, started: Config, running: ReadonlyMap<string, Config>): Applicable {
   const needsRestart = Object.entries(restartOnly)
     .filter(([, settingOf]) => !isSame(settingOf(started), settingOf(wanted.config)))
@@ -52,7 +55,8 @@ export function applicable(wanted: Valid, started: Config, running: ReadonlyMap<
       remoteLogs: before.remoteLogs,
       sources: { ...config.sources, logs: true },
     }
-    // The links in alerts must keep leading to the address on which the process listens.
+    // Keep the web settings from the start, so that the links in alerts still lead to the address on which the process
+    // listens.
     clusters.set(name, {
       ...config,
       ...logs,
