@@ -53,9 +53,9 @@ export interface Config {
 export interface ReloadConfig {
   /** Path of the YAML file; undefined if there is none. */
   readonly file: string | undefined
-  /** Whether a change of the configuration's files does. */
+  /** Whether a change of the configuration's files triggers a reload. */
   readonly watch: boolean
-  /** Whether `POST /-/reload` does. */
+  /** Whether `POST /-/reload` triggers a reload. */
   readonly lifecycle: boolean
   /** Path of the Unix socket for the `reload` command; undefined if there is none. */
   readonly socket: string | undefined
@@ -157,7 +157,7 @@ export interface WebConfig extends WebAccess {
 }
 
 export interface KubernetesConfig {
-  /** The name of the Lease; undefined if turns are not shared. */
+  /** The name of the Lease; undefined if turns (restart locks) are not shared. */
   readonly lease: string | undefined
   /** Empty if no pods are watched. */
   readonly podNamespaces: readonly string[]
@@ -197,7 +197,7 @@ export interface ListenAddress {
   readonly port: number
 }
 
-/** What only the file of `--command-config` can ask for. An absent field means Node's default. */
+/** The TLS settings that can be set only in the file of `--command-config`. An absent field means Node's default. */
 export interface TlsPolicy {
   /** Verify the certificate chain, but not the host name. */
   readonly skipsHostName?: true
@@ -255,7 +255,7 @@ export type TokenSource =
 /** A fixed text, or a JWT that is issued anew for each use. */
 export type Credential = Secret | JwtTemplate
 
-/** What only the file of `--command-config` can add to a request for a token. */
+/** The parts of a token request that can be set only in the file of `--command-config`. */
 export interface TokenRequest {
   /** The fields of a grant that needs no client secret. */
   readonly grant?: Readonly<Record<string, string | Credential>> | undefined

@@ -14,7 +14,10 @@ export function stateFile(validator: Validator, cluster: string | undefined): st
   return path || inStateDirectory(validator, `${cluster ?? 'state'}.json`)
 }
 
-/** Only for `--config.check`. A running exporter reports a failed write, and must not wait for a disk that hangs. */
+/**
+ * Warns if the directory does not exist, but only for `--config.check`. A running exporter must not wait for a disk
+ * that hangs, and reports a failed write anyway.
+ */
 function warnIfNoDirectory({ settings, isDirectory, warn }: Validator, name: OptionName, directory: string): void {
   if (settings['config.check'] && directory !== '' && !isDirectory(directory))
     warn(name, `there is no directory ${show(directory)}: create it, or the state cannot be saved`)

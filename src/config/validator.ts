@@ -11,7 +11,7 @@ import { isInvalid } from './values/invalid.ts'
 export interface Validator {
   readonly settings: Settings
   readonly stored: Stored | undefined
-  /** For the settings in the file of `--controller-command-config`. */
+  /** The validator for the settings in the file of `--controller-command-config`. */
   readonly ofControllers: Validator | undefined
   readonly isDirectory: IsDirectory
   readonly once: Once
@@ -66,7 +66,10 @@ export function createValidator(
     return undefined
   }
 
-  /** For files that Kerberos reads later, which may not exist yet at startup. */
+  /**
+   * Only warns if the file cannot be read. This is for files that Kerberos reads later, which may not exist yet at
+   * startup.
+   */
   function warnIfUnreadable(name: OptionName, path: string): void {
     const read = path === '' ? undefined : readBytes(path, readFile)
     if (read !== undefined && isInvalid(read)) warn(name, read.problem)

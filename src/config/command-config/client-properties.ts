@@ -1,6 +1,7 @@
 /**
  * Looks up the settings of one client.properties as Kafka's clients do, and reports what is wrong with them. Only a
- * setting that is looked up can cause an error, so an option can stand in for one that the exporter cannot use.
+ * setting that is looked up can cause an error, so the user can replace a setting that the exporter cannot use with one
+ * of the exporter's options.
  */
 import { decodeText } from '../../model/helpers/pem.ts'
 import { shellWord } from '../../model/text/shell.ts'
@@ -41,7 +42,7 @@ export class ClientProperties {
     return `${key} (in ${this.path})`
   }
 
-  /** The first of these keys that has a value, with a value that messages may show. */
+  /** The setting for the first of these keys that has a value. Messages may show that value. */
   setting(...keys: readonly Key[]): Setting | undefined {
     const setting = this.secret(...keys)
     if (setting === undefined || !runOn.test(setting.value)) return setting
@@ -49,7 +50,7 @@ export class ClientProperties {
     return undefined
   }
 
-  /** The first of these keys that has a value. Messages must not show it. */
+  /** The setting for the first of these keys that has a value. Messages must not show that value. */
   secret(...keys: readonly Key[]): Setting | undefined {
     return this.resolved(this.unresolved(...keys))
   }
@@ -66,7 +67,8 @@ export class ClientProperties {
   /** Reports a value that a config provider would fill in. `option` is the flag that can supply it. */
   resolved(setting: Setting | undefined, option?: string): Setting | undefined {
     const [reference, provider = '', path = '', key = ''] = providerReference.exec(setting?.value ?? '') ?? []
-    // Without providers, a reference inside a longer password is there by chance.
+    // If the file configures no providers, text that looks like a reference inside a longer value, such as a password,
+    // is there by chance.
     if (setting === undefined || reference === undefined) return setting
     if (reference !== setting.value && !this.has('config.providers')) return setting
     const command = this.#commandOf(provider, path, key)
@@ -101,7 +103,7 @@ export class ClientProperties {
     return value === '' ? undefined : { value, origin }
   }
 
-  /** The shell command that does the work of one of Kafka's own providers. */
+  /** The shell command that prints the value which one of Kafka's own config providers would supply. */
   #commandOf(provider: string, path: string, key: string): string | undefined {
     const type = this.all.findLast((property) => property.key === `config.providers.${provider}.class`)?.value ?? ''
     if (!/^[\w.-]+$/.test(key) || !/^[ -~]*$/.test(path)) return undefined

@@ -16,7 +16,7 @@ interface Token {
 }
 
 const controlFlags = ['required', 'requisite', 'sufficient', 'optional']
-/** Java reads a number here, and no name. */
+/** Matches a token that Java would read as a number, and not as a name. */
 const startsAsNumber = /^[\d.-]/
 
 export function parseJaas(config: string): Jaas | Invalid {
@@ -86,7 +86,7 @@ function tokensOf(config: string): readonly Token[] {
   return tokens
 }
 
-/** A line break also ends a quoted text. */
+/** The index at which a quoted text ends: its closing quote, or a line break. */
 function endOfQuoted(config: string, start: number): number {
   const ends = `${config.charAt(start)}\r\n`
   let at = start + 1

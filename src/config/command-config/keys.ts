@@ -78,7 +78,10 @@ export type Key = (typeof javaKeys)[number] | (typeof librdkafkaKeys)[number]
 
 export const knownKeys: readonly string[] = [...javaKeys, ...librdkafkaKeys]
 
-/** They tune Java's or librdkafka's own machinery, or belong to a broker. */
+/**
+ * The prefixes of security keys that are safe to ignore. They tune Java's or librdkafka's own machinery, or belong to a
+ * broker.
+ */
 const harmlessPrefixes = [
   'security.providers',
   'security.inter.broker.protocol',

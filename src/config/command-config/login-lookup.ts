@@ -10,7 +10,7 @@ import type { Key } from './keys.ts'
 export type Mechanism = Settings['sasl.mechanism']
 export type Options = Partial<Record<OptionName, GivenValue | undefined>>
 
-/** What has precedence over the file. */
+/** The settings that take precedence over the file. */
 export interface Above {
   readonly mechanism: Mechanism | undefined
   /** Whether a flag, a variable or the YAML file gives this option a value. */
@@ -37,7 +37,10 @@ interface Lookup {
   readonly jaas: readonly string[]
 }
 
-/** Does not read a value that an option replaces, so that it may come from a config provider. */
+/**
+ * Looks up one part of the login in the file. If an option replaces the value, it is not read, so it causes no error
+ * even if it refers to a config provider.
+ */
 export function lookUp({ properties, above, jaas }: Login, { option, keys, jaas: names }: Lookup): Setting | undefined {
   if (above.has(option)) return undefined
   const isSecret = option === 'sasl.password'

@@ -81,7 +81,8 @@ export function loginOptions(properties: ClientProperties, above: Above, files: 
   if (mechanism === undefined) return {}
   const kind = kinds[mechanism]
   const options: Options = { 'sasl.mechanism': named }
-  // A secret that was meant for another mechanism must not reach the brokers as a password.
+  // Ignore the file's login if it is for another kind of mechanism, so that its secret does not reach the brokers as a
+  // password.
   const isForOtherKind = named !== undefined && kinds[named.value] !== kind
   if (isForOtherKind) return options
   if (hasWholeLogin(above, mechanism))
@@ -181,7 +182,10 @@ function jaasOptionsOf(login: Omit<Login, 'jaas'>, kind: Kind, mechanism: GivenV
   return new Map([...jaas.options].map(([name, value]) => [name, { value, origin: `${name} in ${config.origin}` }]))
 }
 
-/** Shows the name of an option only if it has a known form. After a stray quote, it is a piece of the password. */
+/**
+ * Says why a JAAS option cannot be used. The option's name is shown only if it has a known form, because after a stray
+ * quote the "name" is a piece of the password.
+ */
 function whyUnusable(name: string): string {
   if (name === 'tokenauth') return 'the exporter does not support delegation tokens (tokenauth)'
   return `the exporter has no equivalent of ${/^(oauth|ssl)\.[a-z.]{1,50}$/.test(name) ? name : 'one of its options'}`
@@ -190,7 +194,8 @@ function whyUnusable(name: string): string {
 const inKafkaOpts = 'a JAAS file is read only if KAFKA_OPTS names it, and not in a fleet'
 
 function passwordOptions(login: Login): Options {
-  // Java ignores librdkafka's keys, so a file that has both must log in as Kafka's tools do.
+  // Ignore librdkafka's keys if the file also has a JAAS line. Java ignores them too, and the exporter must log in as
+  // Kafka's tools do.
   const keys = (key: Key): readonly Key[] => (login.jaas.size > 0 ? [] : [key])
   const options = {
     'sasl.username': lookUp(login, { option: 'sasl.username', keys: keys('sasl.username'), jaas: ['username'] }),
@@ -224,7 +229,10 @@ function kerberosOptions(login: Login): Options {
   return requireAll(login, options, ['sasl.username', credential], text)
 }
 
-/** Without these checks, the exporter would log in as another identity than Kafka's tools do. */
+/**
+ * Refuses an AWS role or profile in the JAAS line that the exporter would not use. The exporter would otherwise log in
+ * as another identity than Kafka's tools do.
+ */
 function awsOptions({ properties, above, jaas }: Login): Options {
   const [profile, role] = [jaas.get('awsProfileName'), jaas.get('awsRoleArn')]
   const why = 'the exporter takes its AWS identity from the environment'

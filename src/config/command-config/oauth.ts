@@ -13,7 +13,7 @@ const strimziOptions = [
   /client\.(id|secret|assertion(\.location|\.type)?|credentials\.grant\.type)/,
   /scope|audience|token\.endpoint\.uri|(ssl|sasl\.extension)\..+/,
   /(access|refresh)\.token(\.location)?|password\.grant\.(username|password)/,
-  // These do not change the login.
+  // The following options do not change the login.
   /access\.token\.is\.jwt|(fallback\.)?username\.(claim|prefix)|max\.token\.expiry\.seconds/,
   /(connect|read)\.timeout\.seconds|http\.retr.+|enable\.metrics|config\.id|include\.accept\.header/,
 ]

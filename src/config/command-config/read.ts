@@ -19,7 +19,10 @@ import { storedTlsOf } from './stores.ts'
 
 type Given = GivenValues['given']
 
-/** After an error in the file, errors about these options would only be its consequences. */
+/**
+ * The options that get no further errors once the file has an error, because those errors would only be its
+ * consequences.
+ */
 const dependentOptions: readonly OptionName[] = ['command-config', 'sasl.enabled', 'sasl.mechanism']
 
 interface NamedFile {
@@ -150,7 +153,7 @@ function aboveOf(given: Given, env: NodeJS.ProcessEnv): Above {
   }
 }
 
-/** A long list would only mean that this is another kind of file. */
+/** The most unknown keys that are reported. A longer list would only mean that this is another kind of file. */
 const maxUnknownKeys = 10
 
 function warnAboutUnknownKeys(properties: ClientProperties): void {
@@ -177,7 +180,8 @@ function protocolOf(properties: ClientProperties): Setting | undefined {
     return undefined
   }
   if (properties.findings.problems.length > errorsBefore) return undefined
-  // Kafka's tools would fall back to PLAINTEXT. A file with security settings cannot have meant that.
+  // Report a missing security.protocol if the file has security settings. Kafka's tools would fall back to PLAINTEXT,
+  // which such a file cannot have meant.
   const stray = properties.all.find(({ key, value }) => isSecurityKey(key) || strayProtocol.test(`${key} ${value}`))
   if (stray !== undefined) {
     const text = `is missing, although line ${stray.line} has a security setting: set it to one of ${protocols.join(', ')}, and remove any prefix or quotes from the keys`
@@ -186,7 +190,10 @@ function protocolOf(properties: ClientProperties): Setting | undefined {
   return undefined
 }
 
-/** The value `true` if TLS or SASL is on. An option may add to what the protocol asks for, but not take from it. */
+/**
+ * Returns the value `true` if TLS or SASL is on. An option may switch on what security.protocol does not ask for, but
+ * may not switch off what it asks for.
+ */
 function switchOf(
   name: 'tls.enabled' | 'sasl.enabled',
   protocol: Setting | undefined,
@@ -208,7 +215,7 @@ function bootstrapServers(properties: ClientProperties, hasTls: boolean): GivenV
   const errorsBefore = properties.findings.problems.length
   const setting = properties.setting('bootstrap.servers', 'metadata.broker.list')
   if (setting === undefined) {
-    // The default address is not the one that this file's credentials are for.
+    // Do not fall back to the default address, because this file's credentials are not meant for it.
     if (properties.findings.problems.length === errorsBefore)
       properties.problem(
         { origin: properties.originOf('bootstrap.servers') },

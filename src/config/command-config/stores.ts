@@ -123,7 +123,10 @@ class Stores {
     return undefined
   }
 
-  /** A type such as PKCS11 or Windows-ROOT has no file. Ignoring it would trust other CAs, or drop the certificate. */
+  /**
+   * The setting with the store's path. A store of a type without a file, such as PKCS11 or Windows-ROOT, is an error.
+   * Ignoring it would trust other CAs, or drop the client certificate.
+   */
   #location(store: StoreName, ...keys: readonly Key[]): Setting | undefined {
     const type = this.#properties.setting(`ssl.${store}.type`)
     if (type === undefined || /^(PKCS12|PEM|JKS|JCEKS)$/i.test(type.value)) return this.#properties.setting(...keys)
@@ -154,7 +157,10 @@ class Stores {
     return undefined
   }
 
-  /** Java trusts the marked certificates and those of the store's own keys, but not the CAs in the chains of these. */
+  /**
+   * The certificates to trust, chosen as Java does: those that are marked as trusted, and those of the store's own
+   * keys. The CAs in the chains of these keys are not trusted.
+   */
   #trustedIn(content: StoreFile): Pem | undefined {
     const all = this.#open(content, 'truststore')?.certificates
     if (all === undefined) return undefined
@@ -163,7 +169,8 @@ class Stores {
       return undefined
     }
     const anchors = all.filter(({ isTrusted, hasKey }) => isTrusted || hasKey)
-    // OpenSSL marks nothing in a store without a key, which can only be meant as a list of CAs.
+    // If no certificate qualifies, trust all. OpenSSL marks none as trusted, and a store without a key can only be
+    // meant as a list of CAs.
     const pem = (anchors.length > 0 ? anchors : all).map(({ certificate }) => certificate.toString()).join('')
     return { origin: content.origin, path: content.path, pem }
   }

@@ -18,7 +18,8 @@ const unshared: readonly Unshared[] = [
     text: (path, other) =>
       `would overwrite ${show(path)} of the cluster ${other}: set state.directory instead, which gives each cluster its own files`,
   },
-  // The rest are only warnings, because one cluster may be watched twice on purpose, with different filters.
+  // The remaining conflicts are only warnings, because one cluster may be watched twice on purpose, with different
+  // filters.
   {
     kind: 'warnings',
     valuesOf: ({ kafka }) => [...kafka.servers, ...kafka.controllers].map(addressKey),

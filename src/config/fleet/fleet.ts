@@ -23,7 +23,10 @@ import { createValidator, type Validator } from '../validator.ts'
 
 const nameLabel = 'kafka_cluster'
 
-/** These options say which cluster is meant. As defaults, they would mix one cluster's facts into another's verdict. */
+/**
+ * The options that say which cluster is meant. They cannot be defaults, because data from one cluster would then enter
+ * the evaluation of another.
+ */
 export const identifyingOptions: readonly OptionName[] = [
   'kafka.server',
   'kafka.controller',
@@ -35,7 +38,10 @@ export const identifyingOptions: readonly OptionName[] = [
   'logs.zookeeper',
 ]
 
-/** A cluster with its own client.properties inherits none of these. krb5.conf belongs to the process. */
+/**
+ * The options that a cluster does not inherit if it has its own client.properties. The path of krb5.conf is still
+ * inherited, because it belongs to the process.
+ */
 const securityOptions = [...optionsWithPrefix('tls.'), ...optionsWithPrefix('sasl.')].filter(
   (name) => name !== 'sasl.kerberos-config-path',
 )
@@ -123,7 +129,8 @@ function inherit(cluster: string, entry: Layer, defaults: Layer): Layer {
     [...new Map([...below(name), ...entry.settings[name]])].filter(
       ([label, value]) => label !== nameLabel && value !== '',
     )
-  // An empty value that switches off a default deserves no warning that it has no effect.
+  // Do not count an empty value as given if it switches off a default. It would otherwise get a warning that it has no
+  // effect.
   const ownGiven = [...entry.given].filter(([name, { value }]) => !(isEmpty(value) && defaults.given.has(name)))
   const settings: Settings = {
     ...inherited.settings,
@@ -144,7 +151,10 @@ function inherit(cluster: string, entry: Layer, defaults: Layer): Layer {
   }
 }
 
-/** A peer at the top level is another process with the same clusters. */
+/**
+ * The URL of this cluster at a peer exporter. A peer at the top level is another process that watches the same
+ * clusters.
+ */
 function sameClusterAt(peer: Secret, cluster: string): Secret {
   const url = new URL(peer.reveal())
   url.pathname = `${url.pathname.replace(/\/+$/, '')}${clusterPath(cluster)}`
@@ -206,7 +216,7 @@ function checkAwsIdentity(entry: Layer, { settings, problem }: Validator): void 
 
 /**
  * Makes each message name its cluster. A message that every cluster has is about a default, and is listed once. A
- * default that has no effect on only some clusters is intended.
+ * warning that a default has no effect is dropped if it concerns only some clusters, because that is intended.
  */
 function attributed(found: ReadonlyMap<string, ConfigFindings>, kind: 'problems' | 'warnings'): readonly string[] {
   const all = [...found.values()]

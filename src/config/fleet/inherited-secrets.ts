@@ -1,6 +1,7 @@
 /**
- * Keeps a default secret from reaching servers that it was not meant for, because an entry lacks a line. These are
- * errors: when a warning is read, the secret has been sent. An entry that names the secret's file itself may use it.
+ * Keeps a default secret from reaching servers that it was not meant for, which can happen if a cluster's entry lacks a
+ * line. Such a case is an error and not a warning, because the secret would have been sent by the time a warning is
+ * read. An entry that names the secret's file itself may use the secret.
  */
 import type { Layer } from '../input/layer.ts'
 import type { OptionName } from '../options.ts'
@@ -10,7 +11,10 @@ import type { Validator } from '../validator.ts'
 /** `replaced` has the options that the cluster does not inherit. */
 type Check = (cluster: string, replaced: ReadonlySet<OptionName>, validator: Validator) => void
 
-/** What a password is for. Undefined if the option does not apply. */
+/**
+ * The options that determine what a password is for, each with a function that reads its value. The function returns
+ * undefined if the option does not apply.
+ */
 const purposes: readonly (readonly [option: OptionName, valueOf: (settings: Settings) => string | undefined])[] = [
   ['sasl.username', (settings) => settings['sasl.username'] || undefined],
   ['sasl.mechanism', recipientOf],
@@ -28,9 +32,12 @@ function recipientOf(settings: Settings): 'brokers' | 'kerberos' | 'provider' | 
   return mechanism === 'gssapi' ? 'kerberos' : 'brokers'
 }
 
-/** Returns the check for each cluster in turn. */
+/** Returns a check that is called for one cluster after another. */
 export function inheritedSecretsCheck(defaults: Layer): Check {
-  /** By option, as the defaults have it, or else the first cluster that inherits the password. */
+  /**
+   * For each option, the value for which the default password is intended. It comes from the defaults, or else from the
+   * first cluster that inherits the password.
+   */
   const intended = new Map<OptionName, { readonly value: string; readonly by: string }>()
   for (const [option, valueOf] of purposes) {
     const value = defaults.given.has(option) ? valueOf(defaults.settings) : undefined
@@ -43,7 +50,7 @@ export function inheritedSecretsCheck(defaults: Layer): Check {
       if (value === undefined) continue
       const first = intended.get(option) ?? { value, by: `that of the cluster ${cluster}` }
       intended.set(option, first)
-      // Two Kerberos logins are refused with a reason of their own.
+      // Skip different Kerberos user names, because another check refuses them with its own message.
       if (first.value === value || (option === 'sasl.username' && recipientOf(settings) === 'kerberos')) continue
       problem(
         [option],
@@ -64,7 +71,10 @@ export function inheritedSecretsCheck(defaults: Layer): Check {
   }
 }
 
-/** A default token without default Alertmanagers can only be meant for those of the clusters. */
+/**
+ * Refuses to send the default token to other Alertmanagers than the default ones. If there are no default
+ * Alertmanagers, the token can only be meant for those of the clusters, and is allowed.
+ */
 function checkToken(defaults: Layer, { settings, problem }: Validator): void {
   const originsOf = (of: Settings) => of['alertmanager.url'].map((url) => new URL(url.reveal()).origin)
   const intended = originsOf(defaults.settings)

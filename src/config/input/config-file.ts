@@ -56,7 +56,8 @@ function readClusters(content: unknown, path: string): Pick<FileValues, 'cluster
   if (content !== null && !isMapping(content))
     return refused(`must be a mapping of names to settings: write ${clustersExample}`)
   const entries = Object.entries(content ?? {})
-  // A failed template or a half-written file must not end the monitoring of all clusters.
+  // Refuse an empty `clusters:`, so that a failed template or a half-written file does not end the monitoring of all
+  // clusters.
   if (entries.length === 0) return refused(`names no cluster: write ${clustersExample}, or remove the key`)
   if (entries.length > maxClusters) {
     return refused(`has ${entries.length} clusters, and one process watches at most ${maxClusters}: run more processes`)

@@ -22,7 +22,7 @@ export interface Layer {
   readonly ofControllers?: Layer | undefined
 }
 
-/** What the file of `--command-config` says, and no option can express. */
+/** The settings in the file of `--command-config` that no option can express. */
 export interface Stored {
   readonly tls: StoredTls | undefined
   readonly oauth: { readonly token: Credential } | TokenRequest | undefined
@@ -70,7 +70,10 @@ export const secretOptions = [
 ] as const
 type SecretOption = (typeof secretOptions)[number]
 
-/** An option that has a value also replaces its rival from a lower layer, which would otherwise win or conflict. */
+/**
+ * Pairs of options that exclude each other. An option that has a value also replaces its rival from a lower layer,
+ * which would otherwise win or conflict.
+ */
 const rivals: readonly (readonly [option: OptionName, rival: OptionName])[] = [
   ...secretOptions.flatMap((name) => [[name, `${name}-file`] as const, [`${name}-file`, name] as const]),
   ['state.directory', 'state.file'],

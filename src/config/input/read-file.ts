@@ -32,7 +32,7 @@ export function readSmallFile(path: string): Uint8Array {
     for (let read = -1; read !== 0 && length < bytes.length; length += read) {
       read = readSync(file, bytes, length, bytes.length - length, null)
     }
-    // A copy, because callers keep the content, and a fleet has hundreds of files.
+    // Return a copy, which is only as large as the file. Callers keep the content, and a fleet has hundreds of files.
     return Buffer.from(bytes.subarray(0, length))
   } finally {
     closeSync(file)

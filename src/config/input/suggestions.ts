@@ -94,7 +94,7 @@ const subcommandUsages = [
   'analyze FILE...',
 ]
 
-/** The subcommand, with its required arguments. */
+/** The subcommand that a mistyped word most likely stands for, with its required arguments. */
 export function subcommandMeantBy(word: string): string | undefined {
   const isClose = (usage: string): boolean => distance(word.toLowerCase(), usage.split(' ', 1)[0] ?? '') <= maxTypos
   return subcommandUsages.find(isClose)

@@ -19,7 +19,10 @@ import {
 import { invisibleIn, type Invalid } from '../values/invalid.ts'
 
 const maxDepth = 50
-/** Ten for each cluster of the largest fleet. The parser's time grows with the square of their number. */
+/**
+ * The most YAML aliases in a file: ten for each cluster of the largest fleet. The parser's time grows with the square
+ * of their number.
+ */
 const maxAliases = 2_000
 /** What all aliases together may add to a document, in characters. Each node counts as `nodeSize` more. */
 const maxAliasedSize = 2_000_000
@@ -118,7 +121,8 @@ function findBadAlias(document: Document): { readonly offset: number; readonly c
   function measure(node: unknown): Extent {
     if (isAlias(node)) return expand(node)
     const anchor = isNode(node) ? node.anchor : undefined
-    // An alias inside its own anchor expands without end.
+    // Count the anchor as infinitely large until it has been measured, because an alias inside its own anchor expands
+    // without end.
     if (anchor !== undefined) anchors.set(anchor, { size: Infinity, depth: Infinity })
     const children = isCollection(node) ? node.items : isPair(node) ? [node.key, node.value] : []
     const extent = { size: nodeSize + (isScalar(node) ? String(node.value).length : 0), depth: 0 }

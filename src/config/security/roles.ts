@@ -11,7 +11,7 @@ export function rolesConfig(validator: Validator, access: WebAccess): Roles {
     validator.warnIfNotDefault(['web.admin', 'web.enable-lifecycle'], '--web.read-only is set')
     return { isReadOnly, admins: undefined }
   }
-  // An unset shell variable or an empty template must not make every client an admin.
+  // Refuse an empty list, so that an unset shell variable or an empty template cannot make every client an admin.
   if (admins.length === 0 && validator.isGiven('web.admin'))
     refuse('is empty: name an admin, set --web.read-only, or remove it to let every client make changes')
   if (admins.some((name) => name.startsWith('user:')) && access.users === undefined)

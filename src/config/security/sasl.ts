@@ -130,7 +130,8 @@ function usesKeytab({ settings, problem, warn }: Validator): boolean {
   const authType = given.trim().toLowerCase()
   if (['', 'userauth', 'keytabauth'].includes(authType)) return authType === 'keytabauth'
   const unknown = `${show(given)} is not one of userauth, keytabauth`
-  // kafka_exporter takes every other word to mean a password.
+  // If a password is set, an unknown type is only a warning, because kafka_exporter takes every unknown type to mean a
+  // password.
   if (settings['sasl.password'].reveal() !== '') {
     warn('sasl.kerberos-auth-type', `${unknown}, so the exporter uses the password`)
     return false

@@ -16,11 +16,14 @@ import { checkLabel, duration, isMapping, oneOf, toggle, type ValueType } from '
 import { parseYaml, writtenAs } from '../input/yaml.ts'
 
 export interface LimitEntry extends Omit<GroupLimit, 'maxLagMs'> {
-  /** `--group.max-lag` can differ between the clusters that share a list, so it is filled in later. */
+  /**
+   * The entry's own lag limit, if it sets one. The default from `--group.max-lag` is filled in later, because it can
+   * differ between the clusters that share a list.
+   */
   readonly maxLagMs: number | undefined
   /** The mapping as the user wrote it. */
   readonly given: object
-  /** False for a list in a string, whose lines are not those of the file. */
+  /** Whether messages can give line numbers. False for a list in a string, whose lines are not those of the file. */
   readonly hasLines: boolean
 }
 
@@ -67,7 +70,7 @@ export function lagLimit(): ValueType<number> {
   }
 }
 
-/** A flag or a variable has the list as YAML text. */
+/** The value type of `group.limits`. In a flag or a variable, the list is given as YAML text. */
 export function limitEntries(): ValueType<readonly LimitEntry[]> {
   const parse = (given: unknown): readonly LimitEntry[] | Invalid | readonly Invalid[] => {
     if (given === '') return []

@@ -4,7 +4,7 @@ import { show } from './invalid.ts'
 import type { ValueType } from './values.ts'
 
 const meansAll = ['all', 'true']
-/** Besides `preallocate`, the key of every topic config has a dot. */
+/** Matches the key of a topic config. Every key but `preallocate` has a dot. */
 const keyPattern = /^(?:preallocate|[a-z][\w-]{0,60}\.[\w.-]{1,200})$/
 const meansNone = ['', 'false']
 

@@ -303,7 +303,7 @@ function distinct(list: readonly Address[]): readonly Address[] {
 
 /** Whitespace also separates addresses, because an address never contains any. */
 function addressesIn(given: unknown): (string | Invalid)[] {
-  // Checked before the list is split, because a password may contain a separator.
+  // Look for credentials before the list is split, because a password may contain a separator.
   const whole = wordsIn(given)
     .filter((word) => typeof word === 'string')
     .join(' ')
@@ -400,7 +400,7 @@ export function parseAddress(text: string, defaultPort: number): Address | Inval
   if (text.split(':').length > 2 && isIPv6(text))
     return { problem: `${show(text)} is ambiguous: put IPv6 in brackets, as in [::1]:${defaultPort}` }
   const parts = splitHostAndPort(text)
-  // What follows the colon may be a password, as in USER:PASSWORD.
+  // Hide what follows the colon, because it may be a password, as in USER:PASSWORD.
   if (!parts)
     return {
       problem: `${show(text.replace(/^([\w.-]+:).*[a-z].*/is, '$1…'))} is not an address: write HOST:PORT or [IPV6]:PORT`,
@@ -567,7 +567,10 @@ export function checkUrl(url: string): Invalid | undefined {
     : { problem: `${show(url)} is not an http:// or https:// URL` }
 }
 
-/** Paths are appended to this URL, and every receiver of alerts sees it. */
+/**
+ * Validates the external URL. It must have no query or fragment, because paths are appended to it, and no credentials,
+ * because every receiver of alerts sees it.
+ */
 export function checkExternalUrl(url: string): Invalid | undefined {
   return /[@?#\s]/.test(url)
     ? { problem: 'must not contain credentials, a query, a fragment or spaces' }

@@ -17,9 +17,12 @@ export const tags = { integer: 0x02, objectId: 0x06, sequence: 0x30 } as const
 const constructed = 0x20
 const indefiniteLength = 0x80
 const endMarkerBytes = 2
-/** A key store nests about ten levels deep. */
+/** The limit for nesting. A real key store nests about ten levels deep. */
 const maxDepth = 32
-/** Bouncy Castle cuts a string into pieces of 1,000 bytes, and a store has at most 1 MiB. */
+/**
+ * The most children of one element. Bouncy Castle cuts a string into pieces of 1,000 bytes, and a store has at most 1
+ * MiB.
+ */
 const maxChildren = 5_000
 
 /** The element at the start of `bytes`. */

@@ -44,7 +44,8 @@ const maxChainLength = 10
 
 /** The key's certificate, followed by its issuers as far as the store has them. */
 function chainOf(key: KeyObject, { certificates }: KeyStore): readonly X509Certificate[] {
-  // An older certificate of the same key may be among the trusted ones.
+  // Search the certificates of the store's own keys first, because an older certificate of the same key may be among
+  // the trusted ones.
   const all = certificates.toSorted((a, b) => Number(b.hasKey) - Number(a.hasKey)).map(({ certificate }) => certificate)
   const chain: X509Certificate[] = []
   let next = all.find((certificate) => certificate.checkPrivateKey(key))

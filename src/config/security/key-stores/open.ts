@@ -7,8 +7,8 @@ import { readPkcs12 } from './pkcs12.ts'
 import type { Passwords, KeyStore, StoreFailure } from './store.ts'
 
 /**
- * Opening a store blocks the process for 20 to 400 ms, and each reload validates the stores of all clusters. This is
- * room for two stores of each cluster of the largest fleet.
+ * The most opened stores that are memoized: two for each cluster of the largest fleet. Opening a store blocks the
+ * process for 20 to 400 ms, and each reload validates the stores of all clusters.
  */
 const maxMemoized = 400
 const memoized = new Map<string, KeyStore | StoreFailure>()

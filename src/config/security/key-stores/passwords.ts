@@ -7,8 +7,8 @@ import { decryptRc2 } from './rc2.ts'
 export class Unsupported extends Error {}
 
 /**
- * The iterations of all key derivations for one file. They block the process for about a second per million. keytool
- * needs 30,000 for a key store, and its older versions 350,000.
+ * The limit for the iterations of all key derivations in one file. They block the process for about a second per
+ * million. keytool needs 30,000 for a key store, and its older versions 350,000.
  */
 const maxIterations = 2_000_000
 

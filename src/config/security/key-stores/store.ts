@@ -28,7 +28,9 @@ export interface Passwords {
   readonly keys: readonly string[]
 }
 
-/** Each entry takes up to a millisecond to parse. A bundle of all public CAs has about 150. */
+/**
+ * The most entries in a store. Each takes up to a millisecond to parse, and a bundle of all public CAs has about 150.
+ */
 export const maxEntries = 1_000
 
 export function privateKeyIn(der: Buffer | undefined): KeyObject | undefined {
