@@ -10,8 +10,8 @@ const POLL_SECONDS = 15
 /** After its start the exporter needs two polls to see progress. */
 const WARM_UP_SECONDS = 2 * POLL_SECONDS + 5
 /**
- * How long a coordinator failover may hide a group. Kafka fences a killed broker after 9 s. Then the new coordinator
- * loads the groups, and the exporter polls it.
+ * How long after broker 2's kill any group may be diagnosed as `stalled` or `unknown`. Kafka fences a killed broker
+ * after 9 s. Then the new coordinator loads the groups, and the exporter polls it.
  */
 const FAILOVER_SECONDS = 15 + POLL_SECONDS
 const NO_DIAGNOSIS = ['unknown', 'absent']

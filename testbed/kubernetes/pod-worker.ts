@@ -22,7 +22,7 @@ export interface Image {
 }
 
 const READINESS_EVERY_MS = 200
-/** The delay before a container's restart. Unlike a kubelet's, it does not grow beyond that of the second restart. */
+/** The delay before each restart of a container except the first. Unlike a kubelet's, it does not grow. */
 const BACK_OFF_MS = 10_000
 
 /** Resolves after the time, or as soon as the signal aborts. */

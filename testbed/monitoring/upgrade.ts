@@ -29,7 +29,7 @@ and both exporters get the same flags and state file. Takes about 10 minutes.
 Exit code: 1 if the upgrade or the rollback changes an answer, an alert or a panel.`
 
 const DEADLINE_MS = 300_000
-/** How long each state is held: long enough for a wrongly ended alert to resolve in Prometheus. */
+/** The wait after each replacement of the exporter: long enough for a wrongly ended alert to resolve in Prometheus. */
 const HOLD_MS = 120_000
 
 /**

@@ -26,8 +26,8 @@ export function* compareTwins(story: Story, calm: readonly Poll[], disturbed: re
 }
 
 /**
- * Whether the gap hides if records were deleted before or after a resumed consumer read them. The disturbed exporter is
- * then checked only against the truth, and not against its twin.
+ * Whether the gap hides the order of two events: the deletion of records, and a resumed consumer's read of them. The
+ * disturbed exporter is then checked only against the truth, and not against its twin.
  */
 function hidesOrderOfLoss({ disturbance: { at, seconds } }: Story, calm: readonly Poll[]): boolean {
   // The log's start may be one poll older than the commits.

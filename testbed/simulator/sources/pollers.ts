@@ -79,7 +79,10 @@ export class Pollers {
     this.pollFirst()
   }
 
-  /** Registers the sources. The state file restores only the facts of a registered source. */
+  /**
+   * Registers the sources. Call this before the state file is loaded, because the file restores only what a registered
+   * source can follow.
+   */
   register(): void {
     const { mode, withoutQuorumAddresses = false } = this.#cluster.setup
     const ofEnsemble = withoutQuorumAddresses ? [] : (['zookeeper', 'sessions', 'znodes'] as const)

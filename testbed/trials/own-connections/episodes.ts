@@ -2,8 +2,8 @@
 import type { Prng } from '../../helpers/prng.ts'
 
 /**
- * The faults of a connection. A `slow` response arrives before the probes' deadline, and a `late` one after it. Both
- * count.
+ * The faults of a connection. A `slow` response arrives before the probes' deadline, and a `late` one after it. The
+ * exporter must count both as responses.
  */
 export const faults = ['dropped', 'reset', 'refused', 'slow', 'late'] as const
 /** A `voter` is a ZooKeeper server or a controller, and `quorum` is all of them. A `host` has one server of each kind. */

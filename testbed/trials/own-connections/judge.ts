@@ -29,8 +29,8 @@ const PAGES_OF_A_HANG = new Set([
   'KafkaControllerUnableToAct',
 ])
 /**
- * Recognizes a status that waits for an unanswered request. The JSON has no key for this. If the wording changes, the
- * trial fails instead of exempting more.
+ * Recognizes a status that reports an unanswered request, which may take longer to recover. The JSON has no key for
+ * this. If the wording changes, the trial fails instead of exempting more.
  */
 const UNANSWERED = /has not answered a request|request of the canary is unanswered/
 

@@ -57,7 +57,7 @@ async function takePort(cluster: Cluster): Promise<Repair> {
   }
 }
 
-/** Adds a missing Java agent to this process's environment, which the servers inherit. */
+/** Makes the JVM load an agent that does not exist, through this process's environment, which the servers inherit. */
 function addMissingAgent(): Repair {
   const before = process.env['JAVA_TOOL_OPTIONS'] ?? ''
   process.env['JAVA_TOOL_OPTIONS'] = '-javaagent:missing.jar'

@@ -60,7 +60,7 @@ async function leaderOf(cluster: Cluster, partition: number): Promise<number> {
 }
 
 /**
- * Waits for a yes, and accepts `open-fault`: with combined KRaft nodes, this many restarts count as one, because the
+ * Waits for a yes. It accepts `open-fault`, because with combined KRaft nodes so many restarts are an open fault: the
  * quorum keeps losing its leader.
  */
 async function mayStop({ exporter }: Watcher, broker: number, ...more: readonly string[]): Promise<void> {
