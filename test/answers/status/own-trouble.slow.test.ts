@@ -245,7 +245,7 @@ describe('two hosts', () => {
   })
 })
 
-it('keep the impact of a total outage in the record for as long as nothing contradicts it', () => {
+it('keeps the impact of a total outage in the record for as long as nothing contradicts it', () => {
   const probes = Object.fromEntries(all.map((id) => [id, down('timeout')]))
   const scene = new Scene().run(60, { probes, zookeeper: all.map(() => dead('timeout')), isQuorumLost: true })
   expect(scene.status.failovers[0]?.cost.unwritableMs).toBeGreaterThan(55_000)

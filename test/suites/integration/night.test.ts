@@ -27,7 +27,7 @@ async function expectToPass(plan: NightPlan, minStops: number, statements: State
 }
 
 // The sessions are longer than in other nights, so that a slow machine loses none.
-test('every statement of the exporter holds in a random night', { timeout: 1_200_000 }, async () => {
+test('no statement of the exporter is violated in a random night', { timeout: 1_200_000 }, async () => {
   const plan = drawNight(14, { kafka: '3.9.1', sessionMs: 6_000, episodes: 3 })
   await expectToPass(plan, 3, [
     'yes',

@@ -101,7 +101,7 @@ describe('a slow broker', () => {
     expect([cluster.run(2).named, alerts(cluster)]).toEqual([{ 2: 'slow' }, true])
   })
 
-  it('is no longer called slow after its process has restarted', () => {
+  it('is not called slow right after its process has restarted', () => {
     const cluster = slowOn([2]).run(32)
     cluster.probes.set(2, down('refused'))
     cluster.run(2).probes.clear()

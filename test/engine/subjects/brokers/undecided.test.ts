@@ -26,13 +26,13 @@ describe.each([
     expect([...stoppableBrokers(store.state).values()]).not.toContain(true)
   })
 
-  it('counts no downtime if the next metadata shows a leadership handover', () => {
+  it('counts no downtime if the next metadata shows a handover', () => {
     const store = listed(closed(), rf3(1, [1, 2]))
     expect(levelOf(store)).toBe('warning')
     expect(store.state.ledger.partitionSeconds).toEqual({ unwritable: 0, unavailable: 0 })
   })
 
-  it('is an outage if the metadata still names the broker as leader after the time for a handover', () => {
+  it('is an outage if the metadata still has the broker in the ISR after the time for a handover', () => {
     const store = listed(closed(), partition)
     expect(levelOf(store)).toBe('unknown')
     expect(triggered(store.state.history, probed(store, 150).state.history)).toContain('topology')
