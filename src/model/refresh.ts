@@ -1,6 +1,6 @@
 /**
- * Limits on the age of the facts that may-stop uses when it grants a turn. sources/refresh.ts re-reads facts to meet
- * these limits, and `isTopologyFresh` and `isMinIsrFresh` check that the limits are met.
+ * Limits on the age of the facts that may-stop uses when it grants a turn (a restart lock). sources/refresh.ts re-reads
+ * facts to meet these limits, and `isTopologyFresh` and `isMinIsrFresh` check that the limits are met.
  */
 import type { Configs } from './facts/configs.ts'
 

@@ -3,7 +3,10 @@ import type { Instant } from './time/instant.ts'
 /** The health of one source. */
 export interface SourceStatus {
   readonly name: string
-  /** How long its fact is valid now. This stretches while the source waits for a slow server. */
+  /**
+   * How long the source's last result (its fact) stays valid. The time is lengthened while the source waits for a slow
+   * server.
+   */
   readonly maxAgeMs: number
   /** For a source of probes: `host:port` -> the longest of its last three probes, in ms. */
   readonly responseTimes?: ReadonlyMap<string, number>

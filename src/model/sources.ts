@@ -1,5 +1,7 @@
 /**
- * The table of all sources: how often each polls, what triggers it, and its option.
+ * The table of all sources: how often each polls, what triggers it, and its option. A source polls one kind of data,
+ * and the result of a poll is its fact. A source polls at its calm (normal) pace, and at its alert pace for a while
+ * after a change.
  */
 import type { Canary } from './facts/canary.ts'
 import type { Certificates } from './facts/certificates.ts'
@@ -39,7 +41,7 @@ export interface Pace {
 
 /** A client that requests the metrics. Polls are timed for the clients that scrape regularly. */
 export interface Scraper {
-  /** Distinguishes scrapers as far as possible. Two behind one proxy may have the same. */
+  /** Distinguishes scrapers as far as possible. Two scrapers behind one proxy may have the same value. */
   readonly client: string
   /** The request has the header that Prometheus and its agents send. */
   readonly isPrometheus: boolean
@@ -61,7 +63,7 @@ export function paceForSize(pace: Pace, partitions: number): Pace {
  * A change that triggers an immediate poll.
  *
  * - `broker_back`: a broker that was down responds again. After a short pause or cut, the topology does not change.
- * - `first_topology`: the partitions changed for the first time after a calm period.
+ * - `first_topology`: the partitions changed for the first time after a period without changes.
  * - `offline_replicas`: a broker that stays registered has its first offline replicas.
  * - `knownBrokers`: the known brokers changed.
  * - `epoch_queries`: a verdict needs the end offset of a leader epoch.

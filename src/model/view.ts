@@ -1,5 +1,6 @@
 /**
- * The `View` holds the newest fact of every source. It is the input of the verdicts, and sources read it too.
+ * The `View` holds the newest fact (poll result) of every source. It is the input of the verdicts, and sources read it
+ * too.
  */
 import type { EpochQueries } from './facts/epochs.ts'
 import type { GroupLimits } from './settings/group-limits.ts'

@@ -1,4 +1,7 @@
-/** Looks up how long brokers need to respond, for stretching the waits that depend on them. Times are in ms. */
+/**
+ * Looks up how long brokers need to respond, so that deadlines and waits can be lengthened for slow brokers. Times are
+ * in ms.
+ */
 import type { View } from '../view.ts'
 import { respondingAddresses } from './liveness.ts'
 import type { SlowResponses } from './response-times.ts'

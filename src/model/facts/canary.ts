@@ -1,4 +1,7 @@
-/** The fact of the source `canary`: what happened to the small records that it writes through each broker. */
+/**
+ * The result of the source `canary`: what happened to the small test records that the canary writes through each
+ * broker.
+ */
 import type { Instant } from '../time/instant.ts'
 
 /** The limits of --canary.interval. With a longer interval, the last write would say little about the present. */
@@ -60,7 +63,10 @@ export interface CanaryAcknowledgement {
   /** In `mono` ms. */
   readonly at: number
   readonly partitions: readonly number[]
-  /** Of these, the partitions whose record was read back, and whose lost records are all counted in `lostRecords`. */
+  /**
+   * Among the acknowledged partitions, those whose record was read back, and whose lost records are all counted in
+   * `lostRecords`.
+   */
   readonly checked: readonly number[]
 }
 

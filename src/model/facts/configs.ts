@@ -11,7 +11,7 @@ import type { ObserverPlacement } from './observers.ts'
 /** A config value is valid for this long after it was read. */
 export const configMaxAgeMs = 900_000
 
-/** Where that is cheap and safe, all configs are read at this interval, so a change shows within about a minute. */
+/** The interval at which all configs are read, if that is cheap and safe. A change then shows within about a minute. */
 export const currentConfigsMs = 60_000
 
 /** The smallest settings with which acknowledged records have two copies, and writes survive a broker failure. */
@@ -165,7 +165,7 @@ export const noConfigs: Configs = {
   deniedBrokers: new Set(),
 }
 
-/** Returns undefined if the text is not a non-negative integer. */
+/** Parses min.insync.replicas. Returns undefined if the text is not a non-negative integer. */
 export function parseMinIsr(text: string | undefined): number | undefined {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined
 }

@@ -30,7 +30,7 @@ export interface CoordinatorLoad extends CoordinatorRole {
   readonly since: number
 }
 
-/** Coordinators that have not responded are left out. */
+/** The loading state of each coordinator. Coordinators that have not responded are left out. */
 export interface CoordinatorLoads {
   readonly loads: readonly CoordinatorLoad[]
 }

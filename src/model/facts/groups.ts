@@ -7,7 +7,7 @@ import { findRow, sameLayout, topicsByName, type Layout, type Partitions } from 
 /** The group types of ListGroups: `classic` uses the original rebalance protocol, `consumer` uses that of KIP-848. */
 export type GroupType = 'classic' | 'consumer' | 'streams' | 'share'
 
-/** A longer id gets no link, because a proxy would reject the URL. */
+/** The longest group id that gets a link. A proxy would reject the URL of a longer id. */
 export const maxLinkedIdLength = 255
 
 /** Topic -> assigned partitions. */
@@ -147,7 +147,7 @@ export interface Commits {
   readonly lost: Float64Array
   /** The rows whose next record is at the last stable offset. Known only where the exporter may fetch. */
   readonly atOpenTransaction?: ReadonlySet<number>
-  /** The rows whose Fetch was withheld or brought no result. Their lag may consist of aborted records. */
+  /** The rows whose Fetch was not sent or brought no result. Their lag may consist of aborted records. */
   readonly awaitsFetch?: ReadonlySet<number>
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array

@@ -100,7 +100,10 @@ export interface Liveness {
   readonly cluster?: string | undefined
   /** The address at which each broker last responded. */
   readonly lastAddresses?: BrokerAddresses | undefined
-  /** The unanswered requests that still occupy a lane of a broker's gate. Absent if there are none. */
+  /**
+   * The unanswered requests that still occupy a lane (a connection slot) of a broker's gate (its request limiter).
+   * Absent if there are none.
+   */
   readonly unanswered?: UnansweredByAddress | undefined
   /** `host:port` -> its response times, for each address that responds slowly. Absent if there are none. */
   readonly slow?: ReadonlyMap<string, SlowResponses> | undefined

@@ -68,7 +68,7 @@ export interface PodPlacement {
   readonly deleted: { readonly pod: Pod; readonly at: number } | undefined
 }
 
-/** The deletion of a pod whose servers have no turn. engine/tracking/pod-restarts.ts follows it. */
+/** The deletion of a pod whose servers have no turn (restart lock). engine/tracking/pod-restarts.ts follows it. */
 export interface PodRestart {
   readonly pod: Pod
   /** The pod's servers, each with its phase. Empty if the deletion can no longer count as maintenance. */

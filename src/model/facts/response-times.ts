@@ -1,6 +1,7 @@
 /**
  * How deadlines and maximum ages follow a server's response time. An overloaded server answers every request, seconds
- * late, and Kafka's clients wait for it. All stretching is worked out in this file. Times are in ms.
+ * late, and Kafka's clients wait for it. So the exporter lengthens ("stretches") its deadlines for such a server, and
+ * only this file computes by how much. Times are in ms.
  *
  *     function              is for                      prompt server   with responses of 2.5 s
  *     responseDeadlineMs    one response                usual           10 s
@@ -24,7 +25,7 @@ const ampleResponseMs = 250
 const responseTolerance = 4
 /**
  * The number of round trips that a poll's deadline allows for. It covers the poll's own requests, and those of other
- * sources that are queued ahead in a shared lane.
+ * sources that are queued ahead in a shared lane (a connection slot to the broker).
  */
 const roundTripsPerPoll = 24
 
@@ -87,7 +88,10 @@ export interface SlowResponses {
   readonly offsetsMs?: number
 }
 
-/** Undefined if both times are prompt. The times are rounded, so that jitter does not make a new fact. */
+/**
+ * A broker's slow response times, or undefined if both are prompt. The times are rounded, so that jitter does not count
+ * as a change.
+ */
 export function slowResponses(probeMs: number, offsetsMs: number): SlowResponses | undefined {
   if (Math.max(probeMs, offsetsMs) <= slowResponseMs) return undefined
   const rounded = (ms: number): number => Math.ceil(ms / 100) * 100

@@ -108,7 +108,9 @@ export const plainKafka: Service = {
   ...kafka,
 }
 
-/** Whether the ISRs in the metadata are true. On shared storage they are, and consist of the leader. */
+/**
+ * Whether the ISRs in the metadata are true. They are true on shared storage too, where each ISR has only the leader.
+ */
 export function hasRealIsr({ replication }: ServiceTraits): boolean {
   return replication === 'isr' || replication === 'shared'
 }

@@ -180,8 +180,8 @@ export interface Offsets {
   /** Absent for a service that does not report log end offsets: Redpanda, or one that refuses the request. */
   readonly commits?: CommitChecks | undefined
   /**
-   * Row -> since when (`mono` ms) each broker that was asked has failed to serve the partition. Only for a service whose
-   * metadata does not show who serves a partition.
+   * Row -> the time (`mono` ms) from which every broker that was asked has failed to serve the partition. Set only for
+   * a service whose metadata does not show which broker serves a partition.
    */
   readonly refusedSince?: ReadonlyMap<number, number>
 }
@@ -201,7 +201,10 @@ export interface CommitChecks {
   readonly refused?: Set<number>
 }
 
-/** A new leader withholds its high watermark until it has committed the records of earlier epochs (KIP-207). */
+/**
+ * The value for a high watermark that is not reported yet. A new leader does not report its high watermark until it has
+ * committed the records of earlier epochs (KIP-207).
+ */
 export const pendingHighWatermark = -1
 
 /** Whether records that the leader had at the start of the poll were still uncommitted at the last look. */

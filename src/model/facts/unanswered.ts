@@ -1,6 +1,9 @@
 /** Requests that have missed their deadline, and may still hold a thread of their broker. */
 
-/** What a request asks a broker for. `coordinator` is a request for consumer groups outside the offsets lane. */
+/**
+ * What a request asks a broker for. `coordinator` is a request for consumer groups that does not use the offsets lane
+ * (the connection slot for offset requests).
+ */
 export type RequestSubject =
   | 'topics'
   | 'offsets'

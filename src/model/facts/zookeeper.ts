@@ -155,7 +155,7 @@ export function leadingServer({ servers }: Ensemble): LeadingServer | undefined 
   return leaders.sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0))[0]
 }
 
-/** Whether no server responds, not even to say that it does not serve. */
+/** Whether all servers are unresponsive. A server that reports that it is not serving counts as responding. */
 export function isUnheard({ addresses, servers }: Ensemble): boolean {
   return addresses.length > 0 && addresses.every((address) => servers.get(address)?.failure !== undefined)
 }

@@ -30,7 +30,9 @@ export interface Failure {
    * The cause is on the exporter's side, such as a missing Kerberos ticket or token, so the target's state is unknown.
    */
   readonly isExporterSide?: true
-  /** What the exporter itself has recognized, so that no code has to match its own `detail`. */
+  /**
+   * A specific symptom that the exporter has recognized. Code tests this field, and never parses the text of `detail`.
+   */
   readonly sign?:
     | 'wants_tls'
     | 'closed_in_handshake'
@@ -50,7 +52,7 @@ export interface Failure {
    * at its limit causes this too.
    */
   readonly isOnlyAtConnect?: true
-  /** The gate held the request back, so the broker never received it. */
+  /** The gate (the per-broker request limiter) held the request back, so the broker never received it. */
   readonly isUnsent?: true
   /** The response is valid as far as is known, but larger than the exporter accepts. */
   readonly isTooLarge?: true
@@ -90,7 +92,9 @@ export function tooLarge(detail: string): { readonly ok: false; readonly failure
   return { ok: false, failure: { reason: 'protocol', detail, isTooLarge: true } }
 }
 
-/** A detail may quote a broker's error message, whose length has no limit. */
+/**
+ * The maximum length of `detail`. A limit is needed because a detail may quote a broker's error message of any length.
+ */
 const maxDetailLength = 300
 
 export function failed(

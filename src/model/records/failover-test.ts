@@ -1,7 +1,7 @@
 /** The JSON of `/api/v1/failover-test`, and the limits that the exporter and the `failover-test` command share. */
 
 export const defaultTestDeadline = '10m'
-/** A test makes the canary write more often, so it must not last for days. */
+/** The maximum duration of a test. A test makes the canary write more often, so it must not last for days. */
 export const maxTestMs = 3_600_000
 /** A test ends if its caller has not asked for progress for this long. */
 export const testAbandonedAfterMs = 60_000

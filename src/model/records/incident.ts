@@ -92,7 +92,10 @@ export interface Story {
 }
 
 export interface Incident extends Span, Story {
-  /** Stable, and safe in a URL and in a file name: the start in UTC, such as `20261226-031204`. */
+  /**
+   * The incident's start in UTC, such as `20261226-031204`. The id never changes, and is safe in a URL and in a file
+   * name.
+   */
   readonly id: string
   readonly origin: 'exporter' | 'logs'
   /**
@@ -163,7 +166,7 @@ export interface IncidentDataLoss {
 export interface ServerEpisode extends Span {
   readonly kind: 'broker' | 'zookeeper' | 'controller'
   readonly id: string
-  /** As people read it, such as "broker 2". */
+  /** The server's name as people read it, such as "broker 2". */
   readonly name: string
   /** An enumerated value for the JSON, such as `crash`, `clean_stop` or `not_writing`. */
   readonly cause: string
@@ -207,7 +210,7 @@ export interface AlertEvent {
 export interface TimelineRow {
   readonly kind: 'server' | 'quorum' | 'writes' | 'groups'
   readonly name: string
-  /** Ascending, and without overlap. Time that no segment covers is unknown. */
+  /** The segments are in ascending order, and do not overlap. Time that no segment covers is unknown. */
   readonly segments: readonly Segment[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * The Kubernetes Lease in which replicas share the turns of one cluster, reduced to a text with compare-and-swap.
- * kubernetes/lease.ts implements it, and answers/turns/leased-turns.ts uses it.
+ * The Kubernetes Lease in which replicas share the turns (restart locks) of one cluster. It is modeled as a text with
+ * compare-and-swap. kubernetes/lease.ts implements it, and answers/turns/leased-turns.ts uses it.
  */
 
 export interface StoredLease {

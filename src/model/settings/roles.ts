@@ -1,4 +1,7 @@
-/** Which clients of the web port may make changes: take, force or release turns, run a failover test, reload. */
+/**
+ * Which clients of the web port may make changes: take, force or release turns (restart locks), run a failover test,
+ * reload.
+ */
 export interface Roles {
   /** No client may make changes, whatever `admins` says. */
   readonly isReadOnly: boolean

@@ -7,7 +7,10 @@
 export const aclCaution =
   'Before you add an ACL, check allow.everyone.if.no.acl.found: if it is true, the first ACL on a resource locks out all other clients and brokers.'
 
-/** `acl` is, for example, `Describe on the cluster`. The caution comes first, so that no shortening can drop it alone. */
+/**
+ * `acl` is, for example, `Describe on the cluster`. The warning comes first, so that a shortened text cannot keep the
+ * advice and lose the warning.
+ */
 export function grantAdvice(acl: string): string {
   return `${aclCaution} If it is false, grant the exporter ${acl}.`
 }

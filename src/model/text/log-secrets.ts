@@ -107,8 +107,9 @@ export const concernsSecret = (text: string): boolean => mentionsSecret.test(tex
 
 /**
  * Redacts the exceptions of a logged `message`, the outermost first. One of them may name a secret setting, and another
- * have only its value: `NumberFormatException: For input string: "..."`. So whatever follows a line with a secret or its
- * setting keeps only its class, and a secret's name anywhere hides the quoted values everywhere.
+ * have only its value: `NumberFormatException: For input string: "..."`. So two rules apply. After a line that has a
+ * secret or names a secret setting, each later exception is reduced to its class name. If any line mentions a secret,
+ * the quoted values in all lines are hidden.
  */
 export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
   const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))

@@ -7,12 +7,15 @@ export type OptionName = (
 
 export const asFlag: OptionName = (key) => `--${key}`
 
-/** In a fleet these flags are refused, or apply to all clusters. So advice names the key in the cluster's entry. */
+/**
+ * Returns a function that spells an option. If one process watches several clusters (a fleet), these flags are refused
+ * or apply to all clusters, so advice names the key in the cluster's entry instead.
+ */
 export function optionNamesIn(entry: string | undefined): OptionName {
   return entry === undefined ? asFlag : (key) => `clusters.${entry}.${key}`
 }
 
-/** As it is typed: a flag for a shell, or a key for the YAML file. */
+/** An option with its value, as the user types it: a flag for a shell, or a key for the YAML file. */
 export function optionWithValue(name: string, value: string): string {
   return name.startsWith('--') ? `${name}=${shellWord(value)}` : `${name}: ${JSON.stringify(value)}`
 }

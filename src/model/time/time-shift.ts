@@ -20,7 +20,7 @@ export interface WithClockSteps {
 export class ClockFollower {
   #last: ClockStep | undefined
 
-  /** The steps up to `start` are not followed. */
+  /** The clock steps that `start` already has are not followed. */
   constructor(start: WithClockSteps = {}) {
     this.#last = start.clockSteps?.at(-1)
   }
