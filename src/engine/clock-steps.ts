@@ -2,7 +2,10 @@
 import { clockStepMs, type Instant } from '../model/time/instant.ts'
 import type { ClockStep } from '../model/time/time-shift.ts'
 
-/** The time in which no exporter ran. No monotonic clock spans it, so its ends come from the system clock. */
+/**
+ * The period in which no exporter ran. Its start and end come from the system clock, because no monotonic clock spans
+ * two processes.
+ */
 interface ExporterDowntime {
   readonly writtenAt: number
   /** The start of this process, by the system clock as it is set now. */

@@ -1,6 +1,6 @@
 /**
- * The history holds everything that verdicts need to know about the past. update/apply-fact.ts adds each new fact to it,
- * and judgement.ts reads the result.
+ * The history holds everything about the past that the verdicts (the engine's conclusions) need. update/apply-fact.ts
+ * adds each new fact (the result of one poll of a data source) to the history, and judgement.ts reads the result.
  */
 import { noDataLoss, type DataLoss } from '../model/records/data-loss.ts'
 import type { Groups } from '../model/facts/groups.ts'
@@ -124,8 +124,8 @@ export interface History extends Coordination {
   readonly logs: Logs | undefined
   readonly serverLogs: readonly ServerLog[]
   /**
-   * The lifecycle of each server. The store advances these with each judgement, because their evidence includes
-   * verdicts.
+   * The lifecycle of each server. The store advances the lifecycles with each judgement, and not with each fact,
+   * because they use verdicts as evidence.
    */
   readonly lives: ServerLifecycles
   /**
@@ -238,7 +238,10 @@ export function forgetCluster(history: History): History {
   }
 }
 
-/** For each source, the change that clears what the history keeps of it even while its fact is stale. */
+/**
+ * For each source, a function that clears the source's data from the history. The history would otherwise keep that
+ * data even when it is stale.
+ */
 const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => Partial<History>>>> = {
   zookeeper: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'zookeeper') }),
   quorum: ({ quorums }) => ({ quorums: forgetQuorum(quorums, 'kraft') }),
@@ -252,7 +255,7 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),
 }
 
-/** Forgets a source that a reload has disabled, because no fact would ever correct its last one. */
+/** Forgets a source that a reload has disabled, because no new poll would ever correct the source's last result. */
 export function forgetSource(history: History, name: FactName): History {
   return { ...history, ...withoutMemoryOf[name]?.(history) }
 }

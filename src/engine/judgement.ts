@@ -1,6 +1,7 @@
 /**
  * Combines the history with the current time into the judgement: what is known about the cluster right now. This file
- * also decides when a verdict is unknown because its facts are stale or hidden from the exporter.
+ * also decides when a verdict is unknown because its facts (the results of polls) are stale or hidden from the
+ * exporter.
  */
 import { slowestProbeMs } from '../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../model/facts/response-times.ts'
@@ -50,11 +51,11 @@ export interface Judgement {
   readonly clusterId: string | undefined
   /** What the cluster offers, and how it keeps data. Plain Kafka until something shows otherwise. */
   readonly service: Service
-  /** Where the brokers keep their metadata. undefined as well on a service that shows no quorum. */
+  /** Where the brokers keep their metadata. undefined if that is unknown, or if the service shows no quorum. */
   readonly mode: History['mode']
   /** The quorum that elects the controller. It differs from `mode` during a migration to KRaft. */
   readonly coordinator: History['coordinator']
-  /** Whether Kafka can elect new partition leaders. While that is unknown, it is assumed. */
+  /** Whether Kafka can elect new partition leaders. True is assumed while the answer is unknown. */
   readonly failsOver: boolean
   /** Whether the metadata is current. Otherwise `partitions` and `health` describe the last known state. */
   readonly hasMetadata: boolean
@@ -76,14 +77,14 @@ export interface Judgement {
   readonly quorums: QuorumVerdicts
   /** undefined in KRaft mode while the state of the quorum is unknown. */
   readonly controller: Controller | undefined
-  /** Based on the last known topology, however old. undefined before the first topology. */
+  /** The health of the partitions in the last known topology, however old. undefined before the first topology. */
   readonly health: PartitionHealth | undefined
   /**
-   * The number of offline partitions. On a service that always names a leader, 0 needs the leaders'
-   * offsets as proof.
+   * The number of offline partitions. On a service that always names a leader, the count is 0 only if the leaders also
+   * report their offsets.
    */
   readonly leaderless: number | undefined
-  /** Like `margins`, `awaited` and `risks`, this is known only while the topology is fresh. */
+  /** The state of replication. Like `margins`, `awaited` and `risks`, it is known only while the topology is fresh. */
   readonly replication: Replication | undefined
   /**
    * The number of under-replicated partitions. It is unknown until the exporter has asked Kafka for reassignments,

@@ -1,4 +1,7 @@
-/** Decides how often the sources poll (the pace: calm or alert), and which sources a change triggers immediately. */
+/**
+ * Decides how often the sources poll (the pace: calm or alert), and which sources a change triggers immediately. A
+ * source polls one kind of data. Calm is its normal poll interval, and alert is a shorter one.
+ */
 import { factNames, sources, type PollTrigger, type FactName } from '../model/sources.ts'
 import type { Topology } from '../model/facts/topology.ts'
 import type { History } from './history.ts'
@@ -28,7 +31,8 @@ export function paceMode(history: History, alertedAt: number, now: number): 'cal
  */
 export function bulkPaceMode(name: FactName, history: History, alertedAt: number, now: number): 'calm' | 'alert' {
   const isSettling = now - lastChangeAt(history, alertedAt) < settlesWithinMs
-  // Follow the pace of the other sources after a start, because no poll is aligned with the scrapes yet.
+  // Just after the exporter's start, a bulk source keeps the pace of the other sources, because its polls are not yet
+  // aligned with the scrapes.
   const isStarting = now - history.startedAt < alertPaceDurationMs
   const followsStalls = stallSources.includes(name) && areStallsChanging(history, now)
   return isSettling || isStarting || followsStalls ? paceMode(history, alertedAt, now) : 'calm'
@@ -63,8 +67,8 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
     epoch_queries: due !== undefined && due.queries.length > 0 && due !== before.epochHistory?.queries,
   }
   const byTable = factNames.filter((name) => sources[name].triggeredBy.some((change) => changes[change]))
-  // Poll the groups when more brokers have been probed, because after a start scrapes wait for the groups of those
-  // brokers.
+  // Poll the groups again when more brokers have been probed. After the exporter's start, scrapes wait until the groups
+  // of those brokers have been read.
   const hasProbedMore = (after.liveness?.targets.size ?? 0) > (before.liveness?.targets.size ?? 0)
   if (hasProbedMore && after.topology !== undefined) byTable.push('groups')
   for (const [id, { isDue }] of after.undecidedBrokers)

@@ -22,14 +22,17 @@ export interface Situation {
   readonly history: History
   readonly judgement: Judgement
   readonly conditions: readonly ConditionState[]
-  /** The turns that have not expired, oldest first. `heldTurns` selects those that can block a new may-stop request. */
+  /**
+   * The turns (restart locks) that have not expired, oldest first. `heldTurns` selects those that can block a new
+   * may-stop request.
+   */
   readonly turns: readonly Turn[]
   /** Undefined unless the exporter watches Kubernetes pods. */
   readonly pods?: ServerPods | undefined
   readonly podRestarts?: readonly PodRestart[] | undefined
   /** The enabled sources by name. Undefined while the store is still judging. */
   readonly sources?: ReadonlyMap<string, SourceStatus>
-  /** Undefined while the store is still judging. */
+  /** The records of failovers. Undefined while the store is still judging. */
   readonly failovers?: FailoverRecords
   /** What the faulty servers keep logging, by `lifecycleKey`. */
   readonly repeatedErrors?: ReadonlyMap<string, RepeatedError> | undefined
@@ -74,7 +77,10 @@ export function isClosedInHandshake({ sign }: Failure): boolean {
   return sign === 'closed_in_handshake'
 }
 
-/** False before the first probe, and if the probes have stalled. The judgement then still has their last result. */
+/**
+ * Whether the probe results are current. False before the first probe, and if the probes have stalled. In the second
+ * case the judgement still has their last result.
+ */
 export function areProbesCurrent({ view }: Situation): boolean {
   return view.liveness !== undefined
 }

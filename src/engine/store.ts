@@ -1,6 +1,6 @@
 /**
- * The store: the only shared state. It accepts facts from the sources, runs the verdicts on them, and notifies
- * listeners of each new state.
+ * The store: the only shared state. It accepts facts (poll results) from the sources that poll the cluster, judges them
+ * (derives the verdicts), and notifies listeners of each new state.
  *
  * While the cluster is steady (engine/steady.ts), a fact that repeats the last one is not judged at once. The store
  * keeps each source's newest repeat, and catches up before anything else happens: a new fact, a request, or a fact
@@ -76,7 +76,7 @@ export interface StoreOptions {
   /** See `View.canaryTopic`. */
   readonly canaryTopic?: string | undefined
   readonly groupLimits?: GroupLimits | undefined
-  /** Postpones no judgement. Tests use this as the reference. */
+  /** If set, every fact is judged at once. Tests use this mode as the reference. */
   readonly judgesAlways?: boolean
 }
 
@@ -115,7 +115,10 @@ const repeatingSources: ReadonlySet<FactName> = new Set([
  */
 const inertSources: ReadonlySet<FactName> = new Set(['logs', 'coordinators', 'epochs', 'elr', 'certificates'])
 
-/** These sources poll several times a second. Their repeats are dropped if they are closer together than this. */
+/**
+ * These sources poll several times a second. A repeated fact of theirs is dropped if it follows the previous one too
+ * closely.
+ */
 const frequentSources: ReadonlySet<FactName> = new Set(['liveness', 'logs'])
 const minRepeatIntervalMs = 900
 
@@ -317,7 +320,7 @@ export class Store {
     })
   }
 
-  /** Switches to alert pace before the cause is known, for example when a socket closes. */
+  /** Switches to alert pace (shorter poll intervals) before the cause is known, for example when a socket closes. */
   alert(): void {
     this.#alertedAt = this.#options.clock().mono
   }

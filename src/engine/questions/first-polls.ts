@@ -6,7 +6,10 @@ import { addressText } from '../../model/helpers/address.ts'
 import type { FactName } from '../../model/sources.ts'
 import type { Watched } from '../situation.ts'
 
-/** The first probes, metadata and groups are read within this time, even if each takes until its deadline. */
+/**
+ * The longest time that the first probes, metadata and groups can take to be read, even if each request runs until its
+ * deadline.
+ */
 const maxStartMs = 20_000
 
 /**

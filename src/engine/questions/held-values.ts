@@ -1,6 +1,7 @@
 /**
- * The offsets, consumer lag and member counts for /metrics, including the held ones (subjects/held/age.ts), and how old
- * those are. Verdicts use the current facts instead.
+ * The offsets, consumer lag and member counts for /metrics, and their age. They include held values: the last known
+ * ones, which are still exported while no current value can be read (subjects/held/age.ts). Verdicts use only current
+ * data.
  */
 import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
 import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
@@ -65,8 +66,8 @@ export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column
 
 /**
  * Returns a test for the rows of the newest topology. An offset is current only while the broker that reported it still
- * leads the partition and is not down. It is not current if it is older than `maxAgeMs` (stretched for a slow leader),
- * or if ListOffsets returned an error for the partition.
+ * leads the partition and is not down. It is not current if it is older than `maxAgeMs` (which is extended for a slow
+ * leader), or if ListOffsets returned an error for the partition.
  */
 function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (row: number) => boolean {
   const partitions = view.topology?.value.partitions
@@ -112,7 +113,7 @@ export function groupOffsets(situation: Situation): GroupOffsets | undefined {
   }
 }
 
-/** A group's member count may be unknown. */
+/** The groups with their member counts, which may be unknown. */
 export function groupMembers(situation: Situation): readonly Pick<HeldGroup, 'id' | 'members'>[] {
   return isClusterWatched(situation) ? (situation.history.heldGroups?.groups ?? []) : []
 }

@@ -1,6 +1,7 @@
 /**
- * Decides when `check` has its facts. Many verdicts need two polls or a few seconds, so it goes on while one of them is
- * still open. It stops early only if more time would not change the answer.
+ * Decides when the `check` subcommand has collected enough data. Many verdicts need two polls or a few seconds, so
+ * `check` keeps polling while any of them is undecided. It stops early only if more time would not change the answer. A
+ * source polls one kind of data, and a fact is the result of a poll.
  */
 import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
@@ -70,8 +71,8 @@ export function unreadTopics({ view, sources }: Watched): number {
 }
 
 /**
- * The sources that still owe a fact which could change the verdict. A fact that the cluster denies or does not offer is
- * not late, and neither is one that only a server which is down could give.
+ * The sources whose missing data could still change the verdict. Data does not count as late if the cluster denies it
+ * or does not offer it, or if it could only come from a server that is down.
  */
 export function lateFacts(state: Watched, progress: Omit<ReadinessProgress, 'level'>): readonly FactName[] {
   const { baseline, mayReadTopicConfigs } = progress
@@ -104,7 +105,7 @@ function isLateFromZookeeper(
   return isPending || isSlow
 }
 
-/** Whether a source that has had its poll may still get more from the running brokers. */
+/** Whether a source that has already polled may still get more data from the running brokers. */
 function isLateFromBrokers(
   state: Watched,
   name: FactName,
@@ -133,7 +134,10 @@ function areOffsetsLate(state: Watched, { errors }: SourceStatus): boolean {
   return hasAskedLeader && !areLogEndsWithheld(state)
 }
 
-/** Whether a source keeps getting errors or closed connections, and no timeout. Proxies and managed services refuse so. */
+/**
+ * Whether a source keeps getting errors or closed connections, and no timeout. That is how proxies and managed services
+ * refuse a request.
+ */
 export function isRefusing({ sources }: Watched, name: FactName): boolean {
   const errors = sources.get(name)?.errors ?? []
   return (
@@ -285,8 +289,8 @@ function isSessionOpen({ view, history: { coordinator }, judgement }: Watched, i
 }
 
 /**
- * How long out-of-sync replicas are watched. It is longer than such a replica must make no progress before it counts as
- * stuck.
+ * How long `check` watches out-of-sync replicas. This is longer than the time without progress after which a replica
+ * counts as stuck.
  */
 export const watchReplicasMs = 25_000
 

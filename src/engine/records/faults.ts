@@ -1,4 +1,7 @@
-/** The severities of faults, and the state of the kinds that are timed. tracking/faults/ has the table of all kinds. */
+/**
+ * The severities of faults, and the state of the timed kinds of fault (conditions), whose duration is tracked.
+ * tracking/faults/ has the table of all kinds.
+ */
 
 /** Worst first. `unknown` means that the exporter cannot determine the state. A `note` is information, and never alerts. */
 export const severities = ['critical', 'unknown', 'warning', 'note'] as const

@@ -45,7 +45,10 @@ export function nextDisagreements(
   return next
 }
 
-/** Returns 0 until the disagreement has lasted `afterMs`, and undefined if this kind was never counted. */
+/**
+ * The number of disagreements to report. It is 0 until they have lasted `afterMs`, and undefined if this kind was never
+ * counted.
+ */
 export function settledCount(difference: Difference | undefined, now: number, afterMs = settleMs): number | undefined {
   if (difference === undefined) return undefined
   return now - difference.since >= afterMs ? difference.count : 0

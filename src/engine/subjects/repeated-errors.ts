@@ -60,8 +60,8 @@ const minSpanMs = 5_000
  */
 export const maxRepeatGapMs = 60_000
 /**
- * How long before a fault the warnings about a disk or the JVM may begin. Both slow down for a while before anything
- * fails.
+ * How long before a fault the warnings about a disk or the JVM may begin. A disk or a JVM slows down for a while before
+ * anything fails.
  */
 const hostLeadMs = 300_000
 /**

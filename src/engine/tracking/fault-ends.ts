@@ -1,6 +1,6 @@
 /**
  * Decides whether a fault that the judgement no longer lists has ended. A fault also drops out of the judgement when
- * the fact that showed it goes stale, so whatever reports an end asks here first.
+ * the data that showed it goes stale. So code that reports the end of a fault must check here first.
  */
 import type { DegradedReason } from '../subjects/brokers/degraded.ts'
 import { isOutageOutOfSight } from './failovers/recovery-proofs.ts'
@@ -20,8 +20,8 @@ export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>
 }
 
 /**
- * Whether stalled writes would be visible now. They would not while the writes on a degraded leader are unknown: the
- * partitions of a leader whose disk hangs look idle, although every write fails.
+ * Whether stalled writes would be visible now. False while it is unknown whether writes succeed on a degraded leader,
+ * because the partitions of a leader whose disk hangs look idle, although every write fails.
  */
 export function wouldShowStalls(situation: Parameters<typeof wouldShowOutage>[0]): boolean {
   const roles = [...(situation.judgement.degradation?.brokers ?? [])].map(([id, how]) => rolesOf(situation, id, how))

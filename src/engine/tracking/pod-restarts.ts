@@ -1,7 +1,7 @@
 /**
- * Follows the servers whose pod is deleted without a turn, as in an operator's rolling update. A clean stop is then
- * maintenance for as long as a default turn lasts. Unlike a turn, a restart is no lock, and no caller has accepted any
- * impact, so it exempts nothing from alerts while clients are affected.
+ * Follows the servers whose pod is deleted without a turn (a restart lock), as in an operator's rolling update. A clean
+ * stop is then maintenance for as long as a default turn lasts. Unlike a turn, a pod restart is no lock, and no caller
+ * has accepted any impact. So a pod restart exempts nothing from alerts while clients are affected.
  */
 import type { Pod, PodRestart } from '../../model/facts/pods.ts'
 import { defaultTurnMs, isComplete, isSameServer, stopOf, type ServerName } from '../../model/records/turns.ts'
@@ -20,7 +20,8 @@ export function nextPodRestarts(before: readonly PodRestart[], situation: Situat
     .map(({ pod, servers }) => ({
       pod,
       until: now + defaultTurnMs,
-      // Deleting the pod of a server that has failed does not make the failure planned, nor does it restart the time.
+      // Deleting the pod of a server that has failed does not make the failure planned, nor does it restart the time
+      // limit for maintenance.
       servers: servers.every((server) => isUpAndInSync(server, situation))
         ? servers.map((server) => ({ ...server, phase: 'running' as const, since: now }))
         : [],
@@ -29,7 +30,7 @@ export function nextPodRestarts(before: readonly PodRestart[], situation: Situat
   return [...before, ...begun].flatMap(({ pod, until, servers }) => {
     // If the server also has a turn, only the turn counts, because it may be forced, shorter, or released early.
     const isInTurn = servers.some((server) => server.phase === 'running' && hasTurn(server, situation))
-    // A pod can stay terminating for hours. Its entry stays too, so that its time does not begin again.
+    // A pod can stay terminating for hours. Its entry stays too, so that its time limit does not start again.
     if (isInTurn || now >= until || isComplete({ servers }))
       return leaving.has(pod.uid) ? [{ pod, until, servers: [], isHarmless: false }] : []
     const isHarmless = areServed && stoppedSmallQuorums(situation, stopOf(servers)).length === 0

@@ -1,5 +1,5 @@
 /**
- * Tracks since when each server has had a fault of any kind, and the error that it keeps logging
+ * Tracks when each server's fault of any kind began, and the error that the server keeps logging
  * (subjects/repeated-errors.ts).
  */
 import { parseAddressText } from '../../model/helpers/address.ts'

@@ -73,7 +73,7 @@ export interface Listing {
   readonly deniedTopics: readonly string[]
 }
 
-/** undefined unless metadata has just been read. */
+/** The cluster's members according to new metadata. undefined unless metadata has just been read. */
 export function newListing(before: Situation, after: Situation): Listing | undefined {
   const { topology, knownBrokers } = after.view
   if (topology === undefined || topology === before.view.topology) return undefined
@@ -108,11 +108,11 @@ export interface LogNews {
   /** All followed files. */
   readonly files: readonly LogFile[]
   readonly truncated: readonly LogFile[]
-  /** Without the expired ZooKeeper sessions of clients that are not brokers. */
+  /** The new events, without the expired ZooKeeper sessions of clients that are not brokers. */
   readonly events: readonly LogEvent[]
 }
 
-/** undefined unless the followed logs have just been polled with a new result. */
+/** What is new in the followed logs. undefined unless they have just been polled with a new result. */
 export function logNews(before: Situation, after: Situation): LogNews | undefined {
   const logs = after.view.logs?.value
   if (logs === undefined || logs === before.view.logs?.value) return undefined

@@ -200,7 +200,8 @@ function areAllReplicasInSync(id: number, { judgement: { replication } }: Moment
 
 /** The broker is no longer expected: it has deregistered, and no partition has a replica on it. */
 function isDecommissioned(id: number, { view, judgement }: Moment): boolean {
-  // On shared storage every stopped broker loses its partitions. Only a stateless one returns under a new id.
+  // On shared storage every stopped broker loses its partitions. So having no partitions is no evidence of a
+  // decommissioning, except for a stateless broker, which returns under a new id.
   if (view.service.replication === 'shared' && !view.service.isStateless) return false
   return view.topology !== undefined && !judgement.brokers.has(id)
 }

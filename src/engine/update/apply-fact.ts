@@ -1,6 +1,7 @@
 /**
- * Adds each new fact from a source to the history. `applyOnce` puts the subjects together in the order of their
- * dependencies. The new history is built only at its end, so no step sees one that is half updated.
+ * Adds each new fact (the result of one poll) to the history. `applyOnce` updates the parts of the history (the
+ * subjects) in the order of their dependencies. The new history is built only at its end, so no step sees one that is
+ * half updated.
  */
 import type { View, FactName } from '../../model/view.ts'
 import type { Instant } from '../../model/time/instant.ts'

@@ -25,9 +25,9 @@ export interface Update {
   /** The newest topology, however old. */
   readonly topology: Topology | undefined
   readonly topologyAt: History['topologyAt']
-  /** Set only if the new fact is a topology. */
+  /** The comparison with the previous topology. Set only if the new fact is a topology. */
   readonly compared: TopologyComparison | undefined
-  /** Set only if the new fact is a topology whose partitions have changed. */
+  /** Each partition's previous index. Set only if the new fact is a topology whose partitions have changed. */
   readonly rowsBefore: TopologyComparison['rowsBefore']
   readonly isOtherCluster: boolean
   readonly recognition: Recognition

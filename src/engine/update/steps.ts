@@ -1,6 +1,6 @@
 /**
- * The steps of an update, in the order in which apply-fact.ts runs them. Each passes its subjects what they read: the
- * previous history (`before`), or the result of an earlier step.
+ * The steps of an update, in the order in which apply-fact.ts runs them. Each step updates some parts of the history
+ * (subjects), and passes them their inputs: the previous history (`before`), or the result of an earlier step.
  */
 import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
 import { lacksCredentials, type KnownBrokers } from '../../model/facts/liveness.ts'
@@ -176,7 +176,7 @@ interface WriteUpdate extends Pick<History, 'stalls' | 'unresponsiveFollowers' |
 /**
  * Finds the writes that fail although their leader responds, from the leaders' offsets and from the canary, and those
  * that succeed although a follower does not respond. The partitions' verdicts depend on these results, so this step
- * reads the previous ones.
+ * reads the verdicts of the previous update.
  */
 export function updateWrites(
   { arrived, now, before, view, topology, rowsBefore }: Update,
@@ -276,7 +276,7 @@ export function updateDataLoss(
 ): Pick<History, 'epochHistory' | 'dataLoss'> {
   const { epochHistory } = before
   if (topology === undefined) return { epochHistory, dataLoss: knownLosses }
-  // Such a service has no leader epochs whose ends could be compared.
+  // A stateless service, or one that hides its replicas, has no leader epochs whose ends could be compared.
   if (view.service.isStateless || view.service.replication === 'hidden')
     return { epochHistory: undefined, dataLoss: knownLosses }
   const dataLoss = withUncleanElections(knownLosses, topology.partitions, uncleanRows, now.wall)

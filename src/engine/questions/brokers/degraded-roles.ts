@@ -62,8 +62,8 @@ function hasFallenBehindSince({ judgement, conditions, at }: Situation, id: numb
 }
 
 /**
- * Whether a stall is beginning that the fault of this broker does not explain. Another replica may then be broken too,
- * and be unable to take over.
+ * Whether a write stall is beginning that this broker's fault does not explain. Another replica may then be broken too,
+ * and be unable to take over this broker's partitions.
  */
 export function isOtherStallBeginning({ judgement, history }: Situation, id: number, roles: DegradedRoles): boolean {
   const { partitions } = judgement

@@ -27,7 +27,7 @@ export interface TopicDiskUsage {
 export interface DiskUsage {
   /** The largest first. */
   readonly topics: readonly TopicDiskUsage[]
-  /** The used space that is not in partitions. Undefined unless that is most of it. */
+  /** The used space that is not in partitions. Undefined unless it is most of the used space. */
   readonly otherBytes: number | undefined
 }
 
@@ -52,14 +52,17 @@ const maxWaitingSegments = 3
  */
 const minShare = 0.1
 
-/** Undefined if the directory or its broker is offline: no change to a topic frees space then. */
+/**
+ * What takes the space in one log directory. Undefined if the directory or its broker is offline, because no change to
+ * a topic frees space then.
+ */
 export function diskUsage({ view, judgement }: Situation, broker: number, path: string): DiskUsage | undefined {
   const { brokers, largest } = view.disks?.value ?? {}
   const directories = brokers?.get(broker) ?? []
   const directory = directories.find((each) => each.path === path)
   if (largest === undefined || directory?.isOnline !== true || judgement.brokers.get(broker)?.state === 'down')
     return undefined
-  // Without the sizes, all used space would look like other files.
+  // Report nothing without the partitions' sizes, because all used space would look like other files.
   if (directory.sizeBytes === undefined) return undefined
   const { totalBytes = 0, usableBytes = 0 } = directory
   // Directories that report the same volume size may share a volume.

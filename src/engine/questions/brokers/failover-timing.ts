@@ -36,15 +36,18 @@ const isrPropagationMs = 15_000
 
 /**
  * How long a leader may take to shrink its ISR. It removes followers that do not fetch within 1.5 times
- * replica.lag.time.max.ms. A leader that has not done so by this time cannot: its disk hangs, or it cannot reach the
- * controller. Its writes then stall indefinitely.
+ * replica.lag.time.max.ms. A leader that has not shrunk its ISR by this time is unable to shrink it: its disk hangs, or
+ * it cannot reach the controller. Its writes then stall indefinitely.
  */
 export function maxIsrShrinkMs({ view }: Situation, leader: number): number {
   const configured = Number(view.configs?.value.brokers.get(leader)?.values.get('replica.lag.time.max.ms'))
   return 1.5 * (configured > defaultReplicaLagMs ? configured : defaultReplicaLagMs) + isrPropagationMs
 }
 
-/** The longest that any leader keeps a follower that does not fetch. undefined unless all running brokers' configs are known. */
+/**
+ * The longest time for which any leader keeps a follower in the ISR after its last fetch. undefined unless the configs
+ * of all running brokers are known.
+ */
 export function configuredIsrShrinkMs({ view, judgement }: Situation): number | undefined {
   const lags = [...judgement.brokers]
     .filter(([, { state }]) => state !== 'down')

@@ -4,7 +4,7 @@ import { lastOutcomes, uncoveredBrokers, type CanaryFailure } from '../../subjec
 import { isCanary } from '../../subjects/partitions/table.ts'
 import type { Judgement } from '../../judgement.ts'
 
-/** A canary's last result can be this much older than the metadata. */
+/** How much older than the metadata the canary's last result can be. */
 const canaryRetryMs = 4_000
 
 /**

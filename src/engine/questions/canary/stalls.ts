@@ -27,18 +27,21 @@ interface PartitionWrites {
 export class WriteMeter {
   acknowledged = 0
   lost = 0
-  /** A quota or an ACL held up the canary, so a stall may not be the cluster's. */
+  /** Whether a quota or an ACL held up the canary's writes. If so, a stall may not be the cluster's fault. */
   hadSetupProblem = false
   readonly #startedAt: number
   readonly #lostBefore: number
   readonly #partitions = new Map<number, PartitionWrites>()
-  /** Broker id -> when its newest attempt that has been counted was sent. */
+  /** Broker id -> the send time of the newest write attempt that has been counted. */
   readonly #countedUntil = new Map<number, number>()
   #longest: Stall
   #fact: Canary
   #observedAt: number
 
-  /** undefined: the canary is off. The `untimed` partitions are checked for lost records, but their stalls do not count. */
+  /**
+   * Starts a measurement, or returns undefined if the canary is off. The `untimed` partitions are checked for lost
+   * records, but their stalls do not count.
+   */
   static startAt(
     { view, at }: Pick<Situation, 'view' | 'at'>,
     untimed: readonly number[] = [],
@@ -97,7 +100,8 @@ export class WriteMeter {
         if (acknowledgement !== undefined) writes.push({ sentAt: sentAt.mono, acknowledgement })
       }
     }
-    // The old and the new leader of a partition can both have acknowledged writes since the last fact.
+    // Sort by time, because the old and the new leader of a partition can both have acknowledged writes since the
+    // canary's last report.
     writes.sort((a, b) => a.acknowledgement.at - b.acknowledgement.at)
     for (const { sentAt, acknowledgement } of writes) this.#count(sentAt, acknowledgement)
     this.#dropUnwritten(view, canary)
@@ -120,8 +124,9 @@ export class WriteMeter {
   }
 
   /**
-   * In a topic with many partitions, a new leader may already have as many as the canary writes to. The stall of a
-   * partition that is left out ends with the election, because no write will end it.
+   * Drops the partitions that the canary no longer writes to. The canary writes to a limited number of partitions for
+   * each leader, and a new leader may already have that many. The stall of a dropped partition ends with the election,
+   * because no write will end it.
    */
   #dropUnwritten({ topology }: Situation['view'], { topic, byBroker }: Canary): void {
     for (const { partition, leader } of canaryPartitions(topology?.value, topic)) {

@@ -1,6 +1,6 @@
 /**
- * Decides what each leaderless partition lacks, beyond brokers that are down: an election that Kafka holds by itself, a
- * log directory, or an election that only an operator can force.
+ * Decides what each leaderless partition needs, apart from the return of brokers that are down: an automatic leader
+ * election, a working log directory, or an election that only an operator can force.
  */
 import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -32,15 +32,18 @@ export interface OfflinePartitions {
   readonly electable: ReadonlySet<number>
   /** The electable brokers that Kafka has had a minute to elect, and has not. */
   readonly notElected: ReadonlySet<number>
-  /** Awaited brokers that respond, but that Kafka does not list. */
+  /** The awaited brokers (whose return would give a partition a leader) that respond, but that Kafka does not list. */
   readonly unlisted: ReadonlySet<number>
-  /** Awaited brokers that Kafka lists, with the replica offline, as it is in a failed log directory. */
+  /** The awaited brokers that Kafka lists, but whose replica is offline, as a replica in a failed log directory is. */
   readonly withOfflineReplica: ReadonlySet<number>
   /** Some partition depends on its eligible leader replicas, which any change of min.insync.replicas clears. */
   readonly dependsOnElr: boolean
   /** The number of partitions with no ISR and no eligible leader replica. Kafka never elects a leader for them. */
   readonly withoutCandidate: number
-  /** The brokers that are down, and may have more records of such a partition than the running ones. */
+  /**
+   * The brokers that are down, and may have more records than the running brokers for a partition in
+   * `withoutCandidate`.
+   */
   readonly neededFirst: ReadonlySet<number>
   /** The unclean elections for the partitions without a candidate that need not wait for any broker. */
   readonly forced: readonly ForcedElection[]
@@ -90,8 +93,8 @@ export const offlinePartitions = memoize((situation: Situation): OfflinePartitio
 })
 
 /**
- * The leaderless rows that do not simply wait for brokers that are down, and whether a row that Kafka can still recover
- * has no ISR. Memoized, because every scrape of an outage needs them.
+ * Finds the leaderless partitions that need more than the return of a broker. Also says whether any partition that
+ * Kafka can still recover has an empty ISR. Memoized, because every scrape during an outage needs the result.
  */
 const survey = memoize((table: PartitionTable, returning: Elr | undefined, responding: ReadonlySet<number>) => {
   const rows: number[] = []

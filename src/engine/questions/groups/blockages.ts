@@ -1,6 +1,7 @@
 /**
- * Finds the groups that Kafka keeps from working while their lag cannot show it: the lag is unknown, or does not grow
- * because the producers are blocked too. The time of the blockage then counts against the group's limit.
+ * Finds the consumer groups that a Kafka outage blocks, although their lag does not show the blockage. The lag is then
+ * unknown, or does not grow because the producers are blocked too. The duration of the blockage counts against the
+ * group's lag limit instead.
  */
 import { defaultGroupLimits, type GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'

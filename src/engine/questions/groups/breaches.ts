@@ -23,13 +23,16 @@ import { isRebalancingOrNotReady } from '../../../model/facts/groups.ts'
 export interface Breach {
   readonly id: string
   readonly limit: GroupLimit
-  /** False for a group that was not seen in regular use. Its breach keeps an alert firing, but starts none. */
+  /**
+   * Whether the breach may start an alert. False for a group that was not seen in regular use, whose breach only keeps
+   * an existing alert firing.
+   */
   readonly begins: boolean
   readonly verdict: GroupVerdict
   readonly diagnosis: Diagnosis
   /** The topics over the limit, worst first. Empty for a loss, a blockage and a missing group. */
   readonly topics: readonly TopicVerdict[]
-  /** Set if it is not the lag that exceeds the limit, but the time for which Kafka has blocked the group. */
+  /** Set if the time for which Kafka has blocked the group exceeds the limit, while the lag does not. */
   readonly blockage?: Blockage
 }
 
@@ -40,7 +43,7 @@ export const lagBreaches = memoize((situation: Situation): readonly Breach[] => 
   return blocked.length === 0 ? lag : [...lag, ...blocked]
 })
 
-/** The breaches by the duration of a blockage, for those limits that the lag itself does not exceed. */
+/** The limits that the group exceeds only by the duration of a blockage, and not by its lag. */
 function blockageBreaches(situation: Situation, id: string): readonly Breach[] {
   const verdict = verdictOnGroup(situation, id)
   if (verdict === undefined) return []

@@ -8,7 +8,10 @@ import type { Situation } from '../../situation.ts'
 
 export interface ValidCommits {
   readonly commits: Commits
-  /** False if the group's coordinator is down, or the leader that reported the partition's log end offset. */
+  /**
+   * Whether a row is still valid. False if the group's coordinator is down, or if the leader that reported the
+   * partition's log end offset is down.
+   */
   readonly isValid: (row: number) => boolean
 }
 
@@ -25,7 +28,7 @@ export function validCommits({ commits, groups }: Groups, down: ReadonlySet<numb
   return { commits, isValid }
 }
 
-/** undefined without current data on groups. */
+/** The committed offsets of the last poll, with a test for their validity. undefined without current data on groups. */
 export function currentCommits({ view, judgement }: Situation): ValidCommits | undefined {
   return view.groups && validCommits(view.groups.value, downBrokers(judgement.brokers))
 }
@@ -45,12 +48,16 @@ export function currentGroups(situation: Situation): readonly Group[] {
  */
 export function assignedPartitions(commits: Commits, row: number, situation: Situation): number {
   const group = situation.view.groups?.value.groups[commits.layout.groupOf[row] ?? -1]
-  // A group in which no member has an assignment has a fault. A 0 would wrongly mark all its topics as abandoned.
+  // Report the count as unknown if no member has an assignment. Such a group has a fault, and a count of 0 would
+  // wrongly mark all its topics as abandoned.
   if (!group?.assignment?.size || !hasLiveCoordinator(situation, group)) return Number.NaN
   return group.assignment.get(topicNameAt(commits, row))?.length ?? 0
 }
 
-/** The age of the oldest unread record at the poll, because the group may have committed since. 0 without lag. NaN: not known. */
+/**
+ * The age of the oldest unread record at the time of the poll. The age is not advanced to the present, because the
+ * group may have committed since. 0 without lag. NaN: not known.
+ */
 export function lagSeconds({ lag, writtenAt }: Commits, row: number, { view, at }: Situation): number {
   return lag[row] === 0 ? 0 : Math.max(0, ((view.groups?.at ?? at).mono - valueAt(writtenAt, row)) / 1_000)
 }

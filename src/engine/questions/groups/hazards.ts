@@ -19,7 +19,8 @@ interface HazardEvidence {
   /** In ascending order. */
   readonly partitions: readonly number[]
   /**
-   * False if a healthy application can look the same. An unconfirmed hazard neither starts an alert nor resolves one.
+   * Whether the hazard is certain. False if a healthy application can look the same. An unconfirmed hazard neither
+   * starts an alert nor resolves one.
    */
   readonly isConfirmed: boolean
   /** For `near_retention`: the used share of the retention in the worst partition. */

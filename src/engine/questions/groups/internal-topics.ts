@@ -75,7 +75,8 @@ export function unusableTopics({ view, judgement }: Situation): readonly Unusabl
     const minIsr = lowest(described, minIsrKey) ?? 1
     if (replicas > brokers || (isStrict && minIsr > replicas)) {
       const possible = Math.min(brokers, Math.max(replicas, minIsr + 1))
-      // The offsets topic shares its min ISR with all other topics, so that is lowered only if it must be.
+      // The offsets topic shares its min ISR with all other topics, so advise a lower min ISR only if writes fail
+      // without the change.
       const isMinIsrTooHigh = use === 'groups' ? isStrict && minIsr > possible : minIsr > Math.max(1, possible - 1)
       const properties = [
         ...(possible === replicas ? [] : [`${replicasKey}=${possible}`]),
@@ -83,7 +84,8 @@ export function unusableTopics({ view, judgement }: Situation): readonly Unusabl
       ]
       return [{ ...found, cause: replicas > brokers ? 'few_brokers' : 'min_isr', replicas, properties }]
     }
-    // Only for groups, because most clusters never use the other topics, and would get this note in every restart.
+    // Report the wait for brokers only for the offsets topic. Most clusters never use the other internal topics, and
+    // would get this note in every restart.
     const isWaiting = use === 'groups' && judgement.coordinator === 'zookeeper' && replicas > registered
     return isWaiting ? [{ ...found, cause: 'brokers_down', replicas, brokers: registered }] : []
   })
@@ -106,7 +108,7 @@ export function misconfiguredTopics(
   return topics.length === 0 ? undefined : { names: topics.map(({ topic }) => topic), topics }
 }
 
-/** Whether no partition of `__consumer_offsets` has a second replica, so that none can fail over. */
+/** Whether every partition of `__consumer_offsets` has only one replica, and so cannot fail over. */
 export function hasOneOffsetsReplica({ judgement: { partitions } }: Situation): boolean {
   const topic = partitions && topicsByName(partitions.layout).get(offsetsTopic)
   if (partitions === undefined || topic === undefined) return false

@@ -23,8 +23,8 @@ export function hangingTransactions({
   const blocked = view.transactions?.value.blocked ?? []
   if (blocked.length === 0) return blocked
   const brokerConfigs = [...(view.configs?.value.brokers.values() ?? [])].map(({ values }) => values)
-  // Trust that no coordinator knows a transaction only if there is no authorizer. An authorizer hides the transactions
-  // that the exporter's user may not describe.
+  // A transaction that no coordinator lists counts as unknown to Kafka only if there is no authorizer. An authorizer
+  // hides the transactions that the exporter's user may not describe.
   const hidesNone =
     brokerConfigs.length > 0 && brokerConfigs.every((values) => values.get('authorizer.class.name') === '')
   const timeouts = brokerConfigs.map((values) => values.get('transaction.max.timeout.ms'))

@@ -14,7 +14,7 @@ export interface UnmatchedLimit {
 /** The configured group limits. A reload replaces the object, so its identity shows a change. */
 export const configuredLimits = ({ view }: Situation): GroupLimits | undefined => view.groupLimits
 
-/** undefined until every coordinator has reported its groups. */
+/** The entries and names that match nothing. undefined until every coordinator has reported its groups. */
 export function unmatchedLimits(situation: Situation): readonly UnmatchedLimit[] | undefined {
   const entries = configuredLimits(situation)?.entries ?? []
   if (entries.length === 0) return []

@@ -20,8 +20,8 @@ export function unwatchedGroups({ view, history, judgement }: Situation, brokers
 
   const { layout, leader } = topology.partitions
   const coordinatorOf = coordinatorsIn(topology.partitions)
-  // Take from the last poll which groups were reported, because it depends on Kafka's version whether requests for
-  // groups share the offsets lane.
+  // Use the last poll to see which groups were reported. A broker whose offsets cannot be read may still report its
+  // groups, because the two requests share a connection only with some Kafka versions.
   const polled = view.groups?.value.groups ?? []
   const reported = new Set(polled.filter(({ areOffsetsUnknown }) => areOffsetsUnknown !== true).map(({ id }) => id))
   const isUnread = (row: number): boolean => leaders.includes(leader[row] ?? -1)

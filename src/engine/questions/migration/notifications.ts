@@ -17,7 +17,7 @@ const pausedAfterMs = 4_000
 
 /**
  * Whether the controller is known to notify the brokers. With `takenAt` (`mono` ms), a write counts only if it is
- * recent enough for a turn requested at that time.
+ * recent enough for a turn (a restart lock) that was requested at that time.
  */
 export function notifiesBrokers(migration: Migration, situation: Situation, takenAt: number | undefined): boolean {
   const { view, history, judgement } = situation
@@ -41,7 +41,8 @@ function hasLeaderFlag({ controllers }: Migration, { view }: Situation): boolean
   if (controllers.some(({ isReady }) => isReady === false)) return false
   const flagged = controllers.filter(({ isReady }) => isReady)
   if (flagged.some(({ isLeader }) => isLeader)) return true
-  // Where ACLs hide the leader, it has the flag if every voter has. --kafka.controller may name only some voters.
+  // If ACLs hide which voter leads, the leader is known to have the migration flag only if every voter has the flag.
+  // --kafka.controller may name only some of the voters.
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
   const listed = [...(view.configs?.value.brokers.values() ?? [])].map(
     ({ values }) => values.get('controller.quorum.voters')?.split(',').length ?? 0,

@@ -95,8 +95,8 @@ const judgeMigration = memoize((known: JudgedFacts): Migration | undefined => {
   const isOnZookeeper = phase === 'initial' || phase === 'rollback'
   const pendingControllers = phase === 'dual_write' || phase === 'finalized' ? flagged : []
   const needsZookeeper = phase !== 'finalized' || notOnKraft.length + pendingControllers.length > 0
-  // Without the znodes, ZooKeeper's copy is trusted only if every controller has the migration flag. One without it may
-  // have led, and so finalized the migration, while the exporter was not watching.
+  // Without the znodes, ZooKeeper's copy is trusted only if every controller has the migration flag. A controller
+  // without the flag may have been the leader, and so finalized the migration, while the exporter was not watching.
   const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
   const isZookeeperProven = isZookeeperWorking(known)
   const isCopyCurrent = view.znodes === undefined ? areAllFlagged && isZookeeperProven : isWriting

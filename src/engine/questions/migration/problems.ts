@@ -217,7 +217,8 @@ function isNotReady({ view }: Situation, id: number): boolean {
 function staleEpoch({ view, history }: Situation): Found | undefined {
   const { controller, controllerEpoch, migration } = view.znodes?.value ?? {}
   const { kraftEpoch, brokers, seenAt } = history.migration
-  // The leftover of an old rollback proves nothing, because every change of an ISR has rewritten the partition's epoch.
+  // Report nothing for a `/migration` znode that is left over from an old rollback, because every ISR change since then
+  // has rewritten the partition's epoch.
   if (seenAt === undefined && migration?.state === 'present') return undefined
   if (kraftEpoch === undefined || controllerEpoch === undefined || controller?.id === undefined) return undefined
   const { epoch, isUnclaimed } = controllerEpoch

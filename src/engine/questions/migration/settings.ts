@@ -46,7 +46,10 @@ export interface SettingsComparison {
   readonly isComplete: boolean
   /** The controllers that have not described their settings. */
   readonly unread: readonly MigrationController[]
-  /** What the controllers' config has to contain, because a broker's value is not Kafka's default, or a controller weakens it. */
+  /**
+   * The settings that the controllers' config has to contain. A setting is listed if a broker's value is not Kafka's
+   * default, or if a controller has a weaker value.
+   */
   readonly needed: readonly BrokerSetting[]
   readonly differences: readonly SettingDifference[]
   /**

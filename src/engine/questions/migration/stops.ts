@@ -1,4 +1,8 @@
-/** The premise of may-stop that a stop does no harm to a migration. A broker's new config is unknown, so each phase assumes the manual's next step. */
+/**
+ * Checks a premise of may-stop (a requirement for the answer yes): the stop must do no harm to a migration. An
+ * objection is a failed check. The config with which a broker will restart is unknown, so each phase assumes the next
+ * step in Kafka's manual.
+ */
 import { quorumProofs } from '../quorum/proof.ts'
 import type { PremiseResult, Objection, StopQuestion } from '../what-if/objections.ts'
 import { frozenAfterMs } from '../../subjects/migration/memory.ts'
@@ -14,7 +18,7 @@ import {
 } from './problems.ts'
 import { canHarm, compareSettings } from './settings.ts'
 
-/** A fact that decides on the stop, and that the exporter does not see. */
+/** Something that the answer depends on, but that the exporter cannot see. */
 export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'
 
 /** What a migration objection is about: a problem, a fact that could not be checked, or the metadata load. */

@@ -206,7 +206,7 @@ export function replicasOf(situation: Situation, row: number): readonly Replica[
     .map((broker) => ({ broker, state: stateOf(broker), isAwaited: awaited.includes(broker) }))
 }
 
-/** The first probe of an unresponsive leader fails this long after the first metadata, at the latest. */
+/** The longest time from the first metadata until the first probe of an unresponsive leader fails. */
 const firstProbeMs = 2_000
 
 /**

@@ -21,7 +21,10 @@ export interface StuckLink {
   readonly stuckCount: number
 }
 
-/** The pair with the most stuck replicas first. Empty unless the replicas' log ends are current. */
+/**
+ * The stuck replicas by follower and leader, the pair with the most replicas first. Empty unless the replicas' log end
+ * offsets are current.
+ */
 export function stuckLinks({ view, history, judgement }: Situation): readonly StuckLink[] {
   if (judgement.degradation === undefined || view.replicas === undefined) return []
   const links = history.degradation.progress?.links ?? []

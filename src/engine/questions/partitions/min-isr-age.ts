@@ -1,4 +1,7 @@
-/** Says how old the min.insync.replicas values are on which margins and plans rest, and whether readers must be told. */
+/**
+ * Says how old the min.insync.replicas values are that failure margins and plans use, and whether outputs must state
+ * that age.
+ */
 import { currentConfigsMs, type Configs } from '../../../model/facts/configs.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
@@ -6,7 +9,10 @@ import type { Situation } from '../../situation.ts'
 export interface MinIsrAge {
   /** The age of the oldest value. */
   readonly ms: number
-  /** A change of more than about a minute ago may be missing, so a statement that rests on min ISR must give the age. */
+  /**
+   * Whether a config change from more than about a minute ago may be missing. If so, a statement that depends on min
+   * ISR must give the age.
+   */
   readonly isOld: boolean
 }
 

@@ -93,7 +93,7 @@ function mayStillBeStuck({ at, history, judgement }: Situation, stopping: Readon
  */
 const suspicionMs = 2_500
 
-/** Whether a high watermark has just been seen standing still, but not yet for long enough to count as a stall. */
+/** Whether a high watermark has just been seen not to advance, but not yet for long enough to count as a stall. */
 function isStallSuspected({ history, view, at }: Situation): boolean {
   const { suspectedAt } = history.stalls
   return suspectedAt >= (view.offsets?.at.mono ?? Infinity) || at.mono - suspectedAt < suspicionMs

@@ -1,7 +1,8 @@
 /**
- * Decides whether the active controller acts. A quorum, or a broker that is named as the controller, does not prove that.
- * ListPartitionReassignments does: in every metadata mode it passes through the controller's event queue, like an
- * election. During a migration to KRaft, it is also the only request of the exporter that ZooKeeper-mode brokers forward.
+ * Decides whether the active controller processes requests. Neither a working quorum nor a broker that is named as the
+ * controller shows this. A response to ListPartitionReassignments shows it, because in every metadata mode that request
+ * passes through the controller's event queue, like an election. During a migration to KRaft, it is also the only
+ * request of the exporter that ZooKeeper-mode brokers forward.
  */
 import { freshSince } from '../../../model/refresh.ts'
 import type { SourceStatus } from '../../../model/source-status.ts'
@@ -22,7 +23,7 @@ const timedOutMs = 3_000
 
 /**
  * Whether the active controller responds. With `requestedAt` (`mono` ms), a response counts only if it is recent enough
- * for a turn requested at that time.
+ * for a turn (a restart lock) that was requested at that time.
  */
 export function controllerResponse({ view, sources }: Situation, requestedAt?: number): ControllerResponse {
   const source = sources?.get('reassignments')

@@ -14,7 +14,7 @@ const toleratedElections = 3
  * Whether the quorum has held too many recent elections. One election is tolerated for each voter, and at least three.
  * A voter that restarts explains one more, because both its stop and its return can cause an election. So three voters
  * may have 3, and 6 in a rolling restart. A rolling restart stops each voter only once: if a voter fails again without
- * a turn, only three elections are tolerated.
+ * a turn (a restart lock), only three elections are tolerated.
  */
 export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   const { recentElections = 0, configuredVoters: voters = 3 } = situation.judgement.quorums.get(kind) ?? {}
@@ -40,7 +40,7 @@ const hasFailedRepeatedly = ({ unplannedReturns = [] }: ServerLifecycle, { at }:
 const mayHaveExited = ({ hasEnded, lastReason }: FailedServer): boolean =>
   hasEnded || lastReason === 'no_route' || lastReason === 'timeout'
 
-/** Counts the voters whose process may have exited recently. A ZooKeeper server that is not listed always may. */
+/** Counts the voters whose process may have exited recently. A ZooKeeper server that is not listed always counts. */
 function possibleRestarts(situation: Situation, kind: QuorumKind, voters: number): number {
   const { view, history, failovers, at } = situation
   const asBrokers = kind === 'kraft' ? combinedVoters(situation) : undefined

@@ -9,7 +9,7 @@ export interface MissingMetadata {
   /**
    * - `vanished`: the exporter has seen the metadata there before.
    * - `broker_rejected`: a broker has also failed to start because of its ids.
-   * - `not_found`: nothing rules out that only the exporter's addresses are wrong.
+   * - `not_found`: the metadata was not found, but the exporter may just have the wrong addresses.
    */
   readonly evidence: 'vanished' | 'broker_rejected' | 'not_found'
 }

@@ -76,7 +76,7 @@ export function quorumProofs(situation: Situation, requestedAt?: number): readon
 
 type Facts = Pick<Situation, 'at' | 'view' | 'judgement'>
 
-/** `mono` ms of the oldest response that is still proof. */
+/** The earliest time (`mono` ms) from which a response still shows that the quorum works. */
 function provenSince({ at, view }: Pick<Situation, 'at' | 'view'>): number {
   return at.mono - stretchedMaxAgeMs(maxProofAgeMs, slowestProbeMs(view))
 }

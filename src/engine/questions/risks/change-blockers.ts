@@ -64,7 +64,10 @@ function isQuorumSuspect(situation: Situation): boolean {
   )
 }
 
-/** All but the first two are reasons why it is not known whether a reassignment is running. */
+/**
+ * Why no reassignment can be planned. All values but the first two mean that it is unknown whether a reassignment is
+ * running.
+ */
 export type ReassignmentBlocker = 'not_offered' | 'one_broker' | 'denied' | 'hidden_topics' | 'unanswered'
 
 /** Why there can be no reassignment plan although `changeBlocker` has no objection. */

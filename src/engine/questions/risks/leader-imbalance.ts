@@ -18,7 +18,7 @@ export interface LeaderImbalance extends Affected {
   readonly broker: number
   /** The number of partitions that the broker leads. */
   readonly leaders: number
-  /** How many of those have a preferred leader that could take them back. */
+  /** How many of the partitions that the broker leads have a preferred leader that could take them back. */
   readonly extra: number
   /** The number of partitions in the cluster. */
   readonly partitions: number
@@ -62,8 +62,8 @@ export function leaderImbalance(situation: Situation): LeaderImbalance | undefin
 }
 
 /**
- * Whether the cluster has no fault and no turn is held. Otherwise a preferred leader election could move leaders to a
- * broker that is degraded, or about to be stopped.
+ * Whether the cluster has no fault and no turn (a restart lock) is held. Otherwise a preferred leader election could
+ * move leaders to a broker that is degraded, or about to be stopped.
  */
 function isSettled({ judgement, conditions, turns }: Situation): boolean {
   const isFaultless = !conditions.some(({ holds }) => holds === true) && judgement.degradation?.brokers.size === 0

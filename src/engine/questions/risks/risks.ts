@@ -43,7 +43,7 @@ export function riskDetail<Kind extends RiskKind>(situation: Situation, kind: Ki
   return ('inState' in row ? row.inState(situation) : affectedBy(situation, kind)) as RiskDetail<Kind> | undefined
 }
 
-/** What has this config risk. undefined if nothing does. */
+/** The topics or brokers that have this config risk. undefined if there are none. */
 export function affectedBy({ judgement: { risks } }: Situation, kind: RiskKind): Affected | undefined {
   return risks && byKind(risks).get(kind)
 }

@@ -39,10 +39,16 @@ const maxNoticeMs = 21 * dayMs
  * program, and Vault's agent waits for more than 90 % of the lifetime.
  */
 const shortLifetimeMs = 35 * dayMs
-/** The last reading of a server that no longer completes handshakes counts for this long, unless it shows a problem. */
+/**
+ * How long the last certificate reading stays valid once a server no longer completes handshakes. A reading that shows
+ * a problem does not expire.
+ */
 const maxReadingAgeMs = 180_000
 
-/** The time before the end from which a renewal is overdue. cert-manager, certbot and SPIRE renew much earlier. */
+/**
+ * How long before a certificate's expiry its renewal becomes overdue. cert-manager, certbot and SPIRE renew much
+ * earlier.
+ */
 function noticeMs({ notBefore, notAfter }: Certificate): number {
   const lifeMs = notAfter - notBefore
   return Math.min(maxNoticeMs, lifeMs / (lifeMs <= shortLifetimeMs ? 20 : 10))

@@ -15,7 +15,9 @@ export interface KraftVoter {
   readonly id: number
   /** The `host:port` of its listener, which Kafka reports from 3.9 on. */
   readonly address: string | undefined
-  /** Without an address, a combined node has the host of its broker. Empty if the host is not known. */
+  /**
+   * The voter's host. A combined node without an address gets the host of its broker. Empty if the host is not known.
+   */
   readonly host: string
   /** Node ids are unique, so a voter and a broker with the same id are one process. */
   readonly isCombined: boolean

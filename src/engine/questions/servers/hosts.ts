@@ -56,8 +56,9 @@ export function unreachableHostOf(situation: Situation, { kind, id }: Named): st
 }
 
 /**
- * Whether no host but the exporter's own responds. From that host, the failure of all other hosts looks the same as
- * being cut off from them. So its servers give no independent confirmation, unless they have a quorum.
+ * Whether the exporter's own host is the only one that responds. From that host, the failure of all other hosts looks
+ * the same as being cut off from them. So the servers on that host give no independent confirmation of a failure,
+ * unless they have a quorum.
  */
 export const isOwnHostAlone = memoize((situation: Situation): boolean => {
   const { history, judgement } = situation

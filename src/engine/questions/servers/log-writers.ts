@@ -31,7 +31,9 @@ const originOf = ({ file, component, host, fields }: LogEvent): LogFileOrigin =>
   self: fields.self,
 })
 const programOf = ({ component }: LogFileOrigin): string => (component === 'zookeeper' ? 'zookeeper' : 'kafka')
-/** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
+/**
+ * The key of a log. It includes the program, because Kafka and ZooKeeper may share a file, and their ids are unrelated.
+ */
 const logOf = (origin: LogFileOrigin): string => `${programOf(origin)} file ${origin.file}`
 
 export const linesOf = memoize(({ newest, errors = [] }: Logs): readonly ErrorCandidate[] => [
@@ -58,7 +60,7 @@ export const logWritersOf = memoize((logs: Logs): readonly LogWriter[] => {
   })
 })
 
-/** The processes that may be this writer, and the one that is. */
+/** The server processes that may have written this log, and the actual writer if it is known. */
 export function processOf(situation: Situation, writer: LogWriter) {
   const host = writer.errors[0]?.host
   const peers = candidatesFor(situation, writer.isZookeeper, host)

@@ -84,7 +84,7 @@ function oncePerException(errors: readonly QuotedError[]): readonly QuotedError[
 
 const endsStart = ({ level, message }: LoggedError): boolean =>
   level === 'fatal' && (firstLineOfFailedStart.test(message) || message.startsWith(lastLineOfFailedStart))
-/** The errors of one failed start are this close together. */
+/** The longest time between errors that belong to the same failed start. */
 const attemptMs = 10_000
 
 /**

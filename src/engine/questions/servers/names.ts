@@ -83,7 +83,7 @@ function areAllServersKnown(known: SituationWithSources): boolean {
   return history.mode !== 'kraft' || kraftVoters(known) !== undefined
 }
 
-/** `except` lists node ids whose hosts do not matter. */
+/** Whether the host of every server is known. `except` lists node ids whose hosts do not matter. */
 export function areAllHostsKnown(known: SituationWithSources, except: readonly number[] = []): boolean {
   if (!areAllServersKnown(known)) return false
   const servers = serverNames(known)
@@ -104,7 +104,10 @@ export function brokersWithoutHost(known: SituationWithSources): readonly number
   return areAllHostsKnown(known, ids) ? ids : []
 }
 
-/** Whether no further name can appear. A server that is down may report its host, rack or id when it returns. */
+/**
+ * Whether the servers' names are complete. They may not be while a server is down, because it may report its host, rack
+ * or id when it returns.
+ */
 export function areNamesFinal(known: SituationWithSources): boolean {
   const voters = [...quorumServers(known, 'zookeeper'), ...quorumServers(known, 'kraft')]
   return (

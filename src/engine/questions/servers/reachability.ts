@@ -84,8 +84,9 @@ function ofController(situation: Situation, address: string): Presence {
 }
 
 /**
- * The presence of a voter that its leader still counts. The count proves nothing until the leader has had time to notice
- * a failure. Nor does it after an exit or during a start, because a new process votes before its port responds.
+ * The presence of a voter that its leader still counts. The count proves nothing until the leader has had time to
+ * notice a failure. The count also proves nothing after an exit or during a start, because a new process votes before
+ * its port responds.
  */
 function ifCounted(situation: Situation, kind: Server['kind'], address: string): Presence {
   const { since = -Infinity, attempt, cause } = outageOf(situation, kind, address) ?? {}

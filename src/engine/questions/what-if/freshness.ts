@@ -1,6 +1,7 @@
 /**
- * Decides whether the facts are fresh enough to allow a stop. A request that takes a turn needs facts that were read
- * after it arrived (`takenAt`). Any other question accepts facts that have not gone stale.
+ * Decides whether the polled data (the facts) is fresh enough to allow a stop. A request that takes a turn (a restart
+ * lock) needs facts that were read after the request arrived (`takenAt`). Any other request accepts facts that have not
+ * gone stale.
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { freshSince } from '../../../model/refresh.ts'
@@ -33,7 +34,7 @@ export function isTopologyCurrent({ situation: { view }, takenAt }: StopQuestion
   return takenAt === undefined ? view.topology !== undefined : isTopologyFresh(view, takenAt)
 }
 
-/** Whether a terminating pod would be known. Also true where pods are not watched at all. */
+/** Whether the pod list is fresh enough to show a terminating pod. Also true if pods are not watched at all. */
 export function arePodsCurrent({ pods }: Situation, takenAt: number | undefined): boolean {
   return pods === undefined || (pods.isWatched && (takenAt === undefined || pods.readAt >= freshSince(takenAt)))
 }

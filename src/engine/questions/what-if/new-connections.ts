@@ -4,8 +4,8 @@ import { controllerIdAt } from '../servers/controllers.ts'
 import type { PremiseResult, StopQuestion } from './objections.ts'
 
 /**
- * Adds an objection to `evidence` if a remaining server's certificate is rejected. Stopping the last such server is
- * allowed, because that is how its certificate is renewed.
+ * Adds an objection (a reason to refuse the stop) to `evidence` if a remaining server's certificate is rejected.
+ * Stopping the last such server is allowed, because that is how its certificate is renewed.
  */
 export function withNewConnections(
   { situation, stop, running }: StopQuestion,

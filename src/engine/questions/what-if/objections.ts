@@ -98,8 +98,8 @@ export interface CauseRule {
   /** The objection is permanent: waiting does not remove it, only a change to a config, an ACL or the request does. */
   readonly isLasting?: boolean
   /**
-   * The objection is based on facts that are polled rarely. A request for a turn reads those facts again, so the
-   * objection may then disappear.
+   * The objection is based on facts that are polled rarely. A request for a turn (a restart lock) reads those facts
+   * again, so the objection may then disappear.
    */
   readonly mayBeOutdated?: true
 }

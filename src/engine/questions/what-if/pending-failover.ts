@@ -22,7 +22,7 @@ import { majorityOf } from '../../subjects/quorum/quorum.ts'
 export interface UnreachableLeader {
   readonly id: number
   readonly partitions: number
-  /** How many of these partitions have no other running in-sync replica that could take over. */
+  /** How many of these partitions have no other running in-sync replica that could become leader. */
   readonly stranded: number
 }
 

@@ -26,8 +26,8 @@ export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
 }
 
 /**
- * The servers that may stop at any moment, because they have a turn or their pod is terminating. A combined node is
- * listed both as a broker and as a controller.
+ * The servers that may stop at any moment, because they have a turn (a restart lock) or their pod is terminating. A
+ * combined node is listed both as a broker and as a controller.
  */
 export const leavingServers = memoize((situation: Situation): Stop => {
   const terminating = stopOf(terminatingServers(situation).map(({ server }) => server))

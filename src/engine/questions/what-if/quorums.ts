@@ -1,6 +1,7 @@
 /**
- * The premises of may-stop that concern ZooKeeper and the KRaft controllers: a stopping broker's partitions can fail
- * over, the remaining voters are a quorum, and every broker can still reach one of them.
+ * The premises of may-stop (its requirements for a yes) that concern ZooKeeper and the KRaft controllers: a stopping
+ * broker's partitions can fail over, the remaining voters are a quorum, and every broker can still reach one of them.
+ * An objection is a failed premise, and a turn is a restart lock.
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -35,8 +36,8 @@ import { presenceOf } from '../brokers/presence.ts'
 import { currentAttempt } from '../servers/exits.ts'
 
 /**
- * Objects to ending a broker's process that could not start again. This needs no metadata, because a broker that waits
- * for its quorum may hang and report none. undefined if nothing objects.
+ * Objects to stopping a broker that could not start again. The check uses no metadata, because a broker that waits for
+ * its quorum may hang and report none. undefined if there is no objection.
  */
 export function objectToRestart(question: StopQuestion): PremiseResult | undefined {
   const { situation, stop, running } = question
@@ -105,8 +106,9 @@ function controllerActs({ situation, stop, takenAt }: StopQuestion): PremiseResu
 }
 
 /**
- * Whether no controller would elect leaders after the stop. With ZooKeeper, a degraded controller keeps its role for as
- * long as it keeps its session, so its stop is what restores failover. Other brokers must wait for that.
+ * Whether the cluster would lack a working controller after the stop. With ZooKeeper, a degraded controller keeps its
+ * role for as long as it keeps its session, so stopping that broker restores failover. No other broker may stop until
+ * the degraded controller has stopped.
  */
 function lacksController({ judgement: { controller, coordinator, brokers }, history }: Situation, stop: Stop): boolean {
   if (controller?.up !== false) return false

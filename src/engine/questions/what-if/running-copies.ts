@@ -9,7 +9,7 @@ import { needsReplicas } from '../../subjects/partitions/table.ts'
 import type { GateSituation, Objection } from './objections.ts'
 import { reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
 
-/** Partitions of which these brokers may have the only running complete copies. */
+/** A set of brokers, and the partitions whose only running complete copies may be on these brokers. */
 interface Holders {
   readonly brokers: readonly number[]
   readonly first: number

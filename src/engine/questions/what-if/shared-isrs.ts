@@ -40,7 +40,10 @@ function firstShare(shares: Shares, ids: ReadonlySet<number>): Share | undefined
   return [...ids].map((id) => shares.get(id)).find((share) => share !== undefined)
 }
 
-/** Those of `rows` whose ISR has one of these brokers, or else a broker that may have to take over from them. */
+/**
+ * The partitions among `rows` whose ISR contains one of these brokers, or else a broker that may have to become leader
+ * in their place.
+ */
 function shareOfRows(
   table: PartitionTable,
   rows: ReadonlySet<number>,
@@ -58,7 +61,10 @@ export const sharedLeadership = memoize((table: PartitionTable, broker: number):
   return sharesOf(rows, table).get(broker)
 })
 
-/** A broker with in-sync replicas that do not work -> the brokers whose stop it makes unsafe. Degraded brokers come first. */
+/**
+ * For each faulty broker (one whose in-sync replicas do not work), the brokers that are unsafe to stop because of it.
+ * Degraded brokers come first.
+ */
 const faultsOf = memoize((replicas: Replicas): ReadonlyMap<number, Shares> => {
   const { table, faultyBrokers, suspectLinks, stuckRows } = replicas
   const suspects = [...faultyBrokers, ...suspectLinks.keys(), ...stuckRows.keys()]

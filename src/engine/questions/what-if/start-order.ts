@@ -20,7 +20,7 @@ export function storedIsrs({ view, history, judgement }: JudgedFacts): StoredIsr
   return isUsable ? view.znodes?.value.isrs : undefined
 }
 
-/** The ISRs that the start order rests on are not current. */
+/** Describes the ISRs from which the start order is derived, if they are not current. */
 export interface OutdatedIsrs {
   /** When the exporter read them, in Unix ms. */
   readonly asOf: number

@@ -1,10 +1,16 @@
-/** Reduces the margins to one number for the whole cluster, and says why a failure may cost more than they show. */
+/**
+ * Reduces the margins (the numbers of broker failures that partitions tolerate) to one number for the whole cluster,
+ * and says why a failure may cost more than they show.
+ */
 import { isImpaired } from '../../subjects/brokers/details.ts'
 import { countUnwritable } from '../partitions/affected.ts'
 import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
-/** The margins assume that Kafka elects a replica that works, and that it fails over unless it is known not to. */
+/**
+ * The reasons why the margins may be too optimistic. The margins assume that Kafka elects a replica that works, and
+ * that failover works unless it is known to be broken.
+ */
 export interface MarginCaveats {
   /** The degraded brokers, which Kafka may elect all the same. */
   readonly impaired: readonly number[]

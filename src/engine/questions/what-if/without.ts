@@ -26,7 +26,10 @@ import {
 import { faultyPeer, unnamedFaultyPeer } from './shared-isrs.ts'
 import { majorityOf } from '../../subjects/quorum/quorum.ts'
 
-/** The brokers to stop. Other brokers that have a turn are listed in `held`, and are treated as already stopped. */
+/**
+ * The brokers to stop. Other brokers that have a turn (a restart lock) are listed in `held`, and are treated as already
+ * stopped.
+ */
 interface Stopping {
   readonly all: ReadonlySet<number>
   readonly running: ReadonlySet<number>
@@ -118,7 +121,7 @@ function lastBrokers(
 
 /**
  * Everything that the stop of one running broker would cost now. The next steps decide by this whether to recommend a
- * restart. A broker that has a turn may stop at any moment, so it cannot take over.
+ * restart. A broker that has a turn may stop at any moment, so it is not counted on to take over partitions.
  */
 export function costsOfStopping(situation: Situation, broker: number): readonly Objection[] {
   const brokers = new Set([broker])

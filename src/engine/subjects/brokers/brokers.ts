@@ -36,14 +36,14 @@ const retiredAfterMs = 10_000
 const statelessRetiredAfterMs = 300_000
 
 /**
- * For this long after a new broker has registered, failed probes leave it unknown instead of down. The broker needs the
- * time to open its listeners, and a probe to reach them.
+ * For this long after a new broker has registered, failed probes leave it unknown instead of down. The broker needs
+ * this time to open its listeners, and the exporter needs it to probe them.
  */
 const joiningMs = 5_000
 
 /**
- * The expected brokers: those that are registered or have replicas. The canary's replicas alone keep no broker
- * expected, unless other topics use fewer than three brokers.
+ * The expected brokers: those that are registered or have replicas. A broker that has only the canary's replicas does
+ * not stay expected, unless the other topics use fewer than three brokers.
  *
  * If ACLs hide some topics, or there are no topics yet, the exporter cannot see which brokers have replicas. A broker
  * then stays expected for `retentionMs` after it was last registered.
@@ -98,8 +98,8 @@ const failedForMs = 3_600_000
 
 /**
  * Adds to `expected` the brokers that went down while they had partitions. On shared storage, a broker has no
- * partitions after any stop, so it would no longer be expected. In a scale-in it hands them over first, so going down
- * with partitions indicates a failure.
+ * partitions after any stop, so it would no longer be expected. In a scale-in, a broker hands its partitions over
+ * before it stops, so going down with partitions indicates a failure.
  */
 export function withFailed(
   expected: KnownBrokers,
@@ -165,7 +165,10 @@ export type BrokerVerdict =
     }
   | {
       readonly state: 'unknown'
-      /** Why the probes fail, if the broker runs nevertheless (running-unreachable.ts). */
+      /**
+       * Set if the broker runs although its probes fail (running-unreachable.ts). It holds the reason why the probes
+       * fail.
+       */
       readonly runningUnreachable?: Failure
       /** The broker's followers have recently copied new records from it, so at least one client reaches it. */
       readonly receivesRecords?: boolean
@@ -296,7 +299,7 @@ interface BrokerProbes {
   readonly lastAddress: string | undefined
 }
 
-/** Returns undefined if the rule does not apply. */
+/** A rule that decides a broker's state from its probes. It returns undefined if it does not apply. */
 type BrokerRule = (broker: BrokerProbes, summary: ProbeSummary) => BrokerVerdict | undefined
 
 /** A broker is up if it responds at any address, unless its advertised address used to work and now fails. */
@@ -337,7 +340,7 @@ const neverResponded: BrokerRule = ({ id, advertised, target }, { answers, isLis
   return registered.has(id) ? { state: 'unknown' } : { state: 'down', reason: undefined }
 }
 
-/** The first rule that applies decides. */
+/** The rules for a broker's state. The first rule that applies decides. */
 const brokerRules: readonly BrokerRule[] = [
   responds,
   exporterIsAtFault,
@@ -381,7 +384,7 @@ export const reach = { down: 0, up: 1, unjudged: 2 } as const
 export type ReachOf = (broker: number) => number
 
 export function reachOf(brokers: BrokerVerdicts): ReachOf {
-  // Over 100,000 partitions, lookups in an array are several times faster than in a map.
+  // Use an array, because in a loop over 100,000 partitions its lookups are several times faster than those of a map.
   const byId: number[] = []
   for (const [id, { state }] of brokers) {
     byId[id] = state === 'up' ? reach.up : state === 'unknown' ? reach.unjudged : reach.down

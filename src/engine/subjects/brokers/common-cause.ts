@@ -13,7 +13,7 @@ export interface BadLink extends ReplicationLink {
   /** `mono` ms. */
   readonly since: number
   readonly partitions: number
-  /** As in `GoodLink`, from before the link failed. */
+  /** The link last carried records at some moment after this time (`mono` ms), before it failed. */
   readonly copiedAfter?: number
 }
 
@@ -39,7 +39,8 @@ export interface CommonCause {
 const minPeers = 2
 
 /**
- * Links that fail within this time of each other may have failed for the same reason. It is one poll at the calm pace.
+ * Links that fail within this time of each other may have failed for the same reason. The time is one normal poll
+ * interval.
  */
 const spreadMs = 5_000
 
@@ -70,7 +71,8 @@ export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[])
     return new Set(linksOf(id).flatMap((link) => (isExplained(link) ? [] : [peerOf(id, link)]))).size
   }
   const likely = new Set([...suspects].filter((id) => ownPeers(id, suspects) > 0))
-  // A link between two likely causes counts for neither, so each must have enough other bad links to be named.
+  // A bad link between two likely causes is evidence against neither broker, so each is named only if it has enough
+  // other bad links.
   for (const id of [...likely].filter((each) => ownPeers(each, likely) >= minPeers).sort((a, b) => a - b)) {
     const links = linksOf(id)
     const oneSide = asFollower.has(id) ? 'follower' : 'leader'
@@ -83,7 +85,10 @@ export function commonCauses(bad: readonly BadLink[], good: readonly GoodLink[])
   return causes
 }
 
-/** Broker id -> the bad links in which it has this role, unless a link with that role has worked since they failed. */
+/**
+ * Broker id -> the bad links in which the broker has this role (leader or follower). They are left out if another link
+ * in which it has the same role has worked since they failed.
+ */
 function unrefutedLinks(
   side: Side,
   bad: readonly BadLink[],

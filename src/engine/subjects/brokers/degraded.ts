@@ -1,7 +1,7 @@
 /**
  * Finds the broker that responds to probes but does not work. It combines four kinds of symptoms: replicas that are
  * stuck (replica-progress.ts), replicas that keep leaving the ISR (isr-flaps.ts), slow responses (slowness.ts), and the
- * canary's writes.
+ * canary's writes. A link is the replication from one leader to one follower.
  */
 import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
 import type { Configs } from '../../../model/facts/configs.ts'
@@ -42,7 +42,10 @@ export interface DegradedBroker {
   readonly since: number
   /** The number of partitions that show the symptom. */
   readonly partitions: number
-  /** For `isr_flapping`: the broker's followers drop out of the ISRs that it leads, and not the broker itself. */
+  /**
+   * For `isr_flapping`: true if the broker's followers drop out of the ISRs that it leads, and false if the broker
+   * itself drops out.
+   */
   readonly asLeader?: boolean
   /** For `slow`: the measured response time. Absent if only the canary's latency shows that the broker is slow. */
   readonly times?: SlowResponses
@@ -115,7 +118,10 @@ export interface Degradation {
    * at the leader or the controller.
    */
   readonly notAdmitted?: readonly SuspectLink[]
-  /** Broker id -> whether the lag of its out-of-sync replicas shrinks. Only for brokers that are up and have some. */
+  /**
+   * Broker id -> whether the lag of its out-of-sync replicas shrinks. It lists only the brokers that are up and have
+   * out-of-sync replicas.
+   */
   readonly catchUp: ReadonlyMap<number, ReplicaLagTrend>
   /** Set while a throttle applies to a replica that is out of sync. */
   readonly throttle: ReplicationThrottle | undefined
@@ -129,7 +135,7 @@ const maxListed = 100
  */
 const startGraceMs = 30_000
 
-/** How long an advance of a high watermark counts as proof that its leader can write: three polls at the calm pace. */
+/** How long an advance of a high watermark counts as proof that its leader can write: three normal poll intervals. */
 const recentCommitMs = 15_000
 
 /**
@@ -154,7 +160,7 @@ export interface DegradationHistory {
   readonly unprovenLinks: readonly BadLink[]
   /** The brokers that the stuck replicas have in common. */
   readonly causes: ReadonlyMap<number, ConfirmedCause>
-  /** Broker id -> Unix ms since which the canary's writes hang on that broker. */
+  /** Broker id -> the time (Unix ms) at which the canary's writes began to hang on that broker. */
   readonly notWriting: ReadonlyMap<number, number>
   /** Broker id -> `mono` ms at which it entered `notWriting`. Its writes may have failed earlier for another cause. */
   readonly notWritingAt: ReadonlyMap<number, number>
@@ -178,7 +184,10 @@ interface CommitProgress {
   readonly offsets: Offsets
   /** Leader's broker id -> one of its high watermarks has advanced after this time, in `mono` ms. */
   readonly after: ReadonlyMap<number, number>
-  /** The leaders that committed between the last two polls. That proof holds however far apart the polls are. */
+  /**
+   * The leaders that committed records between the last two polls. Such a commit shows that the leader can write,
+   * however far apart the polls are.
+   */
   readonly inLastPoll: ReadonlySet<number>
 }
 
@@ -340,7 +349,7 @@ function withReplicaEnds(
 }
 
 /**
- * Returns a test for the replicas that may make no progress without a fault: they are throttled, or their broker has
+ * Returns a test for the replicas whose lack of progress is not a fault, because they are throttled or their broker has
  * just started.
  */
 function exemptReplicas(
@@ -611,7 +620,8 @@ function judgeCatchUp({ replication, brokers, lags }: DegradationEvidence, progr
   const catchUp = new Map<number, ReplicaLagTrend>()
   for (const [id, { replicas, inSync = replicas }] of replication?.perBroker ?? []) {
     if (inSync >= replicas || brokers.get(id)?.state !== 'up') continue
-    // The total lag may shrink while one replica is stuck. Waiting does not bring that broker back in sync.
+    // Check for stuck replicas too. A broker's total lag may shrink while one replica is stuck, and waiting then does
+    // not bring the broker back in sync.
     const isStuck = progress?.links.some(
       (link) => link.follower === id && (link.stuckCount > 0 || link.notAdmitted !== undefined),
     )

@@ -16,7 +16,7 @@ import type { RegistrationHistory } from './registrations.ts'
 import { judgeSlowness, type Slowness, type SlowPeriods } from './slowness.ts'
 import { judgeUnanswered, type Unanswered } from './unanswered.ts'
 
-/** Why a broker cannot be relied on to take over, even if it is in the ISR. */
+/** Why a broker cannot be relied on to take over partitions from another broker, even if it is in the ISR. */
 export type TakeoverObstacle =
   /** The broker does not answer the exporter. */
   | 'silent'
@@ -42,7 +42,10 @@ export interface BrokerDetails {
   /** The KRaft controller has fenced the broker. */
   readonly isFenced: boolean
   readonly degraded: DegradedBroker | undefined
-  /** Set from the first slow response on. The broker is `degraded` only once the slowness has lasted. */
+  /**
+   * The broker's slow responses, from the first one on. The broker counts as `degraded` only once the slowness has
+   * lasted.
+   */
   readonly slowness?: Slowness | undefined
   /** Why new connections fail, although the broker responds on an older one. */
   readonly newConnectionFailure?: Failure | undefined
@@ -50,7 +53,7 @@ export interface BrokerDetails {
   readonly isLoginOverdue?: true | undefined
   readonly loginsHangSince?: number | undefined
   readonly unanswered?: Unanswered | undefined
-  /** The first reason why the broker cannot take over. */
+  /** The first reason why the broker cannot take over partitions. */
   readonly takeoverObstacle: TakeoverObstacle | undefined
   /** Whether the broker's in-sync replicas can be relied on to lead and to acknowledge writes. */
   readonly canTakeOver: boolean
@@ -135,7 +138,10 @@ export function hasUnansweredOffsets(broker: Broker | undefined): boolean {
   return broker?.unanswered?.isNoticed === true && broker.unanswered.hidesOffsets
 }
 
-/** This function defines what "can take over" means, for the margins, may-stop, the restart plan and the next steps. */
+/**
+ * Returns the first reason why a broker cannot take over partitions, if any. The failure margins, may-stop, the restart
+ * plan and the next steps all use this definition.
+ */
 function judgeTakeoverObstacle(
   evidence: BrokerEvidence,
   id: number,

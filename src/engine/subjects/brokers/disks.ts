@@ -64,11 +64,11 @@ const retentionCycleMs = 360_000
 const minSampleGapMs = 15_000
 /** A volume that will be full within this time is reported. That leaves an on-call engineer time to free up space. */
 const soonMs = 45 * 60_000
-/** The interval at which log directories are polled at the calm pace. */
+/** The normal interval at which log directories are polled. */
 const pollGapMs = 60_000
 /** How long a running broker's disk report stays valid. The metrics show the report for the same time. */
 const maxReportAgeMs = 180_000
-/** Bounds memory if a response is malicious. */
+/** The most log directories that are kept. The limit bounds memory if a response is malicious. */
 const maxDirectories = 1_000
 
 /**
@@ -153,7 +153,7 @@ export function withRestoredLogDirs(
 
 const urgency = { full: 0, failed: 1, filling: 2 } as const
 
-/** Returns the most urgent problem first. */
+/** Lists the problems of the log directories, the most urgent first. */
 export function judgeDisks(
   history: DiskHistory,
   brokers: BrokerVerdicts,

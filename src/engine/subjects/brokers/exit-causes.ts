@@ -56,9 +56,9 @@ export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<ServerEx
 }
 
 /**
- * Whether a successful start shows that the cause of an earlier failed start is gone. That is not so if the start died
- * without an error line, because it may have lacked memory. Nor is it so for a failed disk, which can fail again,
- * unless the error was a damaged checkpoint file: that file has been replaced.
+ * Whether a successful start shows that the cause of an earlier failed start is gone. False if that start died without
+ * an error line, because it may have lacked memory. Also false for a failed disk, which can fail again. The exception
+ * is a damaged checkpoint file, which must have been replaced.
  */
 export function isDisprovedByStart(cause: ExitCause | undefined, error: string | undefined): boolean {
   if (cause === undefined || error === undefined) return false
@@ -89,7 +89,10 @@ export interface ExitEvidence {
   readonly exit?: ServerExit | undefined
   /** An error that may lead to an exit. */
   readonly clue?: ServerExit | undefined
-  /** Whether the broker last logged a startup, its outcome, or a shutdown. A signal interrupts a startup. */
+  /**
+   * The last phase that the broker logged: a startup, its outcome, or a shutdown. `interrupted` means that a signal
+   * ended a startup.
+   */
   readonly phase?: 'starting' | 'started' | 'failed' | 'interrupted' | 'stopping' | undefined
   /** A signal has interrupted a startup since the last successful one. */
   readonly wasInterrupted?: boolean
@@ -241,7 +244,7 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
   )
   const known = causeIn(event, at) ?? clue ?? stillFull(before, event, at)
   const isNewAttempt = before.phase === 'starting' || firstLineOfFailedStart.test(event.text)
-  // The first fatal line has the cause. Later ones come from the shutdown that follows it.
+  // Keep the first fatal line, because it has the cause. Later fatal lines come from the shutdown that follows it.
   if (!isNewAttempt && before.phase === 'failed' && recent !== undefined) return before
   const quoted = { at, detail: messageOf(event), error: errorOf(event) }
   if (!isNewAttempt && !event.text.startsWith(lastLineOfFailedStart))

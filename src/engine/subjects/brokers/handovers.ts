@@ -9,16 +9,16 @@ import type { Partitions } from '../../../model/facts/topology.ts'
 export interface Handovers {
   /** The brokers that share an ISR in the last topology. */
   readonly sharing: ReadonlySet<number>
-  /** Id of a broker that has left every shared ISR -> `mono` ms of the first topology that showed it. */
+  /** For each broker that has left every shared ISR, the time (`mono` ms) of the first topology that showed this. */
   readonly leftAt: ReadonlyMap<number, number>
 }
 
 export const noHandovers: Handovers = { sharing: new Set(), leftAt: new Map() }
 
 /**
- * A broker counts as having handed over its partitions if it left its ISRs within this time of its last response. That
- * allows for polls at the calm pace. It is well below the 30 s that leaders need to remove a dead follower, so such a
- * removal is not mistaken for a handover.
+ * A broker counts as having handed over its partitions if it left its ISRs within this time of its last response. The
+ * time allows for the normal poll interval. It is well below the 30 s that leaders need to remove a dead follower, so
+ * such a removal is not mistaken for a handover.
  */
 const maxHandoverGapMs = 10_000
 

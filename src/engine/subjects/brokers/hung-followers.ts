@@ -13,7 +13,7 @@ import type { BrokerVerdicts } from './brokers.ts'
 const minHungMs = 8_000
 
 export interface HungFollower {
-  /** `mono` ms since which its probes time out. */
+  /** The time (`mono` ms) at which the broker's probes began to time out. */
   readonly since: number
   /** The broker's numbers of in-sync and out-of-sync replicas, taken `minHungMs` after `since`. */
   readonly inSync: number
@@ -44,7 +44,8 @@ export function nextHungFollowers(before: HungFollowers, inputs: HungFollowerInp
       next.set(id, { since: known?.since ?? now, inSync, outOfSync, removed: 0 })
       continue
     }
-    // Both counts must change: a deleted topic lowers only the first, and a reassignment raises only the second.
+    // Count a removal only if the in-sync count falls and the out-of-sync count rises. A deleted topic causes only the
+    // fall, and a reassignment only the rise.
     const removed = Math.max(0, Math.min(known.inSync - inSync, outOfSync - known.outOfSync))
     next.set(id, { ...known, removed })
   }

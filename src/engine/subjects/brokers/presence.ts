@@ -34,7 +34,7 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   const state = evidence.brokers.get(id)?.state
   if (state === 'up' || isRunningUnreachable(evidence.brokers.get(id))) return 'running'
   if (state !== 'down') return 'unknown'
-  // The proofs below are about the old process, so they say nothing once a new one is starting.
+  // Report unknown once a new process is starting, because the checks below show only that the old process is down.
   if (session.hasNewProcess === true) return 'unknown'
   if (session.sessionAlive === true) return 'running'
   if (session.isFencingOverdue === true) return isPortClosed(downReasonOf(evidence, id)) ? 'down' : 'unknown'
@@ -45,8 +45,8 @@ type PresenceProof = (evidence: PresenceEvidence, id: number) => boolean
 
 /**
  * Whether the broker has no registration. ZooKeeper's registrations decide if they are readable, because the brokers'
- * metadata is not updated while there is no controller. If they lack the broker but the metadata has changed since they
- * were read, the metadata decides.
+ * metadata is not updated while there is no controller. The metadata decides instead if the registrations lack the
+ * broker but were read before the metadata last changed.
  */
 const isUnregistered: PresenceProof = ({ view, coordinator, topologyChangedAt }, id) => {
   const registered = coordinator === 'kraft' || view.hasKraftTakenOver ? undefined : view.znodes?.value.brokers

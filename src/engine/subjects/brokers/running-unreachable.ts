@@ -1,7 +1,8 @@
 /**
  * Finds the brokers that are running but fail the exporter's probes. Their state is unknown instead of down, because a
  * problem with the exporter's credentials or network says nothing about clients. A broker that fails its probes counts
- * as down until there is evidence that it runs, so the report of a real failure is never delayed.
+ * as down until there is evidence that it runs, so the report of a real failure is never delayed. A broker is "proven
+ * alive" once there is such evidence.
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import { configuredSessionTimeoutMs, zookeeperReadAt } from '../../../model/facts/configs.ts'
@@ -45,7 +46,10 @@ interface ProbeFailurePeriod {
    */
   readonly firstZookeeperReadAt?: number | undefined
   readonly isProvenAlive: boolean
-  /** Set once the broker is proven alive: its followers' last log end offsets, and when they last grew (`mono` ms). */
+  /**
+   * The last log end offsets of the broker's followers, and when they last grew (`mono` ms). Set once the broker is
+   * proven alive.
+   */
   readonly followerEnds?: ReplicaEnds | undefined
   readonly appendedAt?: number | undefined
 }
@@ -71,10 +75,13 @@ export const noneRunningUnreachable: RunningUnreachableHistory = {
   lastPartitions: new Map(),
 }
 
-/** The verdicts from before the new fact. The new ones cannot be used, because they depend on the brokers' states. */
+/**
+ * The verdicts from before the newest poll result. The new verdicts cannot be used here, because they depend on the
+ * brokers' states, which this file helps to decide.
+ */
 interface EarlierVerdicts {
   readonly brokers: BrokerVerdicts
-  /** Keeps its identity until the state of a broker changes. */
+  /** The states of the brokers. The object keeps its identity until one of the states changes. */
   readonly brokerStates: BrokerVerdicts
   readonly runningUnreachable: RunningUnreachableHistory
   readonly coordinator: QuorumKind | undefined
@@ -161,8 +168,8 @@ export function provenAlive({ silences }: RunningUnreachableHistory): readonly n
 }
 
 /**
- * The periods of the brokers at whose address another server responds. Such a broker stays down, because clients fail
- * at that address too. But it may still replicate over another listener.
+ * The periods of failed probes for the misrouted brokers, at whose address another server responds. Such a broker still
+ * counts as down, because clients fail at that address too. But it may still replicate over another listener.
  */
 function misroutedPeriods(facts: Facts): Map<number, ProbeFailurePeriod> {
   const periods = new Map<number, ProbeFailurePeriod>()
@@ -217,7 +224,8 @@ function nextProbeFailurePeriod(facts: Facts, id: number, isClosed: boolean): Pr
   const { view, liveness, before, now } = facts
   const { coordinator } = before
   if (coordinator === undefined || !isMember(facts, id) || !isReplicating(facts, id)) return undefined
-  // Without a quorum no session expires and no ISR shrinks, so a dead broker looks like a member.
+  // Check the quorum, because without one no session expires and no ISR shrinks. A dead broker then still looks like a
+  // member of the cluster.
   const hasQuorum = judgeQuorums(before.quorums, view, liveness, now.mono).get(coordinator)?.available
   if (hasQuorum === false || before.quorums.lost.has(coordinator)) return undefined
   const known = before.runningUnreachable.silences.get(id)
@@ -261,8 +269,8 @@ function isReplicating({ before }: Facts, id: number): boolean {
     earlier?.layout === known.partitions.layout && listLength(earlier.isr, row) === 1
   const rows = rowsWithoutFollowers(known.partitions, brokerStates).get(id) ?? []
   if (lastResponseAt(before.sessions.responseTimes, id) !== undefined) return rows.every(wasAlone)
-  // The exporter has never reached this broker, so it cannot know when the followers left. A single one may have left
-  // earlier through its own fault, and is no evidence against the leader.
+  // The exporter has never reached this broker, so it cannot know when the followers left the ISR. A single follower
+  // may have left earlier through its own fault, so one missing follower is no evidence against the leader.
   const followers = rows.flatMap((row) => [...listOf(known.partitions.replicas, row)]).filter((other) => other !== id)
   return new Set(followers).size <= 1
 }
@@ -429,7 +437,7 @@ const committersOf = memoize((current: Offsets, first: Offsets, { layout, leader
   if (current.layout !== layout || first.layout !== layout) return ids
   leader.forEach((id, row) => {
     const isSameLog = first.answeredBy[row] === id && current.answeredBy[row] === id
-    // The two offsets come from separate requests, so either may be the higher one.
+    // Take the higher of the two offsets. They come from separate requests, so either may be the newer one.
     const appended = Math.max(first.commits?.logEnd[row] ?? Infinity, first.latest[row] ?? Infinity)
     if (isSameLog && (current.latest[row] ?? 0) > appended) for (const member of listOf(isr, row)) ids.add(member)
   })

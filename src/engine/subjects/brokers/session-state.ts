@@ -50,7 +50,7 @@ export interface SessionState {
    * KRaft, the broker of a combined node has shut down, and its controller still runs.
    */
   readonly isStopping?: true
-  /** Since when (`mono` ms) the new process has accepted connections, if it does. */
+  /** The time (`mono` ms) at which the new process began to accept connections, if it has begun. */
   readonly listensSince?: number
 }
 
@@ -139,8 +139,8 @@ function kraftSessionState(evidence: SessionEvidence, id: number, unresponsiveMs
   const timeoutMs = kraftTimeoutMs(view.configs?.value)
   // During an election the full timeout is left, because the next quorum leader restarts every broker's timeout.
   const leftMs = isElecting ? timeoutMs : timeoutMs - unresponsiveMs
-  // How long fencing was overdue when the last Metadata request was sent. It may never come, because a broker whose
-  // request threads are deadlocked still sends heartbeats.
+  // How long fencing was overdue when the last Metadata request was sent. The broker may never be fenced, because a
+  // broker whose request threads are deadlocked still sends heartbeats.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
   const reason = downReasonOf(evidence, id)
   const hasStopped = hasStoppedFetching(evidence, id)
@@ -222,8 +222,8 @@ function zookeeperSessionState(evidence: SessionEvidence, id: number, unresponsi
   }
   const isRefused = isPortClosed(downReasonOf(evidence, id))
   const blocked = isRefused ? { startBlockedSeconds: Math.max(1, secondsOf(leftMs)) } : {}
-  // A broker that shuts down will close its session, so there is no expiry to count down to. Its next start must still
-  // wait.
+  // A broker that shuts down will close its session, so there is no expiry to count down to. But the broker still
+  // cannot start again until that session has ended.
   if (!isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, ...blocked }
   // Show a countdown only with evidence that the broker has failed, because ZooKeeper also reports an expiry time for a
   // session that is being renewed.

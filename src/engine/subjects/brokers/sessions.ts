@@ -25,7 +25,7 @@ export interface SessionHistory {
   readonly lastDump: AcceptedDump | undefined
   /**
    * The exporter's connection for reading znodes, and `mono` ms of its first read. An election closes every connection,
-   * so there has been none since that read.
+   * so no election has happened since that read.
    */
   readonly connected?: { readonly id: Znodes['connection']; readonly since: number }
   readonly responseTimes: ResponseTimes

@@ -6,8 +6,8 @@ import { hasClosedPort, type BrokerVerdicts } from './brokers.ts'
 /** A broker that needs longer than this for its offsets is slow. ListOffsets for many partitions may take seconds. */
 const slowOffsetsMs = 10_000
 /**
- * How long a broker must have been slow in total to count as degraded. One long GC pause is not enough, because it
- * counts only for the three probes after it.
+ * How long a broker must have been slow in total to count as degraded. One long GC pause is not enough, because a slow
+ * response affects the measured response time only for the next three probes.
  */
 const lastingMs = 30_000
 /**
@@ -17,7 +17,7 @@ const lastingMs = 30_000
 const promptMs = 10_000
 /** A slow period also ends once the broker has not responded for this long. The broker is then simply down. */
 const maxUnresponsiveMs = 60_000
-/** The most that one update adds to a period. A longer gap between two facts is a pause of the exporter. */
+/** The most that one update adds to a period. A longer gap between two updates is a pause of the exporter. */
 const maxStepMs = 10_000
 
 /** A period in which a broker responds slowly, with short interruptions. Points in time are in `mono` ms. */

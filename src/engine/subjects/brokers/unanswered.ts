@@ -14,8 +14,9 @@ const noticeAfterMs = 5_000
  */
 const returnGraceMs = 10_000
 /**
- * How long an unconfirmed Fetch sets `blocksStops`, because it may still turn out to be blocked in the broker. After
- * this time the gate normally abandons it, and the next Fetch shows whether it was only lost.
+ * How long an unanswered Fetch sets `blocksStops` while it is unknown whether the Fetch is blocked in the broker or was
+ * lost in the network. After this time the gate (the per-broker request limiter) normally abandons the Fetch, and the
+ * next one shows whether it was only lost.
  */
 const fetchUncertaintyMs = 300_000
 
@@ -38,8 +39,9 @@ export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'>
   /** Whether the broker must not be relied on to take over partitions or replicas. */
   readonly blocksStops: boolean
   /**
-   * When the request became `isNoticed` (`mono` ms). Undefined before that, and for a Fetch. Once the request is stuck,
-   * the wait of `broker_degraded` counts from this time, so that the repeat that confirms it does not delay the alert.
+   * When the request became `isNoticed` (`mono` ms). Undefined before that, and for a Fetch. A request counts as stuck
+   * only after a retry has confirmed it. The wait of the alert `broker_degraded` counts from this earlier time, so that
+   * the retry does not delay the alert.
    */
   readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */

@@ -1,7 +1,7 @@
 /**
  * Finds the undecided brokers: they fail their probes while the metadata gives them partitions, and either the probe or
- * the metadata may simply be out of date. Whether their partitions are served is unknown until the newer fact arrives,
- * or the wait for it times out.
+ * the metadata may simply be out of date. Whether their partitions are served is unknown until a newer probe or newer
+ * metadata arrives, or the wait for it times out.
  *
  * - In a controlled shutdown, a broker hands over its partitions and closes its port. The probe notices at once, but the
  *   last metadata is up to 5 s old and still names the broker. After a crash, the next metadata names it too.
@@ -27,15 +27,15 @@ interface Wait {
 export type UndecidedBrokers = ReadonlyMap<number, Wait>
 
 /**
- * The longest wait for each kind of fact. The wait for metadata is short because a crash must be reported within a
- * second. A probe is due within 0.5 s, and may take 1.5 s.
+ * The longest wait for newer metadata, and for a newer probe. The wait for metadata is short because a crash must be
+ * reported within a second. A probe is due within 0.5 s, and may take 1.5 s.
  */
 const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
 
 /**
- * Metadata that still shows the broker in a shared ISR decides only if it was requested at least this long after the
- * port closed. With ZooKeeper, the port closes before the other brokers have applied the handover. On a busy host, a
- * gap of 140 ms was seen.
+ * How long after a broker's port has closed the metadata may still predate its handover. Metadata that shows the broker
+ * in a shared ISR decides its state only if it was requested after this delay. With ZooKeeper, the port closes before
+ * the other brokers have applied the handover. On a busy host, a gap of 140 ms was seen.
  */
 export const handoverDelayMs = 250
 

@@ -13,7 +13,7 @@ import {
 /** A busy controller may take this long to send its first metadata to a broker that has just registered. */
 export const firstMetadataMs = 30_000
 
-/** Broker id -> `mono` ms since which it has responded with an empty list of brokers. */
+/** Broker id -> the time (`mono` ms) at which the broker began to respond with an empty list of brokers. */
 export type WithoutMetadata = ReadonlyMap<number, number>
 
 export interface MetadataInputs {
@@ -21,7 +21,7 @@ export interface MetadataInputs {
   readonly liveness: Liveness | undefined
   /** Whether the other brokers list this one. */
   readonly isMember: (broker: number) => boolean
-  /** Without a working controller no broker gets metadata, and that is not the broker's fault. */
+  /** Whether a controller works. Without one no broker gets metadata, so missing metadata is not the broker's fault. */
   readonly hasController: boolean
 }
 

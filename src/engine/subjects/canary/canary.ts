@@ -38,7 +38,10 @@ export interface CanaryFailure {
   readonly since: number
   /** The state of the canary's own replicas explains the failure, so it says nothing about other topics. */
   readonly isOwn?: true
-  /** If the failure had to be confirmed: when it would otherwise have been reported, in `mono` ms. */
+  /**
+   * Set if the failure had to be confirmed first: the time (`mono` ms) at which it would have been reported without
+   * that wait.
+   */
   readonly heldSince?: number
 }
 
@@ -49,11 +52,14 @@ export interface CanaryVerdict {
   /** Leader's broker id -> why writes through it fail, for longer than an ordinary leader change takes. */
   readonly failing: ReadonlyMap<number, CanaryFailure>
   /**
-   * The brokers whose failure is unconfirmed: one lost request would explain it, or the next write is withheld. Absent
-   * instead of empty.
+   * The brokers whose failure is unconfirmed, because one lost request would explain it, or because the exporter has
+   * not sent the next write. Absent if there are none.
    */
   readonly unconfirmed?: readonly number[]
-  /** Broker id -> Unix ms since which it has been much slower than its peers, for a minute or more. */
+  /**
+   * Broker id -> the time (Unix ms) at which it became much slower than its peers. Lists only the brokers that have
+   * been slow for a minute or more.
+   */
   readonly slow: ReadonlyMap<number, number>
   /** The brokers that are up and lead no partition of the topic. */
   readonly uncovered: readonly number[]
@@ -62,14 +68,14 @@ export interface CanaryVerdict {
 }
 
 /**
- * How long writes must fail before that is reported. During a leader change or a GC pause they fail for less. With a
- * write every second, a failure is still shown within five seconds.
+ * How long writes must fail before that is reported. A leader change or a GC pause makes them fail for a shorter time.
+ * With a write every second, a failure is still shown within five seconds.
  */
 const minFailureMs = 3_000
 
 /**
- * A write's outcome is outdated once the next outcome is this late. That is longer than a write and its read take to
- * reach their deadlines.
+ * The last write's outcome counts as outdated once the next outcome is overdue by this much. The time is longer than
+ * the deadlines of a write and its read.
  */
 const maxOutcomeDelayMs = 10_000
 
@@ -93,8 +99,8 @@ export function judgeCanary(
   const unconfirmed: number[] = []
   for (const [id, writes] of history.writes) {
     const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, cluster, now) : undefined
-    // A broker whose writes failed and are now withheld stays unconfirmed, because only a successful write ends a
-    // failure.
+    // If a broker's writes failed and the exporter now sends it none, its failure stays unconfirmed, because only a
+    // successful write ends a failure.
     if (writes.failures !== undefined && canary.byBroker.get(id)?.isWithheld === true && !outcomes.has(id))
       unconfirmed.push(id)
     if (failure === undefined) continue
@@ -115,8 +121,8 @@ export function judgeCanary(
 
 /**
  * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it no longer
- * leads a partition of the topic, if its outcome is outdated or unconfirmed, or if a setup problem or the gate
- * prevented the write.
+ * leads a partition of the topic, if its outcome is outdated or unconfirmed, or if a setup problem or the gate (the
+ * per-broker request limiter) prevented the write.
  */
 export function lastOutcomes(
   history: CanaryHistory,
@@ -138,7 +144,7 @@ function observedOutcomes(
   if (view.canary === undefined) return outcomes
   const { value: canary, at } = view.canary
   const tested = new Set(canaryPartitions(topology, canary.topic).map(({ broker }) => broker))
-  // A write waits for its followers, so any slow broker can delay it.
+  // Use the response time of the slowest broker. A write waits for its followers, so any slow broker can delay it.
   const responseMs = slowestProbeMs(view)
   const maxAgeMs = stretchedDeadlineMs(canary.intervalMs + maxOutcomeDelayMs, responseMs)
   for (const [id, { last, unansweredSince }] of writes) {
@@ -169,7 +175,8 @@ function lastingFailure(
   // Ignore a single rejected write. With a long interval between writes, it would otherwise count as a failure for the
   // whole interval.
   if (!hasTimedOut && failures?.count === 1 && unansweredSince === undefined) return undefined
-  // The leader may have moved since the last topology, which leaves the canary writing to a former leader.
+  // Wait for newer metadata. The leader may have moved since the last topology, and the canary may be writing to a
+  // former leader.
   if (error === 'no_leader' && (cluster.topologyAt?.last ?? -Infinity) < since.mono + metadataDelayMs) return undefined
   const isDelayed = failures !== undefined && now.mono < failures.delayedUntil
   const cause = causeOf(id, error, { view, cluster, now, wasHanging: failures?.isHanging === true, isDelayed })
@@ -239,7 +246,10 @@ function setupProblemOf(
   return setupErrors.find((error) => errors.has(error))
 }
 
-/** Broker id -> Unix ms since which the canary has found that this leader appends nothing to any of its partitions. */
+/**
+ * The leaders that append nothing to any of their partitions according to the canary, each with the time (Unix ms) at
+ * which that began.
+ */
 export function leadersNotWriting(verdict: CanaryVerdict | undefined, { canary }: View): ReadonlyMap<number, number> {
   const notWriting = new Map<number, number>()
   for (const [id, { cause, since }] of verdict?.failing ?? []) {

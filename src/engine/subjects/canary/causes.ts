@@ -35,7 +35,7 @@ export interface CanaryPartition {
   readonly followers: readonly number[]
 }
 
-/** The results of `canaryPartitions`, which every judgement calls. */
+/** Caches the results of `canaryPartitions`, because every judgement calls it. */
 const listed = new WeakMap<Topology['partitions'], { topic: string; partitions: readonly CanaryPartition[] }>()
 
 /** The partitions of the canary's topic. Empty if the topology lacks the topic. */
@@ -120,12 +120,12 @@ function respondsToProbes(id: number, { view, cluster, now }: CauseInputs): bool
   return returnedAt === undefined || now.mono - returnedAt >= minResponsiveMs
 }
 
-/** A healthy follower has fetched a record this long after it was sent. */
+/** The time within which a healthy follower fetches a record after it was sent. */
 const replicationDelayMs = 500
 
 /**
- * The in-sync followers that hold back the high watermark of a failed write's partition. If the replicas' offsets name
- * none, these are the in-sync followers that are down.
+ * The in-sync followers that hold back the high watermark of a failed write's partition. If the replicas' offsets show
+ * no such follower, returns the in-sync followers that are down.
  */
 export function laggingFollowers(
   { partition }: CanaryAttempt,

@@ -28,13 +28,13 @@ interface WriteFailureRun {
   readonly count: number
   readonly cause: CanaryCause
   /**
-   * Since when the leader may have appended nothing. Not set while it is known to work, as when it reports a lagging
-   * follower.
+   * The time from which the leader may have appended nothing. Not set while the leader is known to work, as when it
+   * reports a lagging follower.
    */
   readonly notWritingSince?: Instant | undefined
   /** The broker has responded to probes but not to the write for so long that a pause is ruled out. */
   readonly isHanging: boolean
-  /** `mono` ms until which a slow round trip explains that the last write has no response. */
+  /** Until this time (`mono` ms), a slow round trip explains why the last write has no response. */
   readonly delayedUntil: number
   /**
    * Set while one lost request would explain all failures of the run. `skipped` counts the writes that were not sent
@@ -72,7 +72,7 @@ export interface CanaryHistory {
   /** By broker id. A broker stays for as long as it is expected, because its counters must not restart. */
   readonly totals: ReadonlyMap<number, BrokerTotals>
   readonly suspects: SuspectedBrokers
-  /** undefined before the canary's first fact. */
+  /** The number of records that the canary has found to be lost. undefined before its first report. */
   readonly lostRecords: number | undefined
   /** Unix ms at which the canary last found that a record was lost. */
   readonly lostAt: number | undefined
@@ -116,7 +116,8 @@ export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): Canary
   for (const [id, broker] of byBroker) {
     if (!view.knownBrokers.has(id)) continue
     const known = { writes: before.writes.get(id) ?? noWrites, totals: before.totals.get(id) ?? noTotals }
-    // The canary shares the exporter's credentials and network, so these failures say nothing about clients.
+    // Ignore the failures of a broker that runs but is unreachable. The canary shares the exporter's credentials and
+    // network, so these failures say nothing about clients.
     if (isRunningUnreachable(cluster.brokers.get(id))) {
       const newestSentAt = broker.attempts.at(-1)?.sentAt.mono ?? known.totals.newestSentAt
       totals.set(id, { ...known.totals, newestSentAt })
@@ -215,8 +216,8 @@ function nextFailures(
 }
 
 /**
- * Whether one lost request still explains the run of failures. It no longer does once Kafka reports an error, or a
- * second attempt is sent and fails.
+ * Whether one lost request still explains the run of failures. That explanation is ruled out once Kafka reports an
+ * error, or a second attempt is sent and fails.
  */
 function nextUncertainty(
   before: WriteFailureRun | undefined,

@@ -31,11 +31,11 @@ const slowFactor = 5
  */
 const minExcessMs = 200
 
-/** A broker is slow once it has been a suspect for this long without a break. */
+/** A broker counts as slow once the latencies have pointed to it for this long without a break. */
 const minSlowMs = 60_000
 /**
- * A slow broker stays slow for this long after it was last a suspect, so that a latency near the threshold does not
- * flap.
+ * A slow broker stays slow for this long after the latencies last pointed to it, so that a latency near the threshold
+ * does not flap.
  */
 const slowHoldMs = 10_000
 
@@ -54,7 +54,7 @@ export function withSamples(
 /** Broker id -> when the latencies first pointed to the broker, and (in `mono` ms) when they last did. */
 export type SuspectedBrokers = ReadonlyMap<number, { readonly since: Instant; readonly lastAt: number }>
 
-/** Broker id -> Unix ms since which it has been slow. */
+/** Broker id -> the time (Unix ms) at which the broker became slow. */
 export function slowBrokers(suspects: SuspectedBrokers, now: Instant): ReadonlyMap<number, number> {
   const slow = [...suspects].filter(
     ([, { since, lastAt }]) => lastAt - since.mono >= minSlowMs && now.mono - lastAt <= slowHoldMs,

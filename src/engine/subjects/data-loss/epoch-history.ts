@@ -1,6 +1,6 @@
 /**
- * Updates the stored high watermarks and replica epochs with each new fact. The data loss check needs both. Also
- * decides which OffsetForLeaderEpoch queries the source `epochs` sends next.
+ * Updates the stored high watermarks and replica epochs with each new fact (the result of a poll). The data loss check
+ * needs both. Also decides which OffsetForLeaderEpoch queries the source `epochs` sends next.
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import type { DataLoss } from '../../../model/records/data-loss.ts'
@@ -79,11 +79,14 @@ interface EpochProgress {
   readonly ends: StoredEnds
   readonly dataLoss: DataLoss
   readonly lastReplicaPoll: ReplicaPoll | undefined
-  /** The new fact may have changed which queries are due. */
+  /** Whether the new fact may have changed which queries are due. */
   readonly affectsQueries: boolean
 }
 
-/** Ignores a fact whose list of partitions differs from the topology's, because its indexes would not match. */
+/**
+ * Applies a new fact to the stored high watermarks and epochs. A fact whose list of partitions differs from the
+ * topology's is ignored, because its indexes would not match.
+ */
 function applyFact(
   progress: EpochProgress,
   { arrived, view, topology: { partitions }, now }: EpochInputs,

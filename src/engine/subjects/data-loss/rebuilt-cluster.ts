@@ -35,7 +35,7 @@ export function isRebuilt(former: FormerCluster, now: Topology, canaryTopic: str
   if (service.isManaged || service.isStateless || !hasRealIsr(service) || isProxied(last) || isProxied(now))
     return false
   if (last.clusterId === now.clusterId) return true
-  // Rule out a switch to a standby cluster, which has topics, or brokers with other addresses.
+  // Rule out a switch to a standby cluster. A standby cluster has topics, or its brokers have other addresses.
   const isEmpty = now.partitions.layout.topics.every(({ name, internal }) => internal || name === canaryTopic)
   return (
     isEmpty && now.brokers.some(({ host, port }) => last.brokers.some((old) => old.host === host && old.port === port))

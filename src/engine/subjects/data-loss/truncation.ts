@@ -92,7 +92,10 @@ interface Draft extends StoredEnds {
   readonly watermarks: WatermarksDraft
 }
 
-/** The partition indexes in `answers` must be those of `ends`. */
+/**
+ * Checks the leaders' OffsetForLeaderEpoch responses for lost records. The partition indexes in `answers` must be those
+ * of `ends`.
+ */
 export function checkEpochEnds(ends: StoredEnds, answers: readonly EpochEnd[]): Checked {
   const { placement } = ends
   const draft = { placement, watermarks: copyWatermarks(ends.watermarks), replicas: copyReplicaEpochs(ends.replicas) }

@@ -213,7 +213,8 @@ function retireFallenWatermark(draft: WatermarksDraft, row: number, poll: Offset
 
 function keepForCheck(draft: WatermarksDraft, row: number, notBefore?: number): void {
   if (draft.unchecked.has(row)) return
-  // Avoids a spread, because this runs for tens of thousands of partitions after a broker failure.
+  // Copy the fields one by one instead of with spread syntax, because this runs for tens of thousands of partitions
+  // after a broker failure.
   const { epoch, highWatermark, logStart } = watermarkAt(draft, row)
   draft.unchecked.set(row, { epoch, highWatermark, logStart, notBefore })
 }

@@ -1,6 +1,7 @@
 /**
  * Decides whether a lag may consist of aborted records, which no consumer commits. Only a Fetch shows that, and the
- * exporter's Fetch can be withheld or lost. Such a lag has no known age, so it neither starts nor resolves an alert.
+ * exporter may not send that Fetch, or the Fetch may get lost. Such a lag has no known age, so it neither starts nor
+ * resolves an alert.
  */
 import { offsetsTopic, topicNameAt, type Commits } from '../../../model/facts/groups.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
@@ -10,7 +11,7 @@ import { pausedMs, pollMs } from './times.ts'
 
 /**
  * How long a lag may be treated as possibly aborted, and so the longest time for which a stuck consumer goes unnoticed.
- * It is twice the time for which a broker gets no Fetch after a lost one.
+ * After a lost Fetch, the exporter sends that broker no new one for half of this time.
  */
 const maxUncertaintyMs = 600_000
 /**

@@ -1,9 +1,11 @@
 /**
  * What the engine remembers of each committed offset, and its storage in typed arrays. progress.ts updates it.
  *
- * Example of the terms: the offset last moved 30 s ago (`unmovedMs`).
- * - If the next record is 100 s old (`ageMs`), it has waited for a commit for all 30 s (`waitedMs`). It was already
- *   70 s old when the last commit left it unread (`backlogMs`), so the consumer is behind.
+ * Three durations describe a committed offset. `unmovedMs` is the time since the offset last moved. `ageMs` is the age
+ * of the next record. That age splits into `waitedMs`, the part since the last commit, and `backlogMs`, the part before
+ * it. Suppose that the offset last moved 30 s ago:
+ * - If the next record is 100 s old, `waitedMs` is 30 s and `backlogMs` is 70 s. The consumer is behind, because its
+ *   last commit did not reach a record that was already 70 s old.
  * - If the next record is 10 s old, the partition was quiet for 20 s. `waitedMs` is 10 s, and `backlogMs` is 0.
  */
 import { pausedMs, pollMs } from './times.ts'
@@ -30,25 +32,26 @@ export class CommitHistory {
    * on.
    */
   intervalMs = Number.NaN
-  /** The age that the oldest record had reached at the last commit that was not late. */
+  /** The age of the oldest unread record when the group last committed on time. */
   dueAgeMs = Number.NaN
-  /** The time since a commit last left a backlog. */
+  /** The time since a commit last left old records unread (see `leftBacklog`). */
   sinceBacklogMs = Number.NaN
   /** How fast the group consumes, in records per ms. */
   pace = Number.NaN
   /** The records after the commit that Kafka has deleted. The consumer may have read them first. */
   deleted = 0
   /**
-   * The time since the last change of leader or coordinator that happened while the consumer was not already paused.
+   * The time since the partition's leader or the group's coordinator last changed. A change is ignored if the consumer
+   * had already paused.
    */
   sinceFailoverMs = Number.NaN
-  /** False if `ageMs` is only an upper bound. */
+  /** Whether `ageMs` is the record's actual age. False if it is only an upper bound. */
   isDated = false
-  /** The last commit ended a pause that was later than usual. */
+  /** The last commit came later than usual. */
   wasLate = false
   /**
-   * The partition falls behind only because its commits are rare: a usual pause has been long enough for that, and no
-   * prompt commit has followed.
+   * The partition falls behind only because its commits are rare. Set once a usual pause between commits has been long
+   * enough to build up a lag, and cleared by a prompt commit.
    */
   isPeriodic = false
   /**
@@ -58,7 +61,7 @@ export class CommitHistory {
   mayLagBeProcessed = false
   /** The lag may consist of aborted records. See aborted.ts. */
   mayBeAborted = false
-  /** The facts show that the deleted records were not read. */
+  /** The deleted records are known not to have been read. */
   isLost = false
   /** The group had no consumers when the records were deleted, so it cannot have read them. */
   isLossCertain = false
@@ -80,9 +83,10 @@ export class CommitHistory {
   }
 
   /**
-   * Whether the last commit left records unread that were over 40 s old. A consumer that commits rarely gets a third of
-   * its usual wait if that is more, because records arrive while it flushes. Example: a sink that commits every 10 min
-   * may leave 200 s. A smaller share would call a slow flush a backlog, and a larger one would hide a real backlog.
+   * Whether the last commit left records unread that were over 40 s old. For a consumer that commits rarely, the
+   * threshold rises to a third of its usual wait, because records arrive while it flushes. Example: a sink that commits
+   * every 10 min may leave 200 s. A smaller share would call a slow flush a backlog, and a larger one would hide a real
+   * backlog.
    */
   get leftBacklog(): boolean {
     return this.hasMoved && this.backlogMs > Math.max(pausedMs, this.intervalMs >= pausedMs ? this.usualWaitMs / 3 : 0)
@@ -119,18 +123,24 @@ export class CommitHistory {
     return this.usualWaitMs >= pausedMs && pauseMs <= 2 * this.usualWaitMs
   }
 
-  /** Whether `intervalMs` can be trusted. It cannot after one late commit, which may have ended a hang. */
+  /**
+   * Whether `intervalMs` can be trusted. False after a single late commit, which may be the end of a hang and not a new
+   * interval.
+   */
   get hasCommitInterval(): boolean {
     return !Number.isNaN(this.intervalMs) && !this.wasLate
   }
 
-  /** The partition's own interval, or else `ofGroup`, the longest one among the group's partitions. */
+  /**
+   * The expected time between commits: the partition's own interval, or else `ofGroup`, the longest interval among the
+   * group's partitions.
+   */
   expectedIntervalMs(ofGroup = Number.NaN): number {
     return this.hasCommitInterval || Number.isNaN(ofGroup) ? this.intervalMs : Math.max(ofGroup, this.usualWaitMs || 0)
   }
 }
 
-/** The state file has the cells in this order, so new ones go at the end. */
+/** The index of each field within a row. The state file has the fields in this order, so new ones go at the end. */
 const cell = {
   partition: 0,
   lag: 1,
@@ -230,7 +240,7 @@ export function readCommitHistory(
   return commitHistory
 }
 
-/** The offset is not written, because `offsets` is the poll's own column. */
+/** Writes `commitHistory` into a row. The offset is not written, because `offsets` is the poll's own column. */
 export function writeCommitHistory({ cells }: CommitHistories, row: number, commitHistory: CommitHistory): void {
   const at = row * cellsPerRow
   cells[at + cell.partition] = commitHistory.partition

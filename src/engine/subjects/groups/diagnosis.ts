@@ -17,7 +17,7 @@ export type GroupLevel = (typeof groupLevels)[number]
 
 interface DiagnosisTraits {
   readonly level: GroupLevel
-  /** Absent if nothing is wrong, or if the facts do not show it. */
+  /** Which side causes the problem. Absent if nothing is wrong, or if the cause is unknown. */
   readonly cause?: 'kafka' | 'application' | 'producer'
 }
 
@@ -103,7 +103,7 @@ export interface PollFacts {
   readonly nowMs: number
   readonly isValid: (row: number) => boolean
   readonly areAllValid: boolean
-  /** undefined while every partition accepts writes. */
+  /** Tests whether a row's partition rejects writes. undefined while every partition accepts writes. */
   readonly isUnwritable: ((row: number) => boolean) | undefined
   readonly blocked: readonly BlockedPartition[]
 }
@@ -115,7 +115,10 @@ export interface GroupActivity {
   readonly rebalancingMs: number
   /** The group has been rebalancing without a commit for longer than a deployment takes. */
   readonly isRebalancing: boolean
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  /**
+   * The grace period: how long an outage has lasted in which Kafka may have refused the group's commits. See
+   * `graceMsOf`.
+   */
   readonly graceMs: number
   readonly hasOffsets: boolean
   readonly hadMembers: boolean
@@ -132,9 +135,10 @@ export interface GroupActivity {
    */
   readonly isInactive: boolean
   /**
-   * The group looks like a batch job that waits for its next run. Example: it was idle for 60 min, ran for under 20 min
-   * (a third), and has now been idle for at most 90 min (1.5 times). With larger factors, a service that has died twice
-   * would count as a batch job. Smaller ones would report a job that runs long or starts late as gone.
+   * The group looks like a batch job that waits for its next run. Its last run took less than a third of the idle
+   * period before that run, and it has now been idle for at most 1.5 times that period. After 60 min idle, these limits
+   * are 20 min and 90 min. With larger factors, a service that has died twice would count as a batch job. Smaller ones
+   * would report a job that runs long or starts late as gone.
    */
   readonly isBetweenRuns: boolean
   readonly trend: LagTrend | undefined

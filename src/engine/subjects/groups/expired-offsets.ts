@@ -24,9 +24,9 @@ export const positionsIn = (rows: CommitHistoryRows): readonly Position[] =>
  * The offsets that have expired one by one while records were waiting. A quiet partition is left out: its offset also
  * expires under a running consumer that uses assign(), which keeps its position and skips nothing.
  *
- * Example: with offsets kept for 7 days, a missing offset counts if it was seen unmoved for 3.5 days and its next
- * record was a minute old. The full 7 days would miss a commit that predates the first poll. Much less would count
- * offsets that were deleted on purpose.
+ * A missing offset counts if it was seen unmoved for half of the offsets' retention (3.5 of 7 days), and its next
+ * record was a minute old. Requiring the full retention would miss a commit that predates the first poll. Requiring
+ * much less would count offsets that were deleted on purpose.
  */
 export function vanishedPositions(
   before: CommitHistoryRows,

@@ -179,8 +179,8 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
   const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
   const mustCommit = expectedGroups(poll.limits).has(group.id) || isEndless(rebalances)
-  // Example: the group had members 10 min ago, and after a gap in the polls it is empty with higher offsets. That
-  // commit gets the time of the gap's start, because the current time would suggest that consumers still run.
+  // A commit that happened during a gap in the polls gets the time of the gap's start, if the group had members before
+  // the gap and is empty after it. The current time would suggest that consumers still run.
   const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
   const committedAt = hasLeftInGap ? before.seenAt : nowMs
   const isUsed = members > 0 || (hasAdvanced && !hasLeftInGap)
@@ -215,8 +215,8 @@ function nextUsage(before: GroupUsage, polled: Polled, poll: Poll): GroupUsage {
     resets: nextResets(before.resets, moved.resets, topics, nowMs),
     lost,
     lostAt: lost > before.lost ? nowMs : before.lostAt,
-    // Take no mark during a grace period. A commit that is first seen after a failover may be from before the failover,
-    // so the lag is no longer at its low point.
+    // Take no lag sample (mark) during a grace period. A commit that is first seen after a failover may be from before
+    // the failover, so the lag is no longer at its low point.
     marks: hasAdvanced && graceMs === 0 ? withMark(marks, moved, nowMs) : marks,
   }
 }
@@ -298,7 +298,8 @@ function followTopics(before: GroupUsage, polled: Polled, graceMs: number, poll:
       poll,
     )
     found.topics.push(usage)
-    // The sum also shows a first commit, and progress in partitions for which the state file had no room.
+    // Also compare the sum of the committed offsets. It shows a first commit, and progress in partitions for which the
+    // state file had no room.
     found.hasAdvanced ||=
       movement.hasAdvanced ||
       usage.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
@@ -318,7 +319,8 @@ function followTopics(before: GroupUsage, polled: Polled, graceMs: number, poll:
     const expired = ifExpired(gone, before.type, poll)
     if (expired !== undefined) found.topics.push(group.assignment?.size ? { ...expired, isDropped: true } : expired)
     else if (gone.partitions > 0 && poll.hiddenTopics.has(gone.topic)) found.topics.push(asHidden(gone))
-    // Without a commit, only the assignment shows the topic, and a rebalance hides that.
+    // Keep a topic without commits while the group has no assignment. Only the assignment shows that the group reads
+    // such a topic, and a rebalance hides the assignment.
     else if (gone.partitions === 0 && !group.assignment?.size) found.topics.push(withoutAssignment(gone, group, poll))
   }
   return found
@@ -358,8 +360,9 @@ function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonl
 }
 
 /**
- * Joins rebalances without a commit between them into one run. Example: polls find the group rebalancing at 0 s, Stable
- * at 15 and 30 s, and rebalancing at 45 s. That is one run of 45 s, which counts as endless from 40 s on (`isEndless`).
+ * Joins rebalances into one run if there is no commit between them. Example: polls find the group rebalancing at 0 s,
+ * Stable at 15 and 30 s, and rebalancing at 45 s. That is one run of 45 s, which counts as endless from 40 s on
+ * (`isEndless`).
  *
  * The run ends with a commit, after 60 s of Stable, or if the group is Empty 10 min after its last rebalance. That is
  * twice the 5 min for which Kubernetes may by default delay the restart of a consumer that keeps crashing.

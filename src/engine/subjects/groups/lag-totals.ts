@@ -124,7 +124,7 @@ export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: CommitHistor
   return totals
 }
 
-/** Changes `totals` in place, because there may be half a million rows. */
+/** Adds one row to `totals`. It changes the object in place, because there may be half a million rows. */
 function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: CommitHistory): void {
   const { commits, nowMs } = poll
   const isValid = poll.isValid?.(row) !== false
@@ -162,7 +162,7 @@ function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: Com
 }
 
 export interface Lag {
-  /** undefined if the lag of no partition is known. */
+  /** The lag in records. undefined if it is unknown in every partition. */
   readonly records: number | undefined
   /** The age of the oldest unread record. */
   readonly seconds: number | undefined

@@ -15,7 +15,7 @@ export interface LagMark {
   readonly lag: number
   readonly committed: number
   readonly partitions: number
-  /** The age of the oldest record that the commit has passed. */
+  /** The age of the oldest record that this commit has newly covered. */
   readonly passedAgeMs?: number | undefined
 }
 
@@ -83,18 +83,19 @@ export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | 
 const paceOf = (from: LagMark, to: LagMark): number => (to.committed - from.committed) / (to.at - from.at)
 
 /**
- * Distinguishes a gap in the polls from a stall of the consumers. Example: at 100 records/s, 120 s without a mark
- * should bring 12,000 records. Between 9,000 and 15,000, the trend continues. A wider band would count a stall as slow
- * reading, and a narrower one would drop the trend at each small change of pace.
+ * Distinguishes a gap in the polls from a stall of the consumers. The trend continues if the group has consumed within
+ * 25 % of what its earlier rate predicts. Example: at 100 records/s, 120 s without a mark should bring 12,000 records.
+ * Between 9,000 and 15,000, the trend continues. A wider band would count a stall as slow reading, and a narrower one
+ * would drop the trend at each small change of pace.
  */
 function hasKeptPace({ oldest, newest }: LagMarks, mark: LagMark): boolean {
   return Math.abs(paceOf(newest, mark) / paceOf(oldest, newest) - 1) < 0.25
 }
 
 /**
- * Whether the lag had grown, and now falls because the consumers are over twice as fast, as from 100 to 250 records/s
- * after scaling out. The old marks would still say `growing`. With a smaller factor, one extra commit would look like a
- * repair.
+ * Whether the lag had grown, and now falls because the consumers are over twice as fast, for example after scaling out
+ * from 100 to 250 records/s. The old marks would still say `growing`. With a smaller factor, one extra commit would
+ * look like a repair.
  */
 function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boolean {
   const hasTurned = newest.lag > oldest.lag && mark.lag < newest.lag
@@ -113,14 +114,15 @@ function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boole
 function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['direction'] {
   const consumed = to.committed - from.committed
   const growth = to.lag - from.lag
-  // A poll sees a commit late, when the lag has grown again. With a commit every 5 s, that is up to about a tenth of
-  // what the group consumes in a window of 54 s.
+  // The noise from poll timing. A poll sees a commit late, when the lag has grown again. With a commit every 5 s, that
+  // growth is up to about a tenth of what the group consumes in a window of 54 s.
   const jitter = Math.min(consumed, to.lag) / 10
-  // Three standard deviations, if records come and go at random: the variance is the consumed plus the produced
-  // records.
+  // The noise from chance: three standard deviations, if records are produced and consumed at random. The variance is
+  // the number of consumed plus produced records.
   const chance = 3 * Math.sqrt(Math.max(0, 2 * consumed + growth))
   // A consumer that holds each record for 10 min has twice the lag when the producers double their rate, but is no
-  // further behind. So the age of the records that it commits must have changed, too, by over 22.5 s.
+  // further behind. So a change of the lag counts only if the age of the committed records has also changed by over
+  // 22.5 s.
   const hasSameDelay =
     Math.abs((to.passedAgeMs ?? Number.NaN) - (from.passedAgeMs ?? Number.NaN)) <= margin * 1.5 * pollMs
   if (hasSameDelay || Math.abs(growth) <= margin * Math.max(jitter, chance)) return 'steady'

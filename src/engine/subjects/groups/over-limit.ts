@@ -26,11 +26,14 @@ export interface TopicMeasure {
 
 export interface LimitFacts {
   readonly nowMs: number
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  /**
+   * The grace period: how long an outage has lasted in which Kafka may have refused the group's commits. See
+   * `graceMsOf`.
+   */
   readonly graceMs: number
   /**
-   * A missing first commit counts as lag, because the group is expected or keeps rebalancing. Other groups may never
-   * commit by design.
+   * Whether a missing first commit counts as lag. True for a group that is expected or keeps rebalancing. Other groups
+   * may never commit by design.
    */
   readonly mustCommit: boolean
   readonly limitOf: (topic: string) => GroupLimit
@@ -39,9 +42,9 @@ export interface LimitFacts {
 type Draft = { -readonly [Key in keyof TopicMeasure]: TopicMeasure[Key] } & { diagnosis: undefined; findings: [] }
 
 /**
- * Returns one measure for each topic, in order. A limit in records applies to the sum of its topics, and marks those
- * with more than an equal share. Example: with a limit of 1,000, lags of 900 and 200 exceed it, and only the first is
- * over 500.
+ * Returns one measure for each topic, in order. A limit in records applies to the total lag of its topics. If the total
+ * exceeds it, the topics with more than an equal share of the limit are marked. Example: with a limit of 1,000 and lags
+ * of 900 and 200, only the first topic is marked, because its lag is over 500.
  */
 export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts): readonly Draft[] {
   const measures = topics.map((usage) => measureAge(usage, facts))
@@ -72,9 +75,9 @@ function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: 
   const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(usage, limit, mustCommit)))
   const counts = !isAbandoned && !limit.isIgnored
   const isTooOld = counts && ageMs > limit.maxLagMs
-  // At first an age rests on the producer's timestamps alone, so a replay of last week's events looks a week behind.
-  // The group gets 22.5 s to commit past them. The alert's wait counts toward that: a wait of 10 s leaves 12.5 s, and
-  // the default wait leaves nothing.
+  // A newly seen group gets 22.5 s to commit before its lag's age counts. At first the age comes only from the
+  // producer's timestamps, so a replay of last week's events looks a week behind. The alert's wait counts toward the
+  // 22.5 s: a wait of 10 s leaves 12.5 s, and the default wait leaves nothing.
   const isUnverified = nowMs - usage.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
   // An outage neither starts nor resolves a breach of the limit. With a limit of 60 s, an age of 80 s of which 30 s are
   // a grace period is only uncertain.
@@ -96,8 +99,8 @@ function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: 
 }
 
 /**
- * Since when records have been waiting in a partition that the group has to read but has no offset in. Infinity if
- * there is no such partition.
+ * The time at which records began to wait in a partition without a committed offset. Only the partitions that the group
+ * has to read count. Infinity if there is no such partition.
  */
 function uncommittedSince(usage: TopicUsage, limit: GroupLimit, mustCommit: boolean): number {
   if (usage.uncommitted.length === 0) return Infinity

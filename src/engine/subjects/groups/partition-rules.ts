@@ -1,7 +1,7 @@
 /**
- * Diagnoses one partition of a group from its commit history (commit-history.ts): the first rule that holds gives the
- * answer. No alert depends on which rule that is, because a group alerts by its limit. So a rule does not hold unless
- * its evidence is clear.
+ * Diagnoses one partition of a group from its commit history (commit-history.ts): the first rule that matches gives the
+ * answer. No alert depends on which rule that is, because a group alerts by its limit. So each rule can afford to
+ * require clear evidence.
  */
 import { membersOf, topicNameAt, type Group, type Member } from '../../../model/facts/groups.ts'
 import type { GroupActivity, PartitionKind, PollFacts } from './diagnosis.ts'
@@ -102,7 +102,7 @@ export class Partition {
     const { limit, usage } = this.#topic
     // Subtract the grace period, because the lag may have built up while Kafka accepted no commits.
     const isOld = this.ageMs - activity.graceMs >= Math.min(settledMs, limit.maxLagMs)
-    // At first, only the producer's timestamps say that the partition is behind.
+    // Distrust the age in a newly seen topic, where only the producer's timestamps say that the partition is behind.
     const isNew = poll.nowMs - usage.observedSince < pausedMs
     if (this.commitHistory.mayLagBeProcessed || this.commitHistory.mayBeAborted) return true
     return !this.isOverLimit && (!isOld || isNew || this.commitHistory.mayHaveLost)
@@ -138,9 +138,9 @@ export class Partition {
   }
 
   /**
-   * Whether rare commits alone explain the lag. Example: a sink that commits every 5 min may pause for up to 10 min.
-   * But if its member has left a backlog or committed late in the last 12.5 min (`isLaterThan`), the lag has another
-   * cause.
+   * Whether rare commits alone explain the lag. A pause may last up to twice the usual one. Example: a sink that
+   * commits every 5 min may pause for up to 10 min. But if its member has left a backlog or committed late in the last
+   * 12.5 min (`isLaterThan`), the lag has another cause.
    */
   get isInUsualPause(): boolean {
     if (this.#judge.activity.isBetweenRuns) return true

@@ -49,7 +49,7 @@ export interface Movement extends TopicProgress {
   readonly rewind: { records: number; readonly former: Position[] } | undefined
   /** A partition that used to keep up has ended a late pause. */
   readonly hasResumed: boolean
-  /** The age of the oldest record that these commits have passed. */
+  /** The age of the oldest record that these commits have newly covered. */
   readonly passedAgeMs: number
   /** The longest usual time between commits among the partitions. 0 if none is known. */
   readonly intervalMs: number
@@ -80,10 +80,10 @@ export const noProgress: TopicProgress = {
   jumps: [],
 }
 /**
- * The share of the usual pause that remains after a shorter pause. Example: a sink commits every 300 s, and once after
- * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. With a share of 0.4
- * or less, that pause would be late. Nearer to 1, a consumer that has become faster would keep its long interval for
- * more commits.
+ * The factor by which the usual pause between commits shrinks after one shorter pause. Example: a sink commits every
+ * 300 s, and once after 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not
+ * late. With a share of 0.4 or less, that pause would be late. Nearer to 1, a consumer that has become faster would
+ * keep its long interval for more commits.
  */
 const decay = 0.8
 const yearMs = 365 * 86_400_000
@@ -256,11 +256,12 @@ export class CommitTracker {
    * Sets the age of the oldest unread record. Unless the group rewinds, that age grows no faster than time passes.
    * After a restart the poller has only the producer's timestamps, which can be far older than the write.
    *
-   * Example: the age was 85 s at the poll 15 s ago, so it is at most 100 s now. A reported age of up to 135 s (1.2 *
-   * 100 + 15) is accepted. One of 3 days is corrected to 100 s.
+   * A reported age is accepted up to 1.2 times the possible age, plus one poll interval. Example: the age was 85 s at
+   * the poll 15 s ago, so it is at most 100 s now. A reported age of up to 135 s is accepted, and one of 3 days is
+   * corrected to 100 s.
    *
-   * Without an earlier age, one of over a year is unknown until the group has had 22.5 s to commit past the record.
-   * One of over ten years is never believed, and the age counts from this poll instead.
+   * Without an earlier age, a reported age of over a year counts as unknown until the group has had 22.5 s to commit
+   * past the record. An age of over ten years is never believed, and the age counts from this poll instead.
    */
   #date(
     commitHistory: CommitHistory,
@@ -282,7 +283,8 @@ export class CommitTracker {
       return
     }
     const isSameRecord = step === 0 && commitHistory.isDated && commitHistory.ageMs > 0
-    // The earlier age may have been an estimate. Without the margin, one that was too low could never be corrected.
+    // Allow a margin, because the earlier age may have been an estimate. Without the margin, an estimate that was too
+    // low could never be corrected.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs
     const isUnknown = Number.isNaN(reportedMs)
     const isDeleted = step === 0 && (commitHistory.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
@@ -326,8 +328,8 @@ function followProcessedLag(
   { group }: ProgressFacts,
 ): void {
   const maxUncommitted = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
-  // A real lag that is a minute old stays real if a commit leaves more records than it has passed, as from a lag of 100
-  // to 90.
+  // A real lag that is a minute old stays real if a commit leaves more records unread than it has consumed, as when the
+  // lag falls from 100 to 90.
   const isStillBehind = !commitHistory.mayLagBeProcessed && commitHistory.ageMs >= settledMs && step > 0 && lag > step
   const growsUnread = commitHistory.mayLagBeProcessed && step === 0 && group.members === 0 && lag > commitHistory.lag
   if (growsUnread) commitHistory.ageMs = 0
@@ -340,8 +342,9 @@ function followProcessedLag(
 }
 
 /**
- * Averages the pace over about 15 s, because faster polls see whole commits or none. Example: at 100 records/s, a step
- * of 600 records in 3 s (200/s) has the weight 3/15, and gives 120/s. A step after 15 s or more replaces the pace.
+ * Averages the consumer's rate (`pace`) over about 15 s, because faster polls see whole commits or none. Example: at
+ * 100 records/s, a step of 600 records in 3 s (200/s) has the weight 3/15, and gives 120/s. A step after 15 s or more
+ * replaces the pace.
  */
 function learnPace(commitHistory: CommitHistory, step: number, elapsedMs: number): void {
   const sinceLastMs = commitHistory.unmovedMs + elapsedMs
@@ -383,7 +386,7 @@ function learnCommitInterval(commitHistory: CommitHistory, { elapsedMs, graceMs 
   const sinceLastMs = commitHistory.unmovedMs + elapsedMs
   // Limit the measured interval, because hours without records say nothing about the time between commits.
   const shownMs = Math.min(sinceLastMs + commitHistory.pollGapMs, waitMs + maxBatchMs)
-  // A prompt commit shows that the late one before it has ended a hang.
+  // A prompt commit shows that the late commit before it was the end of a hang, and not a new interval.
   if (commitHistory.wasLate && !isLaterThan(commitHistory.usualWaitMs, commitHistory.waitedMs))
     commitHistory.intervalMs = Math.min(commitHistory.intervalMs, Math.max(shownMs, commitHistory.usualWaitMs))
   commitHistory.wasLate = isLaterThan(commitHistory.intervalMs, commitHistory.waitedMs)
@@ -393,6 +396,7 @@ function learnCommitInterval(commitHistory: CommitHistory, { elapsedMs, graceMs 
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(commitHistory.intervalMs, Math.max(sinceLastMs, kept * commitHistory.intervalMs))
   const firstMs = Math.max(shownMs, commitHistory.backlogMs < pausedMs ? commitHistory.usualWaitMs : 0)
-  // Only a wait with unread records lengthens the interval, less the time in which Kafka may have refused commits.
+  // Only a wait with unread records lengthens the interval. The time in which Kafka may have refused commits is
+  // subtracted from that wait.
   commitHistory.intervalMs = Math.max(waitMs - graceMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

@@ -66,7 +66,10 @@ export interface SkipFacts {
   readonly nowMs: number
   /** The time since the last poll that showed the group. */
   readonly elapsedMs: number
-  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `graceMsOf`. */
+  /**
+   * The grace period: how long an outage has lasted in which Kafka may have refused the group's commits. See
+   * `graceMsOf`.
+   */
   readonly graceMs: number
   readonly groupIntervalMs: number
   readonly haveMembersLeft: boolean
@@ -89,12 +92,13 @@ export function isAtRetention(ageMs: number, { retentionMs = Infinity }: SkipFac
 }
 
 /**
- * Whether the consumer has not read the records that are deleted beyond its commit: it has left, has stopped, or is too
- * slow to have reached the log start.
+ * Whether the records that Kafka has deleted beyond the commit were unread. That is so if the consumer has left, has
+ * stopped, or is too slow to have reached the log start.
  *
- * Example: a consumer with a backlog reads 100 records/s, commits every 15 s, and last did so 30 s ago. In that time
- * plus one interval it reads 4,500 records. More than twice as many deleted ones, 9,000, are a loss. Without the factor
- * 2, a burst of speed would raise a false alarm. A larger factor reports a real loss later.
+ * A consumer is too slow if more than twice as many records are deleted as it can read in the time since its last
+ * commit plus one commit interval. Example: at 100 records/s, with a commit every 15 s and the last one 30 s ago, it
+ * can read 4,500 records, so more than 9,000 deleted ones are a loss. Without the factor 2, a burst of speed would
+ * raise a false alarm. A larger factor reports a real loss later.
  */
 export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolean {
   if (facts.haveMembersLeft || hasStopped(commitHistory, commitHistory.waitedMs, facts)) return true
@@ -180,8 +184,9 @@ export function jumpOf(commitHistory: CommitHistory, step: number, facts: SkipFa
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && commitHistory.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
-  // A step of 7,500 from a lag of 10,000 counts as a reset to the log end, which may have come before the last poll,
-  // when the log was shorter. A smaller share would take more resets to the log start for resets to its end.
+  // A step of at least 75 % of the lag counts as a reset to the log end. The whole lag is not required, because the
+  // reset may have come before the last poll, when the log was shorter. With a smaller share, more resets to the log
+  // start would be mistaken for resets to its end.
   return isJump ? jumpFrom(commitHistory, excess, step >= 0.75 * commitHistory.lag, facts) : undefined
 }
 

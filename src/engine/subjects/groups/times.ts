@@ -7,14 +7,17 @@
  * - 1.5 (22.5 s): midway between one interval and two. A longer time between two polls is a gap: a poll was missed.
  */
 
-/** The `calmMs` of the source `groups` (model/sources.ts). A commit is seen up to this late. */
+/** The normal poll interval of the source `groups` (`calmMs` in model/sources.ts). A commit is seen up to this late. */
 export const pollMs = 15_000
 /**
  * The shortest time without progress that counts as a pause: three polls (45 s), less room for their jitter. With two
  * polls, a consumer that commits every 35 s would seem to pause. A larger value delays the diagnosis of a hang.
  */
 export const pausedMs = 40_000
-/** Four polls. A younger lag is normal, a shorter trend is noise, and a longer gap can hide a change of pace. */
+/**
+ * The time of four polls. A lag that is younger than this is normal, a trend over a shorter time is noise, and a longer
+ * gap in the polls can hide a change in the consumers' speed.
+ */
 export const settledMs = 60_000
 /** The default of max.poll.interval.ms. A longer pause cannot be explained by a slow batch. */
 export const maxBatchMs = 300_000
@@ -42,8 +45,8 @@ export const groupAbandonedAfterMs = 3 * 86_400_000
 export const keepExpiredMs = 30 * 86_400_000
 
 /**
- * Whether a pause is too long for a consumer that usually pauses for `usualMs`. False if that is NaN. One failed commit
- * doubles a pause and is tolerated, two triple it and are not: hence 2.5.
+ * Whether a pause is too long for a consumer that usually pauses for `usualMs`. False if that is NaN. The factor is
+ * 2.5, so that one failed commit (a double pause) is tolerated, and two (a triple pause) are not.
  *
  * Example: with a commit every 60 s, a pause is late from 150 s. With one every 5 s, it is late from 40 s (`pausedMs`).
  */

@@ -37,8 +37,8 @@ export interface TopicUsage extends TopicProgress {
   readonly isDropped: boolean
   readonly wasAssigned: boolean
   /**
-   * The lag was over its limit before the topic was dropped. This is kept so that losing its members does not count as
-   * a recovery.
+   * The lag was over its limit before the topic was dropped. This is kept so that a topic which loses its consumers
+   * does not count as a recovery.
    */
   readonly wasOverLimit: boolean
   /** The group once had an offset in every partition, so it is not one that reads only some partitions by design. */
@@ -143,8 +143,9 @@ function nextUncommitted(
   const earlier = (before?.uncommitted ?? []).filter(({ partition }) => !withCommit.has(partition))
   const topic = offsets && topicsByName(offsets.layout).get(totals.topic)
   if (offsets === undefined || topic === undefined) return earlier
-  // Offsets can expire one by one. If one vanishes when the lag is 6 days old, its partition keeps that age, or the
-  // expiry would pass for a recovery. Under half of the retention (3.5 of 7 days), it counts as deleted on purpose.
+  // Offsets can expire one by one. A partition whose offset has expired keeps the age of its lag, because the expiry
+  // would otherwise look like a recovery. If the lag was younger than half of the offsets' retention (3.5 of 7 days),
+  // the offset counts as deleted on purpose.
   const { oldestAt = nowMs, partitions: hadCommits = 0 } = before ?? {}
   const hasExpired = hadCommits > withCommit.size && nowMs - oldestAt >= facts.offsetsRetentionMs / 2
   // A rebalance hides the assignment, and must not restart the partitions' waits.
@@ -186,7 +187,8 @@ export function ifExpired(before: TopicUsage, type: GroupType, facts: TopicFacts
   const waiting = before.wasComplete ? uncommitted.flatMap(({ since }) => since ?? []) : []
   const oldestAt = waiting.reduce((oldest, since) => Math.min(oldest, since), before.oldestAt ?? nowMs)
   const records = Math.max(before.records, waiting.length)
-  // A classic group counts from when it became empty. Other groups, and dropped topics, count from the last commit.
+  // For a classic group, the offsets' retention counts from when the group became empty. For other groups, and for
+  // dropped topics, it counts from the last commit.
   const lastCommitAt = movedAfter ?? Math.min(oldestAt, before.observedSince, usedAt ?? Infinity)
   const from = type === 'classic' && !isDropped ? (usedAt ?? lastCommitAt) : lastCommitAt
   if (type === 'share' || records === 0 || nowMs - from < offsetsRetentionMs - pollMs) return undefined

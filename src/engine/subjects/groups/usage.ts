@@ -1,6 +1,7 @@
 /**
- * How each group has been used, which one poll cannot show: a service that has died looks like a console consumer of
- * last week, and like a batch job between its runs. history.ts updates this memory, and the state file keeps it.
+ * Records how each group has been used over time. In a single poll, a service that has died looks the same as last
+ * week's console consumer, or as a batch job between its runs. history.ts updates these records, and the state file
+ * keeps them.
  */
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { Commits, GroupType } from '../../../model/facts/groups.ts'
@@ -59,7 +60,9 @@ export interface GroupUsage {
   readonly skipped: readonly Skipped[]
   readonly skippedTotal: number
   readonly resets: readonly Reset[]
-  /** The unread records that are deleted ahead of the committed offsets, and when their number last grew. */
+  /**
+   * The number of unread records that Kafka has deleted beyond the committed offsets, and when that number last grew.
+   */
   readonly lost: number
   readonly lostAt?: number | undefined
   readonly marks?: LagMarks | undefined
@@ -91,7 +94,7 @@ export const neverUsed: GroupUsage = {
 
 /**
  * The grace period: how much of a pause or of a lag's age may be Kafka's fault. After a gap, consumers have until the
- * next calm poll to find their coordinator and commit.
+ * next regular poll to find their coordinator and commit.
  *
  * Example: the group was last seen at 0 s, and is seen again at 60 s. The grace period is 60 s at that poll, and 62 s
  * at a poll at 62 s. From 73.5 s on, it is 0.

@@ -44,7 +44,7 @@ export interface GroupVerdict {
   readonly expectedBy: GroupLimit | undefined
   /** The group is expected, but has neither offsets nor working consumers. */
   readonly isMissing: boolean
-  /** Fresh facts show the group's offsets, or that it does not exist. */
+  /** Current data shows either the group's offsets, or that the group does not exist. */
   readonly isReported: boolean
   /** The group belongs to one of Kafka's tools, or has a successor. */
   readonly isRetired: boolean
@@ -71,7 +71,10 @@ const unknown = (reason: UnknownReason): Diagnosis => ({ kind: 'unknown', reason
 
 type Rule = readonly [Diagnosis, (group: Group, activity: GroupActivity, totals: Readonly<LagTotals>) => boolean]
 
-/** What a group shows apart from its partitions. The first rule that holds gives the answer, or else `keeping_up`. */
+/**
+ * The rules that diagnose a group as a whole, apart from its partitions. The first rule that matches gives the
+ * diagnosis. If none matches, it is `keeping_up`.
+ */
 const rules: readonly Rule[] = [
   // 1. Kafka shows why such a streams group never finishes its rebalance.
   [{ kind: 'not_ready' }, (group, { isRebalancing }) => isRebalancing && group.state === 'NotReady'],
@@ -104,7 +107,10 @@ const rules: readonly Rule[] = [
   [{ kind: 'no_consumers' }, (_, { isInactive }) => isInactive],
 ]
 
-/** False only if all of the group's partitions have a committed offset within their logs, and a young lag. */
+/**
+ * Whether the group may have a problem. False only if all of its partitions have a committed offset within their logs,
+ * and a young lag.
+ */
 export function isSuspect(
   { skipped, rebalances, topics }: GroupUsage,
   { maxLagMs, maxRecords }: Bounds,
@@ -245,9 +251,10 @@ function diagnoseTopic(
 }
 
 /**
- * Reports the partitions that get records but no first commit, in a topic without another fault. Example: the group
- * commits every 60 s. A partition that has had new records since 0 s is reported once another one advances at 150 s or
- * later, or once its wait exceeds the limit. While the group catches up, such partitions are only queued.
+ * Reports the partitions that get records but no first commit, in a topic without another fault. A partition is
+ * reported once its wait exceeds the limit, or once another partition advances although this one's commit is late. With
+ * a commit every 60 s, that is 150 s after its first new records. While the group catches up, such partitions are only
+ * queued.
  */
 function diagnoseUncommitted({ topic, usage, limit, isOverLimit }: TopicMeasure, judge: PartitionJudge): Diagnosis[] {
   const { activity, poll } = judge
@@ -272,7 +279,8 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
   const all = Array.from({ length: totals.endRow - totals.firstRow }, (_, i) => totals.firstRow + i)
   const found = [...groupBy(all, (row) => cursor.at(row).kind)].flatMap(([kind, rows]): Diagnosis | [] => {
     if (kind === 'keeping_up' || (kind === 'unknown' && rows.every((row) => Number.isNaN(committed[row])))) return []
-    // The group's own rules name the other reasons.
+    // Only the grace period and an unknown age are named here. The rules for the whole group name the other reasons for
+    // `unknown`.
     if (kind === 'unknown') return unknown(judge.activity.graceMs > 0 ? 'gap' : 'timestamps')
     if (kind === 'unread_partitions') {
       const numbers =
@@ -291,7 +299,8 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
  */
 function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly SkippedRecords[] {
   const { usage, group, expectedBy, limitOf } = facts
-  // If the group was never seen in use, every deleted record counts as lost. No proof is needed, as it starts no alert.
+  // If the group was never seen in use, every deleted record counts as lost. No further evidence is needed, because
+  // such a group starts no alert.
   const isUnused = usage.isIdle && usage.usedAt === undefined && expectedBy === undefined
   const isNews = nowMs - (usage.lostAt ?? usage.observedSince) < newsMs
   // Running consumers may have fetched the records before the deletion.

@@ -1,7 +1,7 @@
 /**
  * The rule for the offsets, consumer lag and member counts that /metrics exports. Prometheus resolves an alert when its
- * series disappears, so a value that cannot be read is held for as long as any broker responds, and for `holdMs` after
- * that. Its age is exported beside it.
+ * series disappears, so a value that cannot be read is held (its last known value is exported) for as long as any
+ * broker responds, and for `holdMs` after that. Its age is exported beside it.
  *
  * No verdict reads a held value.
  */
@@ -24,8 +24,8 @@ export const isRecent = (at: number, now: number): boolean => now - at <= holdMs
 export const justRead = (at: number): Age => ({ readAt: at, confirmedAt: at })
 
 /**
- * The age of a value that a poll at `now` could not read. A value that cannot change is confirmed again, except after a
- * long gap, in which it may have changed unobserved.
+ * The age of a value that a poll at `now` could not read. A value that cannot change counts as confirmed at `now`. The
+ * exception is a long gap between polls, in which the value may have changed unobserved.
  */
 export function heldAge(age: Age, cannotChange: boolean, now: number): Age {
   return cannotChange && isRecent(age.confirmedAt, now) ? { readAt: age.readAt, confirmedAt: now } : age

@@ -1,6 +1,7 @@
 /**
- * Holds each group's committed offsets and member count by the rule in age.ts. They cannot change while the group's
- * partition of `__consumer_offsets` has no leader, or while its coordinator has not loaded the group.
+ * Keeps each group's last committed offsets and member count while they cannot be read (see age.ts). These "held"
+ * values cannot change while the group's partition of `__consumer_offsets` has no leader, or while its coordinator has
+ * not loaded the group.
  */
 import {
   coordinatorsIn,
@@ -20,11 +21,14 @@ import { heldAge, isRecent, justRead, type Age } from './age.ts'
 export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown'> {
   readonly commitsAge?: Age | undefined
   readonly membersAge?: Age | undefined
-  /** Since when (`mono` ms) the coordinator has listed the group but withheld its offsets or members. */
+  /** The time (`mono` ms) at which the coordinator began to list the group without reporting its offsets or members. */
   readonly withheldSince?: number | undefined
 }
 
-/** While all coordinators respond, these are the poll's own columns. */
+/**
+ * The committed offsets of all groups, including held ones. While all coordinators respond, these are the poll's own
+ * columns.
+ */
 export interface HeldCommits extends Pick<Commits, 'layout' | 'committed' | 'end' | 'lag'> {
   /** When the newest poll began, in `mono` ms. */
   readonly polledAt: number
@@ -67,8 +71,8 @@ function holdGroups(
     const [group, last] = [listed.get(id), earlier.get(id)]
     if (last === undefined || (group !== undefined && isFullyRead(group))) return group ?? []
     const cannotChange = coordinatorOf?.(id) === noLeader || unloaded?.has(id) === true
-    // Hold the values only for `holdMs` if the coordinator lists the group but withholds them, as after a change of
-    // ACLs, because that may last for ever.
+    // Hold the values only for `holdMs` if the coordinator lists the group but does not report them, as after a change
+    // of ACLs, because that may last for ever.
     const withheldSince = group !== undefined && !cannotChange ? (last.withheldSince ?? before.polledAt) : undefined
     const hold = (age = justRead(before.polledAt)): Age | undefined =>
       isRecent(withheldSince ?? now, now) ? heldAge(age, cannotChange, now) : undefined

@@ -1,4 +1,7 @@
-/** Updates what is held of the consumer groups after each poll, and drops the offsets of deleted topics at once. */
+/**
+ * Updates the held values of the consumer groups after each poll: the last known values, which are exported while they
+ * cannot be read. The offsets of deleted topics are dropped at once.
+ */
 import { mapRows, type Layout } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { holdCommits } from './commits.ts'

@@ -1,8 +1,8 @@
 /**
- * Holds the consumer lag that a poll could not measure, by the rule in age.ts.
+ * Keeps exporting (holds) the consumer lag that a poll could not measure, for as long as age.ts allows.
  *
- * - If the committed offset is confirmed and no newer than the end offset, the lag is counted from the two. So it falls
- *   when the group commits in an offline partition, and grows while the group cannot commit.
+ * - If the committed offset is confirmed and no newer than the end offset, the lag is their difference. So the lag
+ *   falls when the group commits in an offline partition, and grows while the group cannot commit.
  * - Otherwise the last lag stays. An old commit would invent lag, and an old end offset would hide it.
  */
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
@@ -34,7 +34,7 @@ export function holdLag(
 ): HeldGroups {
   const { layout, committed, groups, polledAt: now } = commits
   const lacksLag = (row: number): boolean => Number.isNaN(commits.lag[row]) && !Number.isNaN(committed[row])
-  // `includes` is several times faster, and decides the case for a healthy cluster.
+  // Check with `includes` first, because it is several times faster and is all that a healthy cluster needs.
   if (!commits.lag.includes(Number.NaN) || !committed.some((_, row) => lacksLag(row))) return commits
 
   const lastLagOf = before && lastLags(before, commits)

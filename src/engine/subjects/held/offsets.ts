@@ -1,4 +1,4 @@
-/** Holds each partition's offsets by the rule in age.ts. */
+/** Keeps exporting (holds) each partition's last offsets while they cannot be read, for as long as age.ts allows. */
 import { mapRows, type Layout, type Offsets } from '../../../model/facts/topology.ts'
 import type { FactName, Observed, View } from '../../../model/view.ts'
 

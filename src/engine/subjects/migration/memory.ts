@@ -78,8 +78,8 @@ const maxReadGapMs = 6_000
 
 /**
  * Whether a KRaft controller has taken over from the ZooKeeper-mode controller. The `/controller` znode decides.
- * Without that znode, the responses of the brokers in ZooKeeper mode do. If neither is available, the previous value
- * stays.
+ * Without that znode, the responses of the brokers in ZooKeeper mode decide. If neither is available, the previous
+ * value stays.
  */
 export function hasKraftController({ hasKraftTakenOver: before, znodes, liveness }: View): boolean {
   const registered = znodes?.value.controller
@@ -126,7 +126,7 @@ function isAnyServerReady(view: View): boolean {
   return [...probeResponsesOf(view.liveness?.value).values()].some(({ migration }) => migration?.isReady)
 }
 
-/** A broker that does not respond keeps its last mode for as long as it is expected. */
+/** Updates each broker's mode. A broker that does not respond keeps its last mode for as long as it is expected. */
 function nextBrokerModes(
   before: MigrationMemory['brokers'],
   { knownBrokers, liveness }: View,
@@ -141,7 +141,10 @@ function nextBrokerModes(
   return brokers
 }
 
-/** A controller that does not respond keeps its last flag for as long as it is probed. */
+/**
+ * Updates each controller's migration flag. A controller that does not respond keeps its last flag for as long as it is
+ * probed.
+ */
 function nextControllerFlags(
   before: MigrationMemory['controllers'],
   probed: readonly ControllerMigration[],
@@ -204,7 +207,7 @@ function epochInZnode({ znodes }: View): number | undefined {
   return znode?.state === 'present' && znode.offset >= 0 ? znode.kraftEpoch : undefined
 }
 
-/** A KRaft controller is active: the migration is under way, or has been finalized. */
+/** The migration's stage while a KRaft controller is active: it is under way, or has been finalized. */
 function outcomeUnderKraft(before: MigrationMemory, view: View): Outcome {
   const controllers = probedControllers(view).filter(({ clusterId }) => !isOfOtherCluster(view, clusterId))
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
@@ -220,7 +223,7 @@ function outcomeUnderKraft(before: MigrationMemory, view: View): Outcome {
   return { kraftEpoch, stage: isFinalized ? 'finalized' : 'taken_over' }
 }
 
-/** No KRaft controller is active: the migration has not begun, or is being rolled back. */
+/** The migration's stage while no KRaft controller is active: it has not begun, or is being rolled back. */
 function outcomeUnderZookeeper(before: MigrationMemory, view: View, brokers: MigrationMemory['brokers']): Outcome {
   const { kraftEpoch: remembered, stage } = before
   if (!hasBrokerAsController(view) || brokers.size === 0) return { kraftEpoch: remembered, stage }

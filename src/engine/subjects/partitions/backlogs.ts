@@ -19,7 +19,7 @@ export interface Backlog extends LedPartition {
   readonly highWatermark: number
   /** When the high watermark was first seen at this value. */
   readonly movedAt: number
-  /** For how long the high watermark is proven not to have moved. */
+  /** For how long the high watermark is known not to have moved. */
   readonly standstillMs: number
   /** When the stall began, in Unix ms. NaN: the partition is not stalled. */
   readonly stalledSince: number

@@ -37,7 +37,7 @@ interface ElrAnswers {
 /** Topic -> partition -> responses. Contains only the partitions of the newest response. */
 export type EligibleMemory = ReadonlyMap<string, ReadonlyMap<number, ElrAnswers>>
 
-/** Returns an empty map once the newest response is stale. */
+/** Updates the stored eligible leader replicas. Returns an empty map once the newest response is stale. */
 export function nextEligible(
   before: EligibleMemory,
   elr: Observed<Elr> | undefined,

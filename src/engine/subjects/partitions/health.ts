@@ -68,9 +68,9 @@ export interface PartitionHealth {
 /** Evidence about writes that neither Metadata nor the probes show. */
 export interface WriteEvidence {
   readonly stalls: Stalls | undefined
-  /** Broker id -> Unix ms since which the canary has found that this leader appends nothing. */
+  /** The leaders that append nothing according to the canary, each with the time (Unix ms) at which that began. */
   readonly notWriting: ReadonlyMap<number, number>
-  /** Row -> Unix ms since which the leader has responded that it does not serve the partition. */
+  /** Row -> the time (Unix ms) at which the leader began to respond that it does not serve the partition. */
   readonly refused?: ReadonlyMap<number, number> | undefined
   /** The brokers whose advertised address leads to another server. They may still work as followers. */
   readonly misrouted?: ReadonlySet<number> | undefined
@@ -330,7 +330,9 @@ function earlierUnwritableSince(
   return before?.unwritableSince[previousRow(rowsBefore, row)] ?? Number.NaN
 }
 
-/** Whether a partition takes no writes because of a fault. The ledger counts exactly this time. */
+/**
+ * Whether a partition takes no writes because of a fault. Exactly this time is recorded as downtime (tracking/ledger/).
+ */
 export function isUnwritable({ writes, unwritableSince }: PartitionHealth, row: number): boolean {
   return !Number.isNaN(unwritableSince[row] ?? Number.NaN) && writes[row] !== writeStates.never
 }
@@ -342,7 +344,7 @@ function stalledSinceByRow(stalls: Stalls | undefined, layout: Layout): (row: nu
   return (row) => (Number.isNaN(since[row]) ? undefined : since[row])
 }
 
-/** Returns -1 for a new partition. */
+/** A partition's index in the previous topology, or -1 for a new partition. */
 function previousRow(rowsBefore: Int32Array | undefined, row: number): number {
   return rowsBefore === undefined ? row : (rowsBefore[row] ?? -1)
 }
@@ -361,7 +363,10 @@ export function isUnusable(state: number | undefined): boolean {
   return state !== undefined && state >= health.unreachableLeader
 }
 
-/** Returns undefined instead of 0 while the state of some leaders is unknown, because the count may then be too low. */
+/**
+ * Returns `count`, but undefined instead of 0 while the state of some leaders is unknown, because the count may then be
+ * too low.
+ */
 export function ifKnown(count: number, { unjudged }: PartitionHealth): number | undefined {
   return count > 0 || unjudged === 0 ? count : undefined
 }

@@ -6,7 +6,10 @@ import { listHas, listLength, type IntLists } from '../../../model/helpers/int-l
 import type { BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
 
-/** A link flaps if the follower has dropped out this often within `flapWindowMs`. Twice can be two unrelated pauses. */
+/**
+ * A link (one follower that fetches from one leader) flaps if the follower has dropped out this often within
+ * `flapWindowMs`. Twice can be two unrelated pauses.
+ */
 const minDrops = 3
 const flapWindowMs = 600_000
 /** Flapping has ended after this long without a drop: several times the 45 s that Kafka may take to shrink an ISR. */

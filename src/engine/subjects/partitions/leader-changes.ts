@@ -39,7 +39,10 @@ interface TopologyChange {
   readonly hasIsr?: (row: number) => boolean
 }
 
-/** `onUnclean` is called for each partition that had an unclean leader election. */
+/**
+ * Counts the leader changes and ISR changes between two topologies. `onUnclean` is called for each partition that had
+ * an unclean leader election.
+ */
 export function countMovements(
   before: Movements,
   change: TopologyChange,

@@ -133,7 +133,10 @@ function topicAt({ layout }: Partitions, row: number): number {
   return layout.topicOf[row] ?? 0
 }
 
-/** Returns `before` itself if nothing has changed. `fromStateFile` is by topic name, and is given only at startup. */
+/**
+ * Updates the min.insync.replicas of all topics. Returns `before` itself if nothing has changed. `fromStateFile` is by
+ * topic name, and is given only at startup.
+ */
 export function nextMinIsr(
   before: MinIsr | undefined,
   layout: Layout,
@@ -287,7 +290,10 @@ function lastAccepted(before: TopicConfig | undefined, { topicId }: TopicConfig)
   return before.minInsyncReplicas <= (before.minReplicationFactor ?? 0) ? before.minInsyncReplicas : undefined
 }
 
-/** Returns `before` itself if the set has the same members. */
+/**
+ * The brokers that enforce min.insync.replicas even with fewer replicas. Returns `before` itself if the set has the
+ * same members.
+ */
 function strictBrokers(before: ReadonlySet<number> | undefined, configs: Configs | undefined): ReadonlySet<number> {
   // Keep the previous set while no broker configs are known, as after an exporter restart or in a long outage. This
   // assumes that the brokers' Kafka versions have not changed.
@@ -297,9 +303,9 @@ function strictBrokers(before: ReadonlySet<number> | undefined, configs: Configs
 }
 
 /**
- * Whether the topic's min.insync.replicas was read recently enough to grant a turn requested at `requestedAt`. If the
- * topic inherits the broker default, the configs of all `brokers` must be recent too. A value from the state file is
- * never recent enough.
+ * Whether the topic's min.insync.replicas was read recently enough to grant a turn (a restart lock) that was requested
+ * at `requestedAt`. If the topic inherits the broker default, the configs of all `brokers` must be recent too. A value
+ * from the state file is never recent enough.
  */
 export function isMinIsrFresh(
   view: Pick<View, 'configs'>,

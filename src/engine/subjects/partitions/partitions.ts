@@ -42,7 +42,7 @@ interface PartitionInputs {
   readonly rowsBefore: Int32Array | undefined
   /** `mono` ms at which the partitions were requested. */
   readonly topologyAt: number
-  /** Keeps its object identity until the state of a broker changes. */
+  /** The states of the brokers. The object keeps its identity until one of the states changes. */
   readonly brokers: BrokerVerdicts
   readonly configs: Observed<Configs> | undefined
   readonly reassignments: Observed<Reassignments> | undefined

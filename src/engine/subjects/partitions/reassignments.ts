@@ -25,7 +25,7 @@ export interface Moves {
   readonly to: readonly number[]
 }
 
-/** Returns undefined if Kafka does not report reassignments to the exporter. */
+/** Summarizes the reassignments in progress. Returns undefined if Kafka does not report them to the exporter. */
 export function judgeMoves(reported: Reassignments | undefined): Moves | undefined {
   if (reported?.access !== 'granted') return undefined
   const to = new Set(reported.partitions.flatMap(({ adding }) => adding))

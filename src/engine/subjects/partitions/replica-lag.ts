@@ -31,8 +31,8 @@ const trendWindowMs = 60_000
 /** A lag has to be watched for this long before it counts as not shrinking: longer than a quota window of 11 s. */
 const minTrendMs = 16_000
 /**
- * For a clear decline, the average lag must fall from the earlier half of the polls to the later by this share of the
- * earlier half's range. A steady decline falls by the whole range.
+ * How far the lag must fall for a clear decline. The polls are split into an earlier and a later half. The average lag
+ * must fall between the halves by this share of the earlier half's range. A steady decline falls by the whole range.
  */
 const minFallShare = 0.7
 /** Two polls always lie on a line, so a trend or a rate needs three. */
@@ -43,7 +43,8 @@ const maxDeviationShare = 0.15
 export function nextLags(before: readonly LagSample[], view: View, arrived: FactName): readonly LagSample[] {
   const { replicas, topology } = view
   if (arrived !== 'replicas' || replicas === undefined || topology === undefined) return before
-  // A poll that began before a topic was created or deleted says nothing, and must not interrupt the samples.
+  // Skip a poll that began before a topic was created or deleted. Its partition indexes do not match the topology, and
+  // it must not interrupt the samples.
   if (replicas.value.layout !== topology.value.partitions.layout) return before
   const at = replicas.at.mono
   const recent = before.filter((sample) => at - sample.at <= sampleWindowMs)

@@ -50,12 +50,19 @@ interface FollowerTrack {
   readonly isInSync: Uint8Array
   readonly isStuck: Uint8Array
   /**
-   * Since when the replica has made no progress although it should (see `mustMove`). NaN if no progress is expected.
+   * The time at which the replica stopped making progress although it should make some (see `mustMove`). NaN if no
+   * progress is expected.
    */
   readonly waitingSince: Float64Array
-  /** Since when an out-of-sync replica has had every record that its leader had one poll earlier. Otherwise NaN. */
+  /**
+   * The time at which an out-of-sync replica began to keep up, which means that it has every record that its leader had
+   * one poll earlier. NaN if it does not keep up.
+   */
   readonly keepsUpSince: Float64Array
-  /** Since when the replica has had records that the leader does not commit (see `nextUncommittedSince`), or NaN. */
+  /**
+   * The time at which the replica began to have records that the leader does not commit (see `nextUncommittedSince`),
+   * or NaN.
+   */
   readonly uncommittedSince: Float64Array
 }
 
@@ -168,7 +175,7 @@ function followReplicas(
     track.leader[i] = leader
     track.leaderEnd[i] = leaderEnd
     track.isInSync[i] = Number(isInSync)
-    // Most replicas are healthy, and the rules below are too slow for 200,000 of them.
+    // Skip healthy replicas early, because the rules below are too slow for 200,000 replicas.
     if (isInSync && end >= leaderEnd && !isUncommitted) continue
 
     const isOnlyFollower = listLength(partitions.replicas, row) === 2
@@ -226,7 +233,7 @@ function earlierAt(track: FollowerTrack | undefined, index: number, leader: numb
 }
 
 /**
- * Since when an in-sync replica has had records that its leader does not commit, or NaN.
+ * The time at which an in-sync replica began to have records that its leader does not commit, or NaN.
  *
  * This catches a follower that receives the last records and then stops fetching, and so never acknowledges them. The
  * producers wait and append nothing, so all followers have equal offsets, and only the leader knows which of them has
@@ -254,7 +261,7 @@ function nextWaitingSince(reading: Reading, earlier: Earlier | undefined, inputs
   const hasRejoined = reading.isInSync && earlier?.isInSync === false
   const hasStoodStill = earlier?.end === reading.end && !hasRejoined
   const since = hasStoodStill ? earlier.waitingSince : Number.NaN
-  // While the leader's offset is unknown, a wait goes on but none begins.
+  // While the leader's offset is unknown, an existing wait continues, but no new wait begins.
   if (Number.isNaN(reading.leaderEnd)) return since
   if (!mustMove(reading, hasStoodStill && earlier.isStuck, inputs)) return Number.NaN
   // Records that arrive while a replica waits to rejoin start a new wait, because it has had no time to fetch them.
@@ -321,7 +328,7 @@ interface LinkDraft {
   readonly keepingUp: number[]
 }
 
-/** Sums up one poll by link. What earlier polls saw cross a link is kept. */
+/** Sums up one poll by link. The times at which earlier polls saw records cross a link are kept. */
 class LinkTally {
   readonly #byFollower = new Map<number, Map<number, LinkDraft>>()
 

@@ -66,9 +66,15 @@ export interface StallHistory {
   /** Both lists are in ascending order of rows. */
   readonly backlogs: Backlogs
   readonly unread: readonly UnreadPartition[]
-  /** Keeps its identity while the same partitions are stalled. undefined: there are no fresh offsets. */
+  /**
+   * The stalled partitions, or undefined if there are no fresh offsets. The object keeps its identity while the same
+   * partitions are stalled.
+   */
   readonly stalls: Stalls | undefined
-  /** Row -> Unix ms since which the leader has refused the partition. Keeps its identity while the rows are the same. */
+  /**
+   * Row -> the time (Unix ms) at which the leader began to refuse the partition. The map keeps its identity while the
+   * rows are the same.
+   */
   readonly refused: ReadonlyMap<number, number>
   /** The leaders with partitions that may be stalled unnoticed. May include `hiddenLeader`. */
   readonly unreadLeaders: readonly number[]
@@ -181,7 +187,8 @@ export function suspectedRows({ backlogs }: StallHistory): readonly number[] {
 
 /**
  * Moves entries to their rows in a new topology. Drops an entry if the leader is down, because the partition is then
- * unavailable and not stalled. A new leader has its own log, so by default it inherits nothing.
+ * unavailable and not stalled. By default an entry is also dropped if the leader has changed, because the new leader
+ * has its own log.
  */
 function carryOver<T extends LedPartition>(
   entryAt: (row: number) => T | undefined,
@@ -221,7 +228,10 @@ function isUnavailable(leader: number, reached: ReachOf): boolean {
   return leader !== hiddenLeader && reached(leader) === reach.down
 }
 
-/** Uses a typed array, because filling a Map with 100,000 entries would block the event loop. */
+/**
+ * Returns a function that finds the entry of a row. It uses a typed array, because filling a Map with 100,000 entries
+ * would block the event loop.
+ */
 function indexByRow(entries: readonly UnreadPartition[]): (row: number) => UnreadPartition | undefined {
   const indexes = new Int32Array((entries.at(-1)?.row ?? -1) + 1).fill(-1)
   entries.forEach(({ row }, i) => (indexes[row] = i))
@@ -354,8 +364,8 @@ function addBacklog(found: StallFindings, backlog: Backlog, delayMs: number): vo
 }
 
 /**
- * Updates `unprovenLeaders`. An unresponsive leader gets the full number of polls. One that responds again stays only
- * while it is in `suspected` and has polls left.
+ * Updates `unprovenLeaders`. An unresponsive leader gets the full number of polls (`maxProvingPolls`). A leader that
+ * responds again stays listed only while it is in `suspected` and has polls left.
  */
 function nextUnprovenLeaders(
   before: StallHistory['unprovenLeaders'],

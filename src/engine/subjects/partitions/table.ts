@@ -35,7 +35,10 @@ export function isCanary({ canary }: Pick<PartitionTable, 'canary'>, row: number
   return isRowOf(canary, row)
 }
 
-/** Whether clients depend on this partition's replicas. They do not on shared storage, where any broker can take over. */
+/**
+ * Whether clients depend on this partition's replicas. False on shared storage, where any broker can take over the
+ * partition.
+ */
 export function needsReplicas(table: PartitionTable, row: number): boolean {
   return !isCanary(table, row) && hasCopiesAt(table.service, table.layout, row)
 }

@@ -16,7 +16,7 @@ const settleMs = 10_000
 type Differences = ReadonlyMap<string, number>
 
 export interface TopicComparison {
-  /** Memoized, because there may be 30,000 names to compare. */
+  /** The topics that are in only one list. Memoized, because there may be 30,000 names to compare. */
   readonly differences: Memo<Differences>
   /**
    * How many topics have been in only one list for `settleMs`. Each topic is timed separately, because a busy cluster
@@ -25,7 +25,7 @@ export interface TopicComparison {
   readonly settled: number
 }
 
-/** Returns undefined if either list is unknown. */
+/** Compares the two lists of topics. Returns undefined if either list is unknown. */
 export function nextTopicComparison(
   before: TopicComparison | undefined,
   { znodes, topology }: View,

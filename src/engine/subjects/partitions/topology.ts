@@ -1,4 +1,7 @@
-/** Decides what changed between two topologies, and whether a topology is recent enough to grant a turn. */
+/**
+ * Decides what changed between two topologies, and whether a topology is recent enough to grant a turn (a restart
+ * lock).
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { sameInts, sameLists } from '../../../model/helpers/int-lists.ts'
 import { freshSince } from '../../../model/refresh.ts'

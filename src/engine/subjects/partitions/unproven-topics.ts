@@ -1,4 +1,6 @@
-/** Finds the topics that are not known to accept writes, although the ledger records no downtime for them. */
+/**
+ * Finds the topics that are not known to accept writes, although no downtime is recorded for them (tracking/ledger/).
+ */
 import { writeStates, type PartitionHealth } from './health.ts'
 
 /** Topic -> the reason, as in `writeStates`. */

@@ -133,8 +133,8 @@ export function nextKraft(
 
 /**
  * Records when the number of voters fell below a majority. There are two timers: one counts the voters that fetch, and
- * the other counts the voters that are also caught up. Both run on the time of the description, so that a slow server's
- * single response does not count as a lasting shortfall.
+ * the other counts the voters that are also caught up. Both use the time of the DescribeQuorum response and not the
+ * current time, so that a slow server's single response does not count as a lasting shortfall.
  */
 function withShortfallTimes(
   memory: KraftMemory,
@@ -173,13 +173,16 @@ function withoutLagging(voters: ReadonlySet<number>, quorum: QuorumDescription):
 export interface BrokersUp {
   /** At least one broker responds. If false, draw no conclusion when DescribeQuorum fails through a broker. */
   readonly isReachable: boolean
-  /** Returns undefined if there is no broker with this id. In combined mode, a voter is up if its broker is. */
+  /**
+   * Whether the broker with this id is up, or undefined if there is no such broker. In combined mode, a voter is up if
+   * its broker is.
+   */
   readonly isUp: (id: number) => boolean | undefined
   /** Id of a combined node -> the time (`mono` ms) at which its process was first seen to have exited or to hang. */
   readonly exited: ReadonlyMap<number, number>
 }
 
-/** `quorum` is undefined if the last responses are stale. */
+/** Judges a KRaft quorum. `quorum` is undefined if the last responses are stale. */
 export function judgeKraft(
   memory: KraftMemory,
   quorum: KraftQuorum | undefined,
@@ -407,7 +410,8 @@ const notDead: readonly string[] = ['tls', 'auth', 'protocol']
  * firewall, or its address may be wrong. There are two rules for such controllers:
  * - If DescribeQuorum has ever succeeded, the exporter knows how many voters were serving although it could not reach
  *   them. That many controllers are assumed to be alive.
- * - Otherwise all of them are assumed to be alive. That ends once a reachable controller has had no leader for a while.
+ * - Otherwise all of them are assumed to be alive. This assumption ends once a reachable controller has had no leader
+ *   for a while.
  */
 function countDead(memory: KraftMemory, quorum: KraftQuorum, now: number): number {
   const { controllers, broker } = quorum

@@ -64,7 +64,7 @@ function withPosition(before: MetadataLog, seen: LogPosition, now: number): Meta
 
 /**
  * Whether the lost log has been restored. Reaching the lost log's offset is not enough, because the new log does that
- * too in time. Only a break in the growth of the high watermark shows that the old log is back.
+ * too in time. Only a break in the steady growth of the high watermark, or a new epoch, shows that the old log is back.
  */
 function isRestored({ committed, lost }: MetadataLog, seen: LogPosition): boolean {
   if (lost === undefined || seen.highWatermark < lost.highWatermark || seen.leaderEpoch <= lost.leaderEpoch)

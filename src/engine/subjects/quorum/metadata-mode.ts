@@ -132,8 +132,8 @@ function cutHostsOf({ knownBrokers }: View, brokers: BrokerVerdicts = new Map())
 }
 
 /**
- * A lost quorum stays lost while its state is unknown. This matters because DescribeQuorum goes stale when the last
- * broker that could forward it is down.
+ * Updates the set of lost quorums. A lost quorum stays lost while its state is unknown. This matters because
+ * DescribeQuorum goes stale when the last broker that could forward it is down.
  */
 function nextLost(before: Quorums['lost'], verdicts: QuorumVerdicts, kraft: KraftMemory | undefined): Quorums['lost'] {
   const lost = [...verdicts].filter(([kind, verdict]) => {
@@ -255,7 +255,7 @@ function kraftOf(
   return { ...memory, log: nextMetadataLog(before?.log, descriptions(quorum.value), [...knownBrokers.keys()], now) }
 }
 
-/** Used when a quorum is no longer watched. */
+/** Forgets the state of a quorum that is no longer watched. */
 export function forgetQuorum(quorums: Quorums, kind: QuorumKind): Quorums {
   return {
     ...quorums,
@@ -266,7 +266,7 @@ export function forgetQuorum(quorums: Quorums, kind: QuorumKind): Quorums {
   }
 }
 
-/** Used when the cluster id changes, because a new cluster has different voters. */
+/** Forgets the KRaft voters after a change of the cluster id, because a new cluster has different voters. */
 export function forgetKraftVoters({ kraft, ...others }: Quorums): Quorums {
   const none = { voters: undefined, newest: undefined, logEnds: new Map(), answered: new Set<string>(), unreached: 0 }
   return { ...others, kraft: kraft && { ...kraft, ...none, log: undefined } }

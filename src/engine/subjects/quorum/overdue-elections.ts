@@ -39,7 +39,10 @@ export const noOverdueElections: OverdueElections = { isQuorumOfCluster: false }
 const electionTimeoutMs = 15_000
 const electionTimeoutPerPartitionMs = 1
 
-/** Used if `broker.session.timeout.ms` cannot be read. It is longer than any realistic value. */
+/**
+ * The session timeout that is assumed if `broker.session.timeout.ms` cannot be read. It is longer than any realistic
+ * value.
+ */
 const maxSessionTimeoutMs = 60_000
 /** Allows for the interval between metadata fetches, which a broker sends at least twice a second. */
 const fetchSlackMs = 2_000
@@ -50,7 +53,7 @@ interface ElectionInputs {
   readonly partitions: Partitions | undefined
   /** `mono` ms at which the partitions were requested. */
   readonly partitionsAt: number
-  /** Keeps its object identity until the state of a broker changes. */
+  /** The states of the brokers. The object keeps its identity until one of the states changes. */
   readonly brokers: BrokerVerdicts
   readonly quorumLostAt: number | undefined
 }

@@ -14,7 +14,9 @@ export interface QuorumVerdict {
    * leader and the voters that fetch and are caught up.
    */
   readonly servingVoters?: number | undefined
-  /** The leader does not report which voters are alive, so one that the exporter cannot reach may be serving too. */
+  /**
+   * The leader does not report which voters are alive, so a voter that the exporter cannot reach may be serving too.
+   */
   readonly isCountedByProbes?: boolean
   /** Whether the quorum works. undefined unless there is proof either way. */
   readonly available?: boolean | undefined
@@ -46,7 +48,7 @@ export interface QuorumVerdict {
   readonly runningUnreachable?: readonly string[]
   /** ZooKeeper: the servers (`host:port`) that run standalone beside others. */
   readonly strays?: readonly string[]
-  /** ZooKeeper: no server responds to the exporter, but a broker still reads from it. */
+  /** ZooKeeper: no server responds to the exporter, but a broker still reads from the ensemble. */
   readonly isProvenByBroker?: boolean
   /** KRaft: voters that run and fetch, but lag behind the leader. They are also listed in `absent`. */
   readonly lagging?: readonly string[]
@@ -84,7 +86,7 @@ export interface WeightedQuorum {
   readonly serving: ReadonlySet<number> | undefined
 }
 
-/** Contains only the quorums that are watched. */
+/** The verdict on each quorum that is watched. */
 export type QuorumVerdicts = ReadonlyMap<QuorumKind, QuorumVerdict>
 
 export const unknownQuorum: QuorumVerdict = { recentElections: 0, lag: new Map(), absent: [] }

@@ -17,7 +17,8 @@ import type { Voters } from './zookeeper-voters.ts'
  *   clients does.
  * - `silent`: it has responded before, and now no packet comes back. It is cut off, perhaps only from the exporter.
  * - `dead`: it has responded before, and now refuses connections or hangs. A server that has never responded is also
- *   dead if it refuses connections while a broker is waiting for ZooKeeper. So is a stray, which never votes.
+ *   dead if it refuses connections while a broker is waiting for ZooKeeper. A stray (a server that runs standalone
+ *   beside the ensemble) is dead too, because it never votes.
  */
 const voterStates = ['leads', 'follows', 'idle', 'unknown', 'mute', 'silent', 'dead'] as const
 

@@ -20,8 +20,8 @@ export interface IndependentEvidence {
 }
 
 /**
- * How long a broker's read from ZooKeeper counts as evidence: two reads at the pace of the source `configs`, plus the
- * deadline of the second.
+ * How long a broker's read from ZooKeeper counts as evidence: two poll intervals of the source `configs`, plus the
+ * deadline of the second read.
  */
 const maxReadAgeMs = 40_000
 

@@ -186,7 +186,7 @@ function isObserver(
   return role === undefined ? wasVoteless : role === 'observer'
 }
 
-/** Returns undefined if the id is unknown or does not belong to a member. */
+/** A member's role in the ensemble's configuration. undefined if the id is unknown or does not belong to a member. */
 function roleOf(id: number | undefined, { members, votersOnly }: Membership): EnsembleMember['role'] | undefined {
   if (id === undefined) return undefined
   return members.find((member) => member.id === id)?.role ?? (votersOnly === true ? 'observer' : undefined)

@@ -43,7 +43,7 @@ export interface ZookeeperMemory {
   readonly leaderlessSince: number | undefined
   /** The time at which a server was first seen serving clients while the exporter saw no leader with a majority. */
   readonly servedSince: number | undefined
-  /** The time at which no server responded any more. */
+  /** The time at which the last server stopped responding. */
   readonly unheardSince?: number | undefined
   /** The number of servers that wrongly claim to be the leader. */
   readonly falseClaims: number
@@ -76,7 +76,7 @@ export function nextZookeeper(
   }
 }
 
-/** `ensemble` is undefined if the last responses are stale. */
+/** Judges a ZooKeeper ensemble. `ensemble` is undefined if the last responses are stale. */
 export function judgeZookeeper(
   memory: ZookeeperMemory,
   ensemble: Ensemble | undefined,
@@ -129,7 +129,7 @@ export function judgeZookeeper(
   }
 }
 
-/** Returns -1 if there is certainly no leader, and undefined if the leader or its id is unknown. */
+/** The leader's id. Returns -1 if there is certainly no leader, and undefined if the leader or its id is unknown. */
 function leaderIdOf(
   address: string | undefined,
   voters: Voters,
@@ -196,8 +196,8 @@ function isAvailable(tally: VoterTally, memory: ZookeeperMemory, ensemble: Ensem
 }
 
 /**
- * Stretches a wait by the slowest server's response time. A slow server reports late that it has begun or stopped
- * serving, so a state must last longer to prove anything.
+ * Lengthens a wait according to the slowest server's response time. A slow server reports late that it has begun or
+ * stopped serving, so a state must last longer before it counts.
  */
 function stretchedFor({ servers }: Ensemble, usualMs: number): number {
   return stretchedNoticeMs(usualMs, Math.max(0, ...[...servers.values()].map(({ slowMs = 0 }) => slowMs)))
@@ -284,7 +284,8 @@ const counterMask = 0xffff_ffffn
 
 /**
  * How many transactions each member is behind the leader. Members that are not serving are omitted, because their zxid
- * belongs to an older epoch. So are slow members, whose zxid was not read at the same time as the leader's.
+ * belongs to an older epoch. Slow members are omitted too, because their zxid was not read at the same time as the
+ * leader's.
  */
 function lags(leader: Claim, { servers }: Ensemble, name: (address: string) => string): ReadonlyMap<string, number> {
   const newest = leader.server.zxid

@@ -55,7 +55,7 @@ interface Redundancy {
   readonly leader: number
   /** The in-sync replicas that serve the partition now. They decide whether a margin is negative. */
   readonly responding: number
-  /** The in-sync replicas that can take over. They decide how many failures are tolerated. */
+  /** The in-sync replicas that can be relied on to become leader. They decide how many failures are tolerated. */
   readonly ready: number
   /** The in-sync replicas needed under the current leader. undefined: min.insync.replicas is unknown. */
   readonly needed: number | undefined
@@ -118,9 +118,9 @@ function computeMargins(
 }
 
 /**
- * Limits the margins to that of the KRaft quorum, if a broker is also a voter. Its failure counts against the quorum,
- * and without a quorum nothing fails over. A quorum of one or two voters never tolerates a failure, so the scope
- * `redundant` ignores such a quorum.
+ * Limits the margins to that of the KRaft quorum, if a broker is also a voter. The failure of such a broker counts
+ * against the quorum, and without a quorum nothing fails over. A quorum of one or two voters never tolerates a failure,
+ * so the scope `redundant` ignores such a quorum.
  */
 export function limitedByVoters(
   margins: Margins,
@@ -165,7 +165,7 @@ function lowerMargin(min: { all: number; redundant: number }, margin: number | u
   if (isRedundant) min.redundant = Math.min(min.redundant, margin)
 }
 
-/** A partition keeps a leader as long as one replica remains that can take over. */
+/** A partition keeps a leader as long as one replica remains that can become leader. */
 function leaderMargin({ leader, responding, ready }: Redundancy): number {
   return leader === noLeader || responding === 0 ? -1 : Math.max(0, ready - 1)
 }
@@ -182,7 +182,7 @@ function writeMargin({ leader, responding, ready, needed, maxNeeded }: Redundanc
 
 /**
  * For each broker, counts the partitions that its failure would leave leaderless or unwritable. This assumes a working
- * controller, so a partition is affected only if too few replicas remain that can take over.
+ * controller, so a partition is affected only if too few replicas remain that can be relied on.
  */
 function countImpactWithFailover(counts: ImpactCounts, partition: Redundancy, replicas: Replicas): void {
   if (partition.ready <= Math.max(1, partition.maxNeeded)) countImpactOfMembers(counts, partition, replicas)

@@ -16,9 +16,9 @@ export const reliability = {
   none: 0,
   /** Its broker keeps its session, but does not answer the exporter. Kafka counts the replica as in sync. */
   alive: 1,
-  /** Its broker responds, but cannot be relied on to take over (see `TakeoverObstacle`). */
+  /** Its broker responds, but cannot be relied on to take over the partition (see `TakeoverObstacle`). */
   responding: 2,
-  /** It can take over. */
+  /** The replica can be relied on to become leader and to acknowledge writes. */
   ready: 3,
 } as const
 

@@ -1,7 +1,7 @@
 /**
  * The lifecycle of a server: one record for each broker, dedicated controller and ZooKeeper server. The status, the
- * next steps, the alerts, the turns, may-stop and the failovers read it. tracking/server-lifecycle/ gathers the
- * evidence.
+ * next steps, the alerts, the turns (restart locks), may-stop and the failovers read it. tracking/server-lifecycle/
+ * gathers the evidence.
  *
  * The first row that matches gives the next state ("is silent": the server is unresponsive):
  *
@@ -42,7 +42,7 @@ export interface ServerLifecycle extends Pick<Server, 'kind' | 'id'> {
    * from maintenance do not count.
    */
   readonly unplannedReturns?: readonly number[] | undefined
-  /** Since when (`mono` ms) the state has been `starting`, through any number of attempts. */
+  /** The time (`mono` ms) at which the state became `starting`. Further start attempts do not reset it. */
   readonly startingSince?: number | undefined
   readonly outage?: ServerOutage | undefined
 }
@@ -63,7 +63,7 @@ export interface ServerOutage {
    * failover.
    */
   readonly stop?: 'clean' | 'presumed_clean' | 'unclean' | undefined
-  /** It is too late for any proof of a clean stop to arrive. */
+  /** Whether `stop` is final, because it is too late for any evidence of a clean stop to arrive. */
   readonly isStopSettled?: boolean | undefined
   readonly attempt?: StartAttempt | undefined
   /** A new start has followed a failed one, so a supervisor may start the server again at any time. */
@@ -124,7 +124,7 @@ export interface UnresponsiveServer extends Pick<ServerLifecycle, 'kind'> {
   /** Kafka shows that the broker runs. */
   readonly isAlive?: boolean
   readonly process?: 'old' | 'new' | undefined
-  /** Since when (`mono` ms) the new process has accepted connections. */
+  /** The time (`mono` ms) at which the new process began to accept connections. */
   readonly listensSince?: number | undefined
   /** The state of a port that a starting server opens long before it responds. */
   readonly port?: 'open' | 'closed' | undefined
@@ -240,7 +240,7 @@ const hasClosedAgain = ({ outage, port }: UnresponsiveServer): boolean =>
  * gone, as happens when a pod is replaced.
  */
 function withoutRefutedCause({ outage, log, isAlive }: UnresponsiveServer): ServerOutage {
-  // A server that has started no longer has a cause, even if the exporter cannot reach it.
+  // A server that has started no longer has an exit cause, even if the exporter cannot reach it.
   const hasStarted = isAlive === true || (log.phase === 'started' && outage.phase !== 'started')
   const hasLaunched = log.phase === 'starting' && outage.ownCause?.exit.isLaunchError === true
   // A start whose port closed was interrupted rather than failed, if the log then shows a signal. That line can be read

@@ -10,7 +10,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import { exitEvidenceIn, startedEvents, startEvents, type ExitEvidence } from '../brokers/exit-causes.ts'
 
 interface ServerLogLine {
-  /** Its `at` is that of the log's clock. */
+  /** The log event. Its `at` is on the log's clock. */
   readonly event: LogEvent & { readonly at: number }
   /** `mono` ms. */
   readonly writtenAt: number
@@ -137,9 +137,10 @@ const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly ServerLo
 /**
  * What the log shows of a server that has responded from `returnedAt` until `respondedAt` (`mono` ms).
  *
- * Say that a second process fails on the lock at 10:00:00, and the broker responds until it is killed at 10:00:30. The
- * broker has outlived that line by more than 10 s, so the kill has no cause. Likewise, a broker that has responded after
- * the line "starting" has started, even if the line "started" was never read.
+ * A line does not count if the server has kept responding for long after it. Example: a second process fails on the
+ * lock at 10:00:00, and the broker responds until it is killed at 10:00:30. The broker has outlived that fatal line by
+ * more than 10 s, so the line is not the cause of its exit. Likewise, a broker that has responded after the line
+ * "starting" has started, even if the line "started" was never read.
  */
 export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respondedAt: number): LogEvidence => {
   const lines = linesSince(log, returnedAt).filter((line) => !isOutlived(line, respondedAt))

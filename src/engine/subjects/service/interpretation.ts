@@ -30,8 +30,8 @@ import { majorityOf } from '../quorum/quorum.ts'
 const minRefusedMs = 3_000
 
 /**
- * A Raft leader without a majority steps down within this time. Offsets that are read later show that by themselves, so
- * the majority is no longer inferred from the probes.
+ * A Raft leader without a majority steps down within this time. After this time the offset responses show that the
+ * partition has no leader, so the majority is no longer inferred from the probes.
  */
 const stepDownMs = 5_000
 
@@ -42,7 +42,7 @@ interface ServiceEvidence {
   readonly racks: Racks
 }
 
-/** Returns `reported` itself on ordinary Kafka. */
+/** Translates the reported metadata. Returns `reported` itself on ordinary Kafka. */
 export function interpret(
   reported: Topology,
   { service, offsets }: Pick<View, 'service' | 'offsets'>,

@@ -175,7 +175,10 @@ interface RecognitionInputs {
   readonly bootstrapServers: readonly string[] | undefined
   readonly clusterId: string | undefined
   readonly brokers: readonly BrokerNode[] | undefined
-  /** Set only for a declared service, which the metadata may contradict. */
+  /**
+   * Whether the metadata shows real replicas. Set only for a service that --kafka.service declares, because the
+   * metadata may contradict the declaration.
+   */
   readonly isReplicated: boolean
   readonly isUnreplicated: boolean
 }

@@ -137,7 +137,7 @@ export function alertsAfter(
   if (before.length + holding.length === 0) return before
   const known = new Map(before.map((alert) => [alertKeyOf(alert), alert]))
   const conditions = new Map(current.map((condition) => [alertKeyOf(condition), condition]))
-  // Thousands of groups may alert, and their alerts inhibit nothing.
+  // Leave out the alerts about groups. They inhibit nothing, and there may be thousands of them.
   const inhibitors = causes.filter(({ name }) => !isAboutGroup(name))
   const held = holding.map((condition) => {
     const isMuted = isBelow(condition, minSeverity) || inhibitors.some((cause) => inhibits(cause, condition))
@@ -149,7 +149,8 @@ export function alertsAfter(
     if (condition?.holds === true || startsAt === undefined) return []
     const isFalse =
       condition === undefined ? isKnownFalse(situation, { ...alert, startsAt }) : refutes(condition, alert)
-    // Treat a group's resolved alert as false. It must not wait for an abandoned group, whose lag never ends.
+    // Treat the condition of a group's resolved alert as false. Waiting until it is known to be false would never end
+    // for an abandoned group, whose lag stays.
     const isClosed = alert.endsAt !== undefined && isAboutGroup(alert.name)
     return isFalse || isClosed
       ? whileFalse({ ...alert, startsAt }, now)

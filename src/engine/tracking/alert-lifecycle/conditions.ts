@@ -1,4 +1,7 @@
-/** The condition of each direct alert: the faults of its kinds, merged by the alert's labels. */
+/**
+ * Computes the condition of each direct alert (an alert that the exporter sends itself). The condition merges the
+ * faults that belong to the alert and have its labels.
+ */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { routingIn } from '../../../model/settings/routing.ts'
 import type { Stop } from '../../../model/records/turns.ts'
@@ -98,7 +101,8 @@ export function customWaitOf(
 function merged(parts: AlertingFaults): Omit<AlertCondition, keyof AlertSubject> {
   const holding = parts.filter(({ holds }) => holds === true)
   if (holding.length > 0) {
-    // Maintenance that explains one fault must not hide the other.
+    // Consider the unplanned faults separately, because maintenance that explains one fault of an alert must not hide
+    // another.
     const unplanned = holding.filter(({ isPlanned }) => !isPlanned)
     const deciding = unplanned.length > 0 ? unplanned : holding
     const starts = deciding.flatMap(({ since }) => since ?? [])

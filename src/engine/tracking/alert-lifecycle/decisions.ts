@@ -1,7 +1,8 @@
 /**
- * The exporter's decision on each alert, for Prometheus' rules. It is the same as for a direct alert (alerts.ts),
- * without the rules for delivery: no alert inhibits another, and a timed fault resolves as soon as its condition is
- * false. consequences.ts and outage-pages.ts then align the ends of related alerts.
+ * The exporter's decision on each alert, for Prometheus' rules. It is the same as for an alert that the exporter sends
+ * itself (a direct alert, alerts.ts), without the rules for delivery: no alert inhibits another, and a timed fault
+ * resolves as soon as its condition is false. consequences.ts and outage-pages.ts then align the ends of related
+ * alerts.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
@@ -42,7 +43,10 @@ export interface Decisions {
    * separately.
    */
   readonly alerts: Readonly<Record<Agreement, readonly Alert[]>>
-  /** The keys of the pages that Prometheus holds in an outage's shared incident. Only outage-pages.ts reads them. */
+  /**
+   * The keys of the pages (critical alerts) that Prometheus keeps firing in an outage's shared incident. Only
+   * outage-pages.ts reads them.
+   */
   readonly openPages: ReadonlySet<string>
 }
 
@@ -128,11 +132,13 @@ function stateOf(
   const fired = alert !== undefined && isFiring(alert) ? alert : undefined
   if (condition?.holds === true)
     return fired !== undefined && isDueAgain(rule, condition, situation.at, customWaitMs) ? 'firing' : 'pending'
-  // Without an alert of its own, this process cannot know which server an earlier one has seen the fault on.
+  // If this process has no alert for the subject, treat the alert as inherited. An earlier process may have seen the
+  // fault, and this one cannot know on which server.
   const previous = { name, labels, startsAt: alert?.startsAt ?? 0, isInherited: alert === undefined }
   if (condition === undefined ? !isKnownFalse(situation, previous) : condition.holds === undefined) return undefined
   if (fired === undefined) return 'inactive'
-  // An untimed fault that returns is due at once, so without lingering its alert would flap.
+  // Keep the alert firing for a while after its fault has ended. If an untimed fault (one whose duration the store does
+  // not track) returns, its alert is due at once, and so would otherwise flap.
   return (rule.lingers?.(situation, situation.at.mono - fired.since) ?? rule.forMs > 0) ? 'firing' : 'inactive'
 }
 

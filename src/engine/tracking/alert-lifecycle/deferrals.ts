@@ -1,4 +1,7 @@
-/** The faults of consumer groups for which the exporter starts no alert. Prometheus' rules decide about them. */
+/**
+ * The faults of consumer groups for which the exporter starts no alert. Prometheus' rules decide about them. Such a
+ * fault is called a deferral.
+ */
 import { alertingKinds, isAboutGroup, type AlertSubject } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
 import { faultsOf } from '../faults/faults.ts'

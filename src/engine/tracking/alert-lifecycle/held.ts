@@ -1,6 +1,7 @@
 /**
- * Holds each alert from the decision that it fires until the decision that it is over. The plain rules have no memory,
- * so the exporter does for them what `kafka_ha:alert:active` does in the full rules.
+ * Remembers each alert from the decision that it fires until the decision that it is over. Of the two sets of
+ * Prometheus rules, the plain rules have no memory. So the exporter does for them what `kafka_ha:alert:active` does in
+ * the full rules.
  */
 import type { AlertSubject } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'

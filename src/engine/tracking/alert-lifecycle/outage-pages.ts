@@ -16,7 +16,7 @@ const keyOf = (alert: Alert | AlertDecision, agreement: Agreement): string => `$
 
 /**
  * Whether an alert is a critical one about a timed fault of Kafka. Untimed faults are left out, because their alerts
- * must linger or they would flap.
+ * must keep firing for a while after the fault (linger), or they would flap.
  */
 function isOfOutage({ name }: Alert): boolean {
   const { severity, component, forMs, isAboutDataLoss = false } = alertRules[name]

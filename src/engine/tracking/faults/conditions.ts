@@ -1,6 +1,7 @@
 /**
- * Measures how long each timed kind of fault has held, and decides when it is overdue, which fires its alert. Readings
- * and waits are in faults/kinds.ts. maintenance.ts then exempts the conditions that are expected during maintenance.
+ * Measures how long each timed kind of fault (a condition) has lasted, and decides when it is overdue, which fires its
+ * alert. Readings and waits are in faults/kinds.ts. maintenance.ts then exempts the conditions that are expected during
+ * maintenance.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
@@ -87,7 +88,7 @@ export function nextConditions(
 }
 
 /**
- * Makes an outage unknown instead of over while ACLs hide more topics than before. A revoked ACL takes failing
+ * Reports an outage as unknown, and not as over, while ACLs hide more topics than before. A revoked ACL takes failing
  * partitions out of the metadata, which is no recovery.
  */
 function withHiddenTopics(entry: ConditionState, previous: ConditionState | undefined, view: View): ConditionState {

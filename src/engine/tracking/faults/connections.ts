@@ -42,7 +42,10 @@ export const noNewConnections = (measured: Measured): readonly FaultReading[] =>
 
 export const cannotConnect = (measured: Measured): readonly FaultReading[] => readings(measured, false)
 
-/** Only a warning while the brokers are up, because the exporter still sees them through its older connections. */
+/**
+ * The severity of `cannot_connect`. It is only a warning while the brokers are up, because the exporter still sees them
+ * through its older connections.
+ */
 export function severityOfCannotConnect({ judgement }: Situation, ids: readonly number[]): Severity {
   return ids.every((id) => judgement.brokers.get(id)?.state === 'up') ? 'warning' : 'unknown'
 }

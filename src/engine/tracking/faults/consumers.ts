@@ -10,7 +10,10 @@ import type { Situation } from '../../situation.ts'
 import { presentWith, type Detection, type FaultSubject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 
-/** Counts partitions of `__transaction_state`, because the exporter does not know which transactional ids use them. */
+/**
+ * Detects stalled transactions. It counts partitions of `__transaction_state`, because the exporter does not know which
+ * transactional ids use them.
+ */
 export function transactionsStalled({
   judgement: { health },
 }: Situation): readonly Detection<{ readonly stalled: number; readonly all: number }>[] {
@@ -34,8 +37,8 @@ export function internalTopicUnusable(situation: Situation): readonly Detection<
 }
 
 /**
- * Whether current facts would show that this internal topic is unusable. They would not if the topic is missing from
- * the metadata and may be hidden by an ACL.
+ * Whether current facts would show that this internal topic is unusable. False if the topic is missing from the
+ * metadata and may be hidden by an ACL.
  */
 export function isInternalTopicChecked({ view, judgement }: Situation, { topic = '' }: FaultSubject): boolean {
   const [topology, configs] = [view.topology?.value, view.configs?.value]
@@ -48,8 +51,8 @@ export function isInternalTopicChecked({ view, judgement }: Situation, { topic =
 const slowLoadMs = 5_000
 
 /**
- * A slow load counts even if the exporter knows of no group or transaction that the coordinator manages. It is not shown
- * if `stalled_groups` names the coordinator already.
+ * Detects coordinators that load slowly. A slow load counts even if the exporter knows of no group or transaction that
+ * the coordinator manages. It is not shown if `stalled_groups` names the coordinator already.
  */
 export function coordinatorLoading({ at, view, judgement }: Situation): readonly Detection<CoordinatorKind>[] {
   const named = new Set(judgement.stalledGroups?.map(({ loadingBroker }) => loadingBroker))
@@ -79,7 +82,7 @@ const defaultMaxTimeoutMs = 15 * 60_000
 /**
  * Whether a hanging transaction is ruled out. It is not enough that none is recognized, because recognizing one needs
  * the configs and the coordinators. It is ruled out if no partition is blocked. After `hangingKnownAfterMs` of
- * watching, it is also ruled out if each blocked partition has been so for less than `defaultMaxTimeoutMs`.
+ * watching, it is also ruled out if each blocked partition has been blocked for less than `defaultMaxTimeoutMs`.
  */
 export function isNoTransactionHanging(situation: Situation): boolean {
   const { at, view, history } = situation

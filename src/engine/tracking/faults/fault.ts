@@ -20,12 +20,14 @@ export interface Detection<Detail = undefined> {
   /** Replaces the severity of the kind. */
   readonly severity?: Severity
   readonly isPlanned?: boolean
-  /** By default a fault is shown while it holds. */
+  /** Whether the status shows the fault. By default a fault is shown while it holds. */
   readonly isShown?: boolean
   readonly brokers?: readonly number[]
   /** This fault is harmless for a stop, although its kind blocks stops. */
   readonly allowsStops?: boolean
-  /** false: the fault keeps an alert about its consumer group firing, but starts none. */
+  /**
+   * Whether the fault may start an alert. If false, it only keeps an existing alert about its consumer group firing.
+   */
   readonly begins?: boolean
   /** Replaces the wait of the alert, unless the user has disabled the alert. Infinity: the fault is not confirmed. */
   readonly waitMs?: number | undefined
@@ -44,7 +46,10 @@ export function presentWith<Detail>(detail: Detail | undefined): readonly Detect
 }
 
 export interface FaultContext {
-  /** The servers in maintenance. For direct alerts they include those that other exporters report. */
+  /**
+   * The servers in maintenance. For direct alerts (those that the exporter sends itself) they include those that other
+   * exporters report.
+   */
   readonly maintenance: Stop
   /** Whether the metadata and the probes show an outage. */
   readonly isOutageInMetadata: () => boolean
@@ -96,13 +101,19 @@ export interface Firing<Name extends string = string> {
   readonly by?: readonly string[]
   /** The limit on alerts of this name with the same routing, if clients decide how many subjects there are. */
   readonly maxCount?: number
-  /** The direct alert does not begin while one of these alerts is firing. List only what can cause its fault. */
+  /**
+   * The direct alert does not begin while one of these alerts is firing. List only alerts whose fault can cause this
+   * alert's fault.
+   */
   readonly inhibitedBy?: readonly string[]
   /** This alert is not sent while one of these alerts is firing for the same broker. */
   readonly inhibitedOnBrokerBy?: readonly string[]
   /** This alert is not sent while one of these alerts is firing for the same topic. */
   readonly inhibitedOnTopicBy?: readonly string[]
-  /** Set if the alert can stay pending for much longer than its consequences wait. It then inhibits them only once due. */
+  /**
+   * Set if the alert can stay pending for much longer than the alerts about its consequences wait. It then inhibits
+   * those alerts only once it is due.
+   */
   readonly inhibitsOnlyWhenDue?: true
   /**
    * The alert fires without its wait if its fault returns soon, because its "resolved" notification may not have been
@@ -122,11 +133,17 @@ export interface Firing<Name extends string = string> {
 
 /** What a healthy cluster means for an alert whose fault has been unknown for minutes. */
 export type IfUnknown =
-  /** Health says nothing about the fault, and a source that cannot be disabled checks it. */
+  /**
+   * A healthy cluster says nothing about the fault, and a source that cannot be disabled will check it again. So the
+   * alert keeps firing.
+   */
   | 'keeps_firing'
-  /** Health says nothing about the fault. It resolves the alert only if no enabled source could check it again. */
+  /**
+   * A healthy cluster says nothing about the fault. The alert resolves only if no enabled source could check the fault
+   * again.
+   */
   | { readonly isObservable: (situation: Watched, subject: FaultSubject) => boolean }
-  /** Why health disproves the fault. `onlyIf` is a further fact that the proof needs. */
+  /** Why a healthy cluster disproves the fault. `onlyIf` is a further condition for that conclusion. */
   | { readonly refutedByHealth: string; readonly onlyIf?: (situation: Watched, subject: FaultSubject) => boolean }
 
 /** The fact that resolves an alert. Every alert must state it, because the absence of a detection is no evidence. */
@@ -136,8 +153,9 @@ export type ResolveCondition =
   | {
       readonly isAboutDataLoss?: undefined
       /**
-       * Evidence that a fault which its detector no longer lists is over. `reading`: only `holds: false` is.
-       * `isInherited`: an earlier process saw the fault, so this process does not know which server had it.
+       * Evidence that a fault which its detector no longer lists is over. `reading`: the only evidence is a reading
+       * with `holds: false`. `isInherited`: an earlier process saw the fault, so this process does not know which
+       * server had it.
        */
       readonly isOver: 'reading' | ((situation: Situation, subject: FaultSubject, isInherited: boolean) => boolean)
       readonly ifUnknown: IfUnknown
@@ -149,8 +167,8 @@ export type AlertRule<Name extends string = string> = Firing<Name> & ResolveCond
  * The stops whose safety is not known while a fault is open.
  * - `any`: the stop of any running server.
  * - `failover`: the stop of a running broker, unless the fault is about that broker.
- * - `other_brokers`: every `reliance`, and the stop of any running broker that the fault is not about.
- * - `reliance`: a stop after which one of the fault's brokers may have to take over.
+ * - `other_brokers`: every stop under `reliance` below, and the stop of any running broker that the fault is not about.
+ * - `reliance`: a stop after which one of the fault's brokers may have to take over partitions.
  * - `reliance_unless_repair`: the same, but the fault's brokers may be restarted one at a time.
  */
 export type BlockedStops = 'any' | 'failover' | 'other_brokers' | 'reliance' | 'reliance_unless_repair'
@@ -158,17 +176,23 @@ export type BlockedStops = 'any' | 'failover' | 'other_brokers' | 'reliance' | '
 /** What a kind of fault means for may-stop. open-faults.ts applies it. */
 export type ForStop =
   /**
-   * The named premise judges the same facts, and objects if they matter for the stop.
-   * test/answers/may-stop/covered-faults.slow.test.ts tests that.
+   * Another check of may-stop (the named premise) examines the same data, and refuses the stop if the fault matters for
+   * it. test/answers/may-stop/covered-faults.slow.test.ts tests this.
    */
   | { readonly coveredBy: PremiseName }
   /** Why the fault makes no stop unsafe. */
   | { readonly harmless: string }
-  /** `clause` names the fault in the answer. For a reliance it follows the brokers, as in `broker 3 (repeated failures)`. */
+  /**
+   * `clause` names the fault in the answer. If the stop is blocked by `reliance`, the clause follows the brokers'
+   * names, as in `broker 3 (repeated failures)`.
+   */
   | {
       readonly blocks: BlockedStops
       readonly clause: string
-      /** Selects the brokers on which the fault may matter to a stop. By default, all that it is about. */
+      /**
+       * Selects the brokers on which the fault may matter to a stop. By default, these are all brokers that the fault
+       * is about.
+       */
       readonly onlyOn?: (situation: Situation, broker: number) => boolean
     }
 
@@ -190,7 +214,7 @@ interface CommonRow {
   readonly outage?: 'in_metadata' | 'other'
   /** For an outage of partitions: the test for their rows in `health`. */
   readonly rows?: (situation: Situation, health: PartitionHealth) => (row: number) => boolean
-  /** The fault is not shown during such an outage, because the outage's steps cover it. */
+  /** The kind of outage during which the fault is not shown, because the steps for that outage cover the fault. */
   readonly yieldsTo?: 'outage' | 'unplanned_outage'
 }
 

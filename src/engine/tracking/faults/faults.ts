@@ -56,7 +56,7 @@ export function faultsOf<Kind extends FaultKind>(
   return kinds.flatMap((kind) => detector.all(kind)) as readonly Fault[] as readonly Fault<Kind>[]
 }
 
-/** Those of `faultsOf` that the status and the next steps present. */
+/** The faults from `faultsOf` that the status and the next steps present. */
 export function shownFaults<Kind extends FaultKind>(
   situation: InputOf<Kind>,
   kinds: readonly Kind[],

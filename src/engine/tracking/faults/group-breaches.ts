@@ -1,4 +1,7 @@
-/** The breaches of consumer groups as faults. A subject is a group, with the labels and the severity of its entry. */
+/**
+ * Reports consumer groups that breach a limit as faults. A fault's subject is the group, with the labels and the
+ * severity of its entry in `group.limits`.
+ */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'

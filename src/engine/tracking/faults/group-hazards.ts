@@ -1,4 +1,7 @@
-/** The hazards of consumer groups as faults. A subject has the labels of its entry, but neither its severity nor its wait. */
+/**
+ * Reports the hazards of consumer groups (ways to miss records within the lag limit) as faults. A fault's subject has
+ * the labels of the group's entry in `group.limits`, but neither the entry's severity nor its wait.
+ */
 import { isSameRouting, routingIn } from '../../../model/settings/routing.ts'
 import { holdsFor } from '../../questions/groups/breaches.ts'
 import { hazardsOf, isRuledOut, type Hazard, type HazardKind } from '../../questions/groups/hazards.ts'

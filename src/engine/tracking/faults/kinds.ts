@@ -43,7 +43,7 @@ function warning<const Name extends string>(name: Name, summary: string, options
 
 const checkedBy = (name: FactName): IfUnknown => ({ isObservable: ({ sources }) => sources.has(name) })
 
-/** Whether an enabled source has no fresh fact. It may have one again. */
+/** Whether a source is enabled but has no fresh data, so that it may report again later. */
 const isStale = ({ sources, view }: Watched, name: FactName): boolean => sources.has(name) && view[name] === undefined
 
 const isQuorumWatched = ({ judgement }: Watched, { kind }: FaultSubject): boolean =>
@@ -54,12 +54,14 @@ const isControllerObservable = ({ judgement: { quorums, controller, brokers } }:
   quorums.has('kraft') || brokers.get(controller?.id ?? -1)?.isListed === false
 
 const ofBroker = { by: ['broker'], isOver: replicas.isRemovedBroker } as const
-/** For a broker that the exporter cannot probe, as behind a port forward. */
+/**
+ * The resolve condition for an alert about a broker that the exporter may be unable to probe, as behind a port forward.
+ */
 const ofRegisteredBroker = {
   ...ofBroker,
   ifUnknown: { refutedByHealth: 'Kafka keeps the broker registered and in sync', onlyIf: replicas.isRegisteredBroker },
 } as const
-/** For a fault that only the probes show. */
+/** The resolve condition for a broker's fault that only the probes show. */
 const ofProbedBroker = { ...ofBroker, ifUnknown: 'keeps_firing' } as const
 const ofLogDir = { by: ['broker', 'log_dir'], ifUnknown: checkedBy('disks') } as const
 const ofGroup = { agreement: 'any', by: ['consumergroup'], maxCount: 100, ifUnknown: checkedBy('groups') } as const
@@ -112,7 +114,7 @@ export const faultKinds = {
   },
   cluster_unreachable: {
     read: readings.clusterUnreachable,
-    // Long enough for a single-broker cluster to restart, or for the exporter's network to recover.
+    // The wait is long enough for a single-broker cluster to restart, or for the exporter's network to recover.
     waitSeconds: 30,
     severity: 'critical',
     shows: 'steps',
@@ -130,8 +132,8 @@ export const faultKinds = {
   },
   quorum_lost: {
     read: readings.quorumLost,
-    // Short, because the reading already excludes normal elections. It holds only when an election has taken too long,
-    // or when too few servers are left for an election.
+    // The wait is short, because the reading already excludes normal elections. It holds only when an election has
+    // taken too long, or when too few servers are left for an election.
     waitSeconds: 5,
     severity: 'critical',
     shows: 'steps',
@@ -144,8 +146,9 @@ export const faultKinds = {
       agreement: 'all',
       ...ofQuorum,
       isUrgent: true,
-      // The controller recovers some seconds after the quorum, and its alert must stay inhibited until then.
-      // An unstable quorum will be lost again, which should page only once.
+      // Keep this alert firing for a while after the quorum is back. The controller recovers some seconds after the
+      // quorum, and the controller's alert must stay inhibited until then. An unstable quorum will also be lost again,
+      // and should page only once.
       lingers: (situation, overMs): boolean =>
         (situation.judgement.controller?.up === false && overMs < 60_000) ||
         (isUnstable(situation, situation.history.coordinator ?? 'zookeeper') && overMs < 120_000),
@@ -194,8 +197,8 @@ export const faultKinds = {
   /** The broker is the common cause of failing or slow replication or writes, or a request is stuck in it. */
   broker_degraded: {
     read: readings.brokerDegraded,
-    // Longer than a pause from which a broker recovers by itself. Shorter than `writes_stalled`, so that the first alert
-    // names the cause.
+    // The wait is longer than a pause from which a broker recovers by itself. It is shorter than that of
+    // `writes_stalled`, so that the first alert names the cause.
     waitSeconds: 30,
     severity: 'warning',
     shows: 'steps',
@@ -227,8 +230,8 @@ export const faultKinds = {
    */
   no_new_connections: {
     read: connections.noNewConnections,
-    // Longer than the accept queue stays full after a burst of reconnecting clients. It includes one more connection
-    // attempt.
+    // The wait is longer than the accept queue stays full after a burst of reconnecting clients. It includes one more
+    // connection attempt.
     waitSeconds: 30,
     severity: 'critical',
     shows: 'steps',
@@ -259,7 +262,7 @@ export const faultKinds = {
   /** The broker is up, and has replicas that are out of sync and not catching up. The next five kinds say why. */
   under_replicated: {
     read: readings.underReplicated,
-    // Counts only time without progress, so it need not allow for the amount of data to copy.
+    // The wait counts only time without progress, so it need not allow for the amount of data to copy.
     waitSeconds: 120,
     severity: 'warning',
     shows: 'nothing',
@@ -290,7 +293,8 @@ export const faultKinds = {
     outage: 'in_metadata',
     stallsGroups: true,
     rows: outages.inState(states.leaderless),
-    // Also from stale metadata: partitions that were offline when last seen are not back until the metadata says so.
+    // Show this fault even if the metadata is stale. Partitions that were offline when last seen are not back until new
+    // metadata says so.
     isShown: ({ judgement }): boolean => (judgement.health?.leaderless ?? 0) > 0,
     brokers: ({ judgement }): readonly number[] => [...(judgement.awaited?.keys() ?? [])],
     alert: critical('KafkaPartitionsLeaderless', 'Partitions cannot be read or written.', {
@@ -304,10 +308,14 @@ export const faultKinds = {
       },
     }),
   },
-  /** Only partitions with several replicas. A single-replica partition is offline in every restart of its broker. */
+  /**
+   * Like `leaderless`, but only for partitions with several replicas. A single-replica partition is offline in every
+   * restart of its broker.
+   */
   leaderless_redundant: {
     read: readings.leaderlessRedundant,
-    // Short, because Kafka has already noticed the failure and normally elects another leader within a second.
+    // The wait is short, because Kafka has already noticed the failure and normally elects another leader within a
+    // second.
     waitSeconds: 10,
     partOf: 'leaderless',
     severity: 'critical',
@@ -363,7 +371,7 @@ export const faultKinds = {
     isShown: (situation): boolean => outages.stalledLeaders(situation).length > 0,
     rows: outages.stalledRows,
     brokers: outages.stalledLeaders,
-    // It lingers so that stalls that recur page once.
+    // The alert keeps firing for a while after a stall, so that recurring stalls page only once.
     alert: { ...writesStalledAlert, agreement: 'any', lingers: (): boolean => true },
   },
   canary_failing: {
@@ -396,13 +404,13 @@ export const faultKinds = {
     }),
   },
   /**
-   * Only partitions that a single broker restart cannot explain: several replicas are out of sync (not counting those
-   * that a reassignment is adding), or min.insync.replicas was raised.
+   * Like `under_min_isr`, but only for partitions that a single broker restart cannot explain: several replicas are out
+   * of sync (not counting those that a reassignment is adding), or min.insync.replicas was raised.
    */
   under_min_isr_several_missing: {
     read: readings.severalMissing,
-    // Short, because a normal restart takes only one replica of a partition out of sync. Several are out of sync if a
-    // rolling restart stops the next broker before the previous broker has caught up.
+    // The wait is short, because a normal restart takes only one replica of a partition out of sync. Several are out of
+    // sync if a rolling restart stops the next broker before the previous broker has caught up.
     waitSeconds: 10,
     partOf: 'under_min_isr',
     severity: 'critical',
@@ -488,7 +496,10 @@ export const faultKinds = {
     detect: metadata.metadataDisputed,
     forStop: { blocks: 'failover', clause: 'brokers disagree on the metadata, with each other or with ZooKeeper' },
   },
-  /** Not shown, because the controller usually fences such a broker within seconds. */
+  /**
+   * A KRaft broker does not fetch the metadata log. The fault is not shown, because the controller usually fences such
+   * a broker within seconds.
+   */
   metadata_not_fetched: {
     detect: metadata.metadataNotFetched,
     severity: 'note',
@@ -677,7 +688,10 @@ export const faultKinds = {
     withoutBrokers: true,
     runbook: 'KafkaAddressWrong',
   },
-  /** A warning and no outage, because the exporter cannot see whether a client has tried. */
+  /**
+   * This is only a warning and not an outage, because the exporter cannot see whether a client has tried to use the
+   * topic.
+   */
   internal_topic_unusable: {
     detect: consumers.internalTopicUnusable,
     severity: 'warning',
@@ -881,7 +895,7 @@ export const faultKinds = {
   },
   canary_waiting: { ...note, detect: setup.canaryWaiting, forStop: canaryOnly },
   canary_uncovered: { ...note, detect: setup.canaryUncovered, withoutBrokers: true, forStop: canaryOnly },
-  /** While it holds, the status shows no kind that has steps. */
+  /** While this fault holds, the status shows no other kind that has steps. */
   no_access: {
     ...unknown,
     detect: noAccess,
@@ -919,7 +933,10 @@ export const faultKinds = {
     runbook: 'KafkaAddressWrong',
     forStop: { coveredBy: 'metadata' },
   },
-  /** Some brokers are undecided. This holds for a moment during each stop or crash, and during some starts. */
+  /**
+   * Some brokers are undecided: their probes fail, but the metadata still gives them partitions. This holds for a
+   * moment during each stop or crash, and during some starts.
+   */
   brokers_unsettled: {
     ...unknown,
     detect: unknowns.brokersUndecided,
@@ -943,7 +960,7 @@ export const faultKinds = {
     runbook: 'KafkaBrokerDegraded',
     forStop: { blocks: 'other_brokers', clause: 'a request of the canary is unanswered' },
   },
-  // These two are notes, because a permanent cause must not hide warnings from the headline.
+  // The next two kinds are notes, because a permanent cause must not hide warnings from the headline.
   stalls_unwatched: {
     ...note,
     detect: unknowns.stallsUnwatched,

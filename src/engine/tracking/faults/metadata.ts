@@ -31,7 +31,8 @@ export function controllerUnresponsive(situation: Situation): readonly Detection
   const { judgement, sources } = situation
   const source = sources?.get('reassignments')
   if (source === undefined || controllerResponse(situation) !== 'silent') return []
-  // One slow response of a busy controller is no fault, and the exporter's own authentication is not the controller's.
+  // One slow response of a busy controller is no fault. A failed authentication of the exporter is not the controller's
+  // fault either.
   if (source.failures < 2 || !hasTimedOut(source) || source.refusal !== undefined) return []
   const isExplained =
     (judgement.controller?.up === false && !mayBeHybrid(situation)) ||
@@ -58,15 +59,16 @@ const confirmedBy = {
   topics: 'topology',
   controller: 'liveness',
   registration: 'liveness',
-  // The premise `majority` covers it: only the newest leader counts, and a voter without an address is unknown.
+  // A disagreement within the quorum is no fault here, because may-stop's check `majority` covers it. That check counts
+  // only the newest leader, and treats a voter without an address as unknown.
   quorum: undefined,
 } as const satisfies Record<DisagreementKind, 'topology' | 'liveness' | undefined>
 
 export type DisputedFact = Exclude<DisagreementKind, 'quorum'>
 
 /**
- * Brokers keep contradicting each other or ZooKeeper. Not reported while a running broker cannot take over: that broker
- * may get no updates, which explains the contradiction, and no stop relies on it.
+ * Brokers keep contradicting each other or ZooKeeper. Not reported while a running broker cannot take over partitions:
+ * that broker may get no updates, which explains the contradiction, and no stop relies on it.
  */
 export function metadataDisputed(situation: Situation): readonly Detection<readonly DisputedFact[]>[] {
   const { judgement, history, view, at } = situation

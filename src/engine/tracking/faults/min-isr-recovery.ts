@@ -29,7 +29,9 @@ export function awaitingCatchUp(situation: Situation): { partitions: number; fol
   return { partitions, followers: [...followers].sort((a, b) => a - b) }
 }
 
-/** Those of `ids` that have a replica of an affected partition, or all of them if the partitions are not known. */
+/**
+ * The brokers in `ids` that have a replica of an affected partition, or all of `ids` if the partitions are not known.
+ */
 export function withReplicaIn(
   { history }: Situation,
   ids: readonly number[],

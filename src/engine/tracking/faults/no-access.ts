@@ -72,8 +72,8 @@ export interface NoAccess {
   /** The brokers that the quorum reports, while no broker has responded yet. */
   readonly reported: ReportedBrokers | undefined
   /**
-   * The reported brokers outnumber the bootstrap servers, so at least one was never probed. Otherwise the listed ones
-   * may just have died.
+   * The quorum reports more brokers than there are bootstrap servers, so at least one broker was never probed. If
+   * false, the bootstrap servers may simply be brokers that have just died.
    */
   readonly isAnyUnlisted: boolean
   /** Only one bootstrap server is listed, so its failure says nothing about the other brokers. */

@@ -1,6 +1,7 @@
 /**
- * The premise of may-stop that no open fault makes the stop uncertain. It reads the column `forStop` of the table of
- * faults, so a new kind of fault blocks a stop unless its row says why it need not.
+ * Checks a premise of may-stop (a requirement for the answer yes): no open fault may make the stop uncertain. The check
+ * reads the column `forStop` of the table of faults, so a new kind of fault blocks a stop unless its row says why it
+ * need not.
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { BlockedStops, Row } from './fault.ts'
@@ -37,12 +38,15 @@ const blockersOf = memoize((situation: GateSituation): readonly Blocker[] =>
   }),
 )
 
-/** Whether a fault of this broker blocks the stops that rely on it, but not its own. */
+/** Whether a fault of this broker blocks the stops that rely on the broker, but not the stop of the broker itself. */
 export function blocksOtherStops(situation: GateSituation, id: number): boolean {
   return blockersOf(situation).some(({ blocks, brokers }) => blocks !== 'any' && brokers.includes(id))
 }
 
-/** undefined if the stop ends no process, because the brokers are already down. */
+/**
+ * Checks that no open fault blocks the stop. undefined if the stop ends no process, because the brokers are already
+ * down.
+ */
 export function hasNoOpenFault(question: StopQuestion): PremiseResult | undefined {
   const { situation, stop, running } = question
   const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
@@ -67,8 +71,9 @@ function slowRemaining({ situation, stop, running }: StopQuestion): readonly Obj
 }
 
 /**
- * The brokers whose log shows a shutdown. Nothing else shows it until the controller has responded to it. Announced
- * shutdowns are left to the premise `turn`.
+ * The brokers whose log shows a shutdown. Only the log shows a shutdown until the controller has responded to the
+ * broker. A shutdown that a turn (a restart lock) or a terminating pod has announced is left out, because the premise
+ * `turn` checks it.
  */
 const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
   const brokers = [...situation.judgement.brokers.keys()].filter(
@@ -103,7 +108,7 @@ function objectionOf(question: StopQuestion, { blocks, clause, brokers }: Blocke
 /** Whether a remaining broker may have to take over a partition from the stopping servers, or to vote in their place. */
 function reliesOn({ situation, stop, running }: StopQuestion, id: number): boolean {
   const { partitions, brokers } = situation.judgement
-  // The premise `replicas` does not count on a broker that does not respond.
+  // Ignore a broker that does not respond, because the premise `replicas` already does not count on such a broker.
   if (stop.brokers.has(id) || brokers.get(id)?.state !== 'up') return false
   if (stop.controllers.size > 0 && mayVote(situation, id)) return true
   if (partitions === undefined || partitions.service.replication === 'shared') return running.size > 0

@@ -84,7 +84,7 @@ export function canaryFailing(situation: Situation, { isOutageInMetadata }: Faul
 }
 
 export interface StalledElectionsDetail {
-  /** No broker has a session with the quorum. Otherwise the controller does not act. */
+  /** No broker has a session with the quorum. If false, the cause is a controller that does not act. */
   readonly isCutOff: boolean
   /** -1 if there is none. */
   readonly controller: number
@@ -126,7 +126,10 @@ export function areAllPartitionsAvailable({ view, history, judgement: { health }
   return view.topology !== undefined && health?.leaderless === 0 && health.unreachableLeader === 0
 }
 
-/** Brokers that keep their sessions may be serving clients, although none of them answers the exporter. */
+/**
+ * The severity of a total outage. Brokers that keep their sessions may be serving clients, although none of them
+ * answers the exporter.
+ */
 export function severityOfUnreachable({ judgement }: Situation, ids: readonly number[]): Severity {
   return ids.some((id) => judgement.brokers.get(id)?.session.sessionAlive === true) ? 'unknown' : 'critical'
 }

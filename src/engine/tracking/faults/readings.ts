@@ -40,7 +40,7 @@ export function quorumLost({ judgement, isNeeded }: Measured): Readings {
 }
 
 export function controllerDown({ view, judgement: { reachable, controller } }: Measured): Readings {
-  // If no broker has ever responded, that none reports a controller says nothing about the controller.
+  // If no broker has ever responded, the lack of a reported controller says nothing about the controller.
   const isNeverReached = reachable !== true && view.knownBrokers.size === 0 && controller?.id === -1
   return [{ holds: isNeverReached ? undefined : isNot(controller?.up) }]
 }
@@ -66,8 +66,9 @@ export function brokerDown({ view, judgement: { brokers, replication } }: Measur
 }
 
 /**
- * True only after a broker has been missing from the metadata for a minute. It is unknown until then, while there is no
- * controller, and while the exporter cannot reach the broker. An exporter restart starts that minute again.
+ * Whether each broker has lost its registration. True only after a broker has been missing from the metadata for a
+ * minute. It is unknown until then, while there is no controller, and while the exporter cannot reach the broker. An
+ * exporter restart starts that minute again.
  */
 export function brokerUnregistered({ view, judgement: { brokers, controller, registrations } }: Measured): Readings {
   const listed = new Set(view.topology?.value.brokers.map(({ id }) => id))
@@ -139,7 +140,8 @@ export function unreachableLeader({ judgement }: Measured): Readings {
     const failure = probeFailureIfRunning(broker)
     return failure !== undefined && !isRejection(failure) && (replication?.perBroker.get(id)?.leaders ?? 0) > 0
   })
-  // The records may arrive over another listener, so they prevent the alert but do not resolve it.
+  // A leader that receives records starts no alert. But the records may arrive over another listener, so they do not
+  // resolve the alert either.
   if (health?.unreachableLeader === 0 && unreached.length > 0)
     return [{ holds: unreached.some(([, broker]) => !receivesRecords(broker)) || undefined }]
   return longest(judgement, states.unreachableLeader, health && ifKnown(health.unreachableLeader, health))
@@ -147,8 +149,8 @@ export function unreachableLeader({ judgement }: Measured): Readings {
 
 export function unreachableIsr({ judgement: { health, brokers } }: Measured): Readings {
   if (health?.unreachableIsr !== undefined) return [{ holds: health.unreachableIsr > 0 }]
-  // Restart the timer if a broker is running but unreachable, so that the time before that was known does not count
-  // toward the next failure.
+  // Restart the timer if a broker is running but unreachable, so that the time in which it wrongly seemed to be down
+  // does not count toward the next failure.
   return [{ holds: undefined, ...([...brokers.values()].some(isRunningUnreachable) && { restartsTimer: true }) }]
 }
 
@@ -160,8 +162,8 @@ const canaryStallCauses: ReadonlySet<CanaryCause> = new Set([
 ])
 
 /**
- * Ignores partitions under min ISR, although their high watermark stops too from Kafka 3.7 on. They have their own
- * kind, with its own waits and its own exemption during maintenance.
+ * Whether writes are stalled. Ignores partitions under min ISR, although their high watermark stops too from Kafka 3.7
+ * on. They have their own kind, with its own waits and its own exemption during maintenance.
  */
 export function writesStalled({ judgement: { stalls, canary, health, partitions } }: Measured): Readings {
   const canaryStalls = [...(canary?.failing.values() ?? [])].filter(
@@ -175,7 +177,10 @@ export function writesStalled({ judgement: { stalls, canary, health, partitions 
   return [{ holds, heldSince: firstObserved(canaryStalls) }]
 }
 
-/** Leaves out partitions that never accepted writes with acks=all, which is a configuration and not an outage. */
+/**
+ * Whether partitions are under min ISR. Leaves out partitions that never accepted writes with acks=all, which is a
+ * configuration and not an outage.
+ */
 export function underMinIsr(measured: Measured): Readings {
   const { health, replication } = measured.judgement
   const isRejected: RowTest = (_, row) => health?.writes[row] === writeStates.rejected

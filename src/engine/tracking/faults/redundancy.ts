@@ -41,7 +41,7 @@ export function brokerCrashLoop(situation: Watched): readonly Detection<FailureR
 export function noBrokerMargin(situation: Situation, { maintenance }: FaultContext): readonly Detection[] {
   const { brokers, margins, reachable, underReplicated } = situation.judgement
   // Stopping a voter of a one- or two-voter quorum also uses up the brokers' margin, because the quorum is then down
-  // and no broker can fail over. So does any KRaft voter, if brokers are voters too.
+  // and no broker can fail over. If brokers are KRaft voters too, stopping any voter uses up that margin.
   const usesMargin =
     maintenance.brokers.size > 0 ||
     stoppedSmallQuorums(situation, maintenance).length > 0 ||
@@ -100,7 +100,7 @@ function neededQuorums(situation: Situation) {
   return [...situation.judgement.quorums].filter(([kind]) => isQuorumNeeded(situation, kind))
 }
 
-/** Servers were shut down cleanly during a turn or with their pod, and have not caught up yet. */
+/** Servers were shut down cleanly during a turn (a restart lock) or with their pod, and have not caught up yet. */
 export function inMaintenance(_: Situation, { maintenance }: FaultContext): readonly Detection[] {
   return isEmptyStop(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
 }
@@ -124,12 +124,13 @@ const maxControllerChanges = 10
 export function quorumUnstable(situation: Situation): readonly Detection<QuorumKind | undefined>[] {
   const { at, judgement, history } = situation
   const ofQuorums = [...judgement.quorums].flatMap(([kind, { available }]) => {
-    // A lost quorum has its own premise, which allows the restart that may repair it.
+    // Do not block stops while the quorum is lost. may-stop has a separate check (premise) for a lost quorum, which
+    // allows the restart that may repair it.
     const allowsStops = available === false || !decidesFailover(situation, kind)
     return isUnstable(situation, kind) ? [{ holds: true, detail: kind, allowsStops }] : []
   })
   if (ofQuorums.length > 0) return ofQuorums
-  // Frequent controller changes do not block a stop, because another premise checks the current controller.
+  // Frequent controller changes do not block a stop, because may-stop separately checks the current controller.
   const ofController = { ...present, isShown: false, allowsStops: true }
   const changes = history.controllerChanges.recent.filter((changedAt) => at.mono - changedAt < electionWindowMs)
   if (history.coordinator !== 'kraft' && changes.length > maxControllerChanges) return [ofController]

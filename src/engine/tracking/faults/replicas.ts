@@ -65,7 +65,10 @@ function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
   return { subject: { broker: String(broker), log_dir: path }, holds: true, brokers: [broker], detail: disk }
 }
 
-/** Leaves out a broker that is down, because the steps that start the broker already repair its directory. */
+/**
+ * Detects offline log directories. It leaves out a broker that is down, because the steps that start the broker already
+ * repair its directory.
+ */
 export function logDirOffline({ judgement: { disks, brokers } }: Situation): readonly Detection<DiskProblem>[] {
   return disks.filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state !== 'down').map(ofDisk)
 }

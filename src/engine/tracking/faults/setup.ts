@@ -1,4 +1,4 @@
-/** The faults of the setup: addresses that lead to the wrong place, and a canary that cannot work. */
+/** The faults of the setup: addresses that do not lead to the intended server, and a canary that cannot work. */
 import { canaryHosts, isUnused } from '../../../model/facts/canary-topic.ts'
 import { chrootIn, type WrongChroot } from '../../../model/facts/znodes.ts'
 import type { AddressProblem } from '../../subjects/brokers/addresses.ts'
@@ -42,7 +42,7 @@ export type WrongQuorumAddress =
   | { readonly is: 'lost_log' }
   | { readonly is: 'moved'; readonly from: readonly string[]; readonly to: readonly string[] }
 
-/** Addresses of ZooKeeper servers or controllers that respond, but lead to the wrong place. */
+/** Addresses of ZooKeeper servers or controllers that respond, but are not those of the intended servers. */
 export function quorumAddressWrong(situation: Situation): readonly Detection<WrongQuorumAddress>[] {
   const { view, judgement } = situation
   const missing = missingMetadata(situation)
@@ -99,8 +99,8 @@ export function canaryNotWorking({ judgement, view, history }: Situation): reado
 }
 
 /**
- * Whether the canary's results would show a setup problem. They would not if all writes fail, because a write that
- * times out no longer shows that problem.
+ * Whether the canary's results would show a setup problem. False if all writes fail, because a write that times out no
+ * longer shows that problem.
  */
 export function hasCanaryResult({ judgement: { reachable, canary } }: Situation): boolean {
   return reachable === true && canary !== undefined && (canary.verified.length > 0 || canary.failing.size === 0)

@@ -1,6 +1,6 @@
 /**
  * What a `check` of a few seconds could not find out. The exporter tolerates missing facts right after its start,
- * because they will come. For `check` they will not, so a healthy verdict that lacks them is uncertain.
+ * because they will come. `check` ends before they come, so a healthy verdict that lacks them is uncertain.
  */
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { quorumProofs } from '../../questions/quorum/proof.ts'

@@ -1,6 +1,6 @@
 /**
- * The faults that consist in a missing fact. The cluster is healthy only if all facts needed for that are known, and an
- * outage that the exporter can no longer observe is not over.
+ * The faults that mean that the exporter lacks some data (a fact). The cluster is reported as healthy only if all the
+ * necessary facts are known, and an outage that the exporter can no longer observe is not over.
  */
 import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
@@ -75,7 +75,7 @@ export function outageUnresolved(situation: Watched): readonly Detection<LastOut
   return presentWith(outages.find((name) => unknown.some(({ condition }) => condition === name)))
 }
 
-/** Facts are missing that will come by themselves. */
+/** Some facts are missing, but later polls will bring them. */
 export function starting(situation: Watched): readonly Detection<'not_probed' | 'exporter' | 'brokers'>[] {
   const gap = gapOf(situation)
   if ((gap !== 'not_probed' && gap !== 'first_reading') || outageUnresolved(situation).length > 0) return []
@@ -129,8 +129,8 @@ const runningBrokers = ({ judgement }: Situation): readonly number[] =>
   [...judgement.brokers].flatMap(([id, { state }]) => (state === 'up' ? [id] : []))
 
 /**
- * Why a stall would go unnoticed. Metadata alone does not prove that writes succeed. The canary does, for the brokers
- * that it has verified.
+ * Why a stall would go unnoticed. Metadata alone does not prove that writes succeed. The canary proves it for the
+ * brokers that it has verified.
  */
 function writesGapOf(situation: Watched): 'disabled' | 'withheld' | 'unread' | undefined {
   const { judgement, history, sources } = situation
@@ -176,8 +176,9 @@ interface UnprovenWrites {
 }
 
 /**
- * Stalls would go unnoticed, because the offsets are disabled or withheld. If the setup has always hidden them,
- * may-stop only lists them as "Not checked". If they were readable before and are refused now, they block a stop.
+ * Stalls would go unnoticed, because the offsets are disabled, or the cluster does not report them. If the setup has
+ * always hidden them, may-stop only lists them as "Not checked". If they were readable before and are refused now, they
+ * block a stop.
  */
 export function stallsUnwatched(situation: Watched): readonly Detection<'disabled' | 'withheld'>[] {
   const gap = writesGapOf(situation)
@@ -264,14 +265,15 @@ export function probablyUnderMinIsr(situation: Situation): readonly Detection<So
 export function minIsrUnread(situation: Watched): readonly Detection<SomePartitions>[] {
   const detail = undecided(situation, false)
   if (detail === undefined || undecided(situation, true) !== undefined) return []
-  // A missing ACL and a disabled source are permanent, so `unknown` would hide every warning from the headline forever.
+  // Do not report a missing ACL or a disabled source as `unknown`. Both are permanent, so `unknown` would hide every
+  // warning from the headline forever.
   const isPermanent = (situation.view.configs?.value.deniedTopics.size ?? 0) > 0 || !situation.sources.has('configs')
   return [{ holds: true, severity: isPermanent ? 'warning' : 'unknown', detail }]
 }
 
 /**
- * The number of topics whose min ISR comes from the state file. That is `unknown` if one of them lacks replicas and its
- * config can still be read.
+ * The number of topics whose min ISR comes from the state file. The severity is `unknown` if one of these topics lacks
+ * replicas and its config can still be read.
  */
 export function minIsrRestored({ view, history, judgement, sources }: Watched): readonly Detection<number>[] {
   const known = history.partitions
@@ -300,7 +302,10 @@ export function quorumSuspect(situation: Situation): readonly Detection<Unproven
     .flatMap(presentWith)
 }
 
-/** Leaves out the cause `no_fetch_times`, which is `voters_unconfirmed`. */
+/**
+ * Detects a quorum whose state is not known. It leaves out the cause `no_fetch_times`, which is reported as
+ * `voters_unconfirmed`.
+ */
 export function quorumUnwatched(situation: Situation): readonly Detection<UnprovenQuorum>[] {
   if (isFirstReading(situation)) return []
   return unprovenQuorums(situation)
@@ -356,7 +361,7 @@ export function zookeeperUnresponsive(situation: Situation): readonly Detection<
     (address) => answered?.has(address) === true && servers.get(address)?.failure?.reason === 'closed',
   )
   const detail = { addresses, isAnyAnswering: !addresses.every(isUnresponsive), isProvenByBrokers, closesConnections }
-  // Block stops only if ZooKeeper closes connections. Otherwise only the quorum is in question, which the premise
-  // `failover` judges.
+  // Block stops only if ZooKeeper closes connections. Otherwise only the quorum is in question, and may-stop's check
+  // `failover` covers the quorum.
   return [{ holds: true, detail, allowsStops: !closesConnections }]
 }

@@ -21,7 +21,7 @@ export interface LateIsr {
   readonly health: PartitionHealth
   readonly replicas: ReplicaEnds | undefined
   readonly hasUnderMinIsr: boolean
-  /** For each partition under min ISR, since when enough replicas have caught up. Otherwise NaN. */
+  /** For each partition under min ISR, the time at which enough replicas had caught up. Otherwise NaN. */
   readonly caughtUpAt: Float64Array
   /** The earliest of those times. */
   readonly firstCaughtUpAt: number
@@ -32,8 +32,8 @@ export interface LateIsr {
 type Moment = Omit<Situation, 'conditions'>
 
 /**
- * `health` is the one that the ledger last recorded. `time` is the current time on the ledger's clock, which the
- * result's times use.
+ * Updates the times at which replicas caught up. `health` is the partition health that the ledger (the record of
+ * downtime, ledger.ts) last recorded. `time` is the current time on the ledger's clock, which the result's times use.
  */
 export function nextLateIsr(
   last: LateIsr | undefined,

@@ -48,9 +48,9 @@ export interface Ledger {
 
   /** Topic -> the sum of its closed periods without writes. */
   readonly closedMs: ReadonlyMap<string, number>
-  /** Since when (`mono` ms) the metadata has lacked a topic of `closedMs`. */
+  /** For each topic of `closedMs` that the metadata lacks, the time (`mono` ms) at which it went missing. */
   readonly unlistedSince: ReadonlyMap<string, number>
-  /** The settled partition-seconds. */
+  /** The partition-seconds without writes and without a leader, counted up to `settledUntil`. */
   readonly partitionSeconds: { readonly unwritable: number; readonly unavailable: number }
   /** The length in seconds of each closed period in which a partition was unavailable. */
   readonly unavailableFor: Histogram
@@ -102,7 +102,10 @@ export function unwritableSecondsOf({ closedMs, unwritable, settledUntil }: Ledg
   return ((closedMs.get(topic) ?? 0) + openMs) / 1_000
 }
 
-/** Assumes that the state at `last` held until `current`. Scans the partitions only after a change. */
+/**
+ * Advances the ledger, assuming that the state at `last` lasted until `current`. It scans the partitions only after a
+ * change.
+ */
 export function nextLedger(before: Ledger, last: Moment, current: Moment): Ledger {
   const advanced = advance(before, last, current)
   const ledger = settle(advanced.isKnown ? withBookings(advanced, last, current) : advanced, current)
@@ -141,8 +144,9 @@ function advance(before: Ledger, last: Moment, current: Moment): Ledger {
 const firstMetadataMs = 2_000
 
 /**
- * Availability normally needs fresh metadata, and after a total outage new metadata. There are two exceptions: no broker
- * responds, or a broker has just come back and the metadata is on its way.
+ * Whether the partitions' availability is known. That normally needs fresh metadata, which after a total outage must be
+ * newer than the outage. There are two exceptions: no broker responds, or a broker has just come back and the metadata
+ * is on its way.
  */
 function isAvailabilityKnown({ recorded, isKnown }: Ledger, { at, view, history, judgement }: Moment): boolean {
   if (view.liveness === undefined || judgement.health === undefined) return false

@@ -42,8 +42,9 @@ export function ownCauseOf(server: Process, log: LogEvidence, situation: Situati
 }
 
 /**
- * The exit causes in the logs that name no known server. If two ZooKeeper servers of unknown myid are down, one log
- * with a full disk is an uncertain cause for both. Two such logs, with different ids, explain both.
+ * The exit causes in the logs that name no known server. Such a cause is uncertain unless there is a log for each
+ * server that may have written it. Example: if two ZooKeeper servers of unknown myid are down, one log with a full disk
+ * is an uncertain cause for both. Two such logs, with different ids, explain both.
  */
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)

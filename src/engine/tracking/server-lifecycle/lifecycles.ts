@@ -33,7 +33,10 @@ import { brokerEvidence } from './evidence.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
 
-/** Returns the same map if no record has changed. The failovers of `situation` are those of the `previous` judgement. */
+/**
+ * Advances the record of each server. Returns the same map if no record has changed. The failovers of `situation` are
+ * those of the `previous` judgement.
+ */
 export function nextLifecycles(situation: Situation, previous: Judgement = situation.judgement): ServerLifecycles {
   const before = situation.history.lives
   const probed = allProcesses(situation).map((each) => follow(each, situation))

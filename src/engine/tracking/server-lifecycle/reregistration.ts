@@ -16,7 +16,7 @@ type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
  */
 const minListedMs = 3_000
 
-/** Since when (Unix ms) Kafka has listed a broker again that is still down. */
+/** The time (Unix ms) at which Kafka listed this broker again, although it still fails its probes. */
 export function reregisteredAtOf(id: number, { at, view, history }: Moment): number | undefined {
   const relistedAt = history.deregistrations.relistedAt.get(id)
   const confirmedAt = view.topology?.at.mono ?? -Infinity

@@ -112,8 +112,8 @@ const promptDeregistration: CleanStopProof = (
   if (isFoundLost || isUnregistered === true || givenUpAt === undefined) return false
   if (givenUpAt - lostAt <= leavesWithinMs) return true
   const { at, history } = situation
-  // The rest needs the real session timeout. With KRaft that is the controller's, which brokers do not report.
-  // ZooKeeper may shorten a long timeout, so no more than the default is assumed.
+  // The remaining check needs the real session timeout. With KRaft that is the controller's, which brokers do not
+  // report. ZooKeeper may shorten a long timeout, so no more than the default is assumed.
   if (history.mode === 'kraft' || sessionMs === undefined) return false
   const timeoutMs = Math.min(sessionMs, defaultSessionTimeoutMs.zookeeper)
   const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
@@ -143,8 +143,9 @@ const unfinishedShutdown: CleanStopProof = ({ givenUpAt = Infinity }, { outage, 
 const closesLogsWithinMs = 60_000
 
 /**
- * Whether no proof of a clean stop can follow any more. This waits for the deregistration: if only a proxy refused the
- * probes, the proof comes long after the last response.
+ * Whether it is too late for any evidence of a clean stop to arrive. It is never too late before the broker has
+ * deregistered: if only a proxy refused the probes, the broker keeps running, and its clean stop comes long after its
+ * last response.
  */
 export function isStopSettled(id: number, { phase }: ExitEvidence, moment: Moment): boolean {
   const leftAt = moment.history.deregistrations.unlistedAt.get(id) ?? Infinity
@@ -197,8 +198,9 @@ export function hasLeftQuorum(kind: Process['kind'], since: number, { at, judgem
 }
 
 /**
- * A voter has no controlled shutdown, so a clean stop and a kill look the same from outside. One that hangs or is cut off
- * has not stopped. Without a probe, or without an address, as when its pod is deleted, only the quorum shows its stop.
+ * A voter has no controlled shutdown, so a clean stop and a kill look the same from outside. A voter that hangs or is
+ * cut off has not stopped. Without a probe, or without an address, as when its pod is deleted, only the quorum shows
+ * its stop.
  */
 export function voterStop({ kind, reason }: Process, { since }: ServerOutage, moment: Moment): ServerOutage['stop'] {
   const hasVanished = (reason === undefined || reason === 'no_route') && hasLeftQuorum(kind, since, moment)
