@@ -23,8 +23,8 @@ export interface CauseAnalysis {
 }
 
 /**
- * How long after its effects a disk fault can first be seen (70 s), because the disks of a healthy cluster are polled
- * rarely.
+ * How long after its effects a disk fault can first be seen (70 s), because disks are polled rarely while nothing
+ * changes in the cluster.
  */
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 

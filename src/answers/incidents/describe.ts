@@ -62,8 +62,8 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  // A period with unreachable brokers and no confirmed failure is shown as a gap in observation. The exception is a
-  // period for which clients were already affected before it began, and stayed affected beyond its middle.
+  // A period with unreachable brokers and no confirmed failure is shown as a gap in observation, unless clients were
+  // already affected before the period began and stayed affected beyond its middle.
   const isCounted = (unconfirmed: Period): boolean =>
     periods.some(
       (period) => period.from < unconfirmed.from && period.until > unconfirmed.from + lengthOf(unconfirmed) / 2,

@@ -504,9 +504,9 @@ function withAlert(
 const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs
 
 /**
- * Drops expired records, and then the oldest records until the limits are met. Outages stay longest, so that a flapping
- * replica cannot push them out. The record to drop is the first one in the older half that is expired or is no outage.
- * If there is none, it is the oldest of all.
+ * Drops expired records if the clock is trusted, and then old records until the limits are met. Outages stay longest,
+ * so that a flapping replica cannot push them out. The record to drop is the first one in the older half that is
+ * expired or is no outage. If there is none, it is the oldest of all.
  */
 function withinLimits(
   records: readonly IncidentRecord[],

@@ -28,8 +28,8 @@ const idlePerPollMs = 20
 /** While a disk is filling, it is polled at least this many times before it is expected to be full. */
 const pollsUntilFull = 4
 /**
- * At alert pace (while something is wrong in the cluster), assume that a disk fills at 100 MB/s, because it may
- * suddenly do so after a failover.
+ * At alert pace (for up to a minute after a change in the cluster), assume that a disk fills at 100 MB/s, because it
+ * may suddenly do so after a failover.
  */
 const maxFillBytesPerMs = 100_000
 

@@ -1,8 +1,8 @@
 /**
  * Schedules the polls of one source. Polls run at the calm pace (the normal interval) or the alert pace (a shorter
- * interval while something is wrong), and immediately after a trigger. Polls never overlap: a trigger during a poll
- * causes one more poll afterwards. If a poll misses its deadline, its result is dropped, and the next poll waits until
- * the late poll has finished.
+ * interval, for up to a minute after a change), and immediately after a trigger. Polls never overlap: a trigger during
+ * a poll causes one more poll afterwards. If a poll misses its deadline, its result is dropped, and the next poll waits
+ * until the late poll has finished.
  */
 import type { Clock, Instant } from '../../model/time/instant.ts'
 import type { PollFailure } from '../../model/source-status.ts'

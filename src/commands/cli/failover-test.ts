@@ -321,8 +321,8 @@ class Run {
   }
 
   /**
-   * Releases the turn if the cluster has recovered, or if the fault has not happened and is no longer expected. A turn
-   * ends by itself once its servers are back.
+   * Releases the turn if the cluster has recovered, or if this run took the turn and the fault has not happened and is
+   * no longer expected. A turn ends by itself once its servers are back.
    */
   async #settleTurn({ phase }: Outcome, wasHeldBefore: boolean): Promise<void> {
     const state = this.#command?.().kind

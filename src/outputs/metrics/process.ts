@@ -5,7 +5,7 @@ import type { ProcessFamily } from './exporter.ts'
 
 /**
  * The sampling interval for event loop lag, in ms. With prom-client's default of 10 ms, the sampling would use more CPU
- * than all the rest of the exporter does while the cluster is healthy.
+ * than all the rest of the exporter does at its normal poll intervals.
  */
 const eventLoopMonitoringPrecision = 200
 

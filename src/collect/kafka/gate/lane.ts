@@ -396,8 +396,8 @@ export class Lane implements LaneState {
       this.#sendQueued(confirmed.value)
       return
     }
-    // If connecting timed out, the requests whose deadline is more than `minTakenMs` later stay queued for another
-    // attempt. After any other failure, all queued requests fail.
+    // If connecting or the ping timed out, the requests whose deadline is more than `minTakenMs` later stay queued for
+    // another attempt. After any other failure, all queued requests fail.
     const isTimeout = confirmed.failure.reason === 'hung' || confirmed.failure.reason === 'timeout'
     this.#failQueued(confirmed, isTimeout ? until + minTakenMs : Infinity)
     this.advance()

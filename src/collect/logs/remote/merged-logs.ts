@@ -1,6 +1,6 @@
 /**
  * Merges the logs of all origins into one result. An origin is a place from which logs are read: the local files, a
- * sidecar or a pod. Its counters never fall, whichever origin restarts or is removed.
+ * sidecar or a pod. The merged counters never fall, whichever origin restarts or is removed.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { logLevels, type LogEvent } from '../../../model/facts/log-event.ts'

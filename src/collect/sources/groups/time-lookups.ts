@@ -70,7 +70,10 @@ export class TimeLookups {
     this.#clock = clock
   }
 
-  /** Whether the lookup for this position has failed, so that no better estimate can be expected soon. */
+  /**
+   * Whether no better estimate for this position can be expected soon: the leader gets no such search at present, the
+   * index is full, or the lookup has failed `maxFailures` times in a row.
+   */
   hasFailed(position: PositionWithoutAge, now: number): boolean {
     const { index, leader } = position
     if (this.#budgets.placesAt(leader, now)[storageOf(position)] === 0) return true

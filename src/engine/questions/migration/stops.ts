@@ -1,7 +1,7 @@
 /**
  * Checks a premise of may-stop (a requirement for the answer yes): the stop must do no harm to a migration. An
- * objection is a failed check. The config with which a broker will restart is unknown, so each phase assumes the next
- * step in Kafka's manual.
+ * objection is a reason why the premise fails. The config with which a broker will restart is unknown, so each phase
+ * assumes the next step in Kafka's manual.
  */
 import { quorumProofs } from '../quorum/proof.ts'
 import type { PremiseResult, Objection, StopQuestion } from '../what-if/objections.ts'

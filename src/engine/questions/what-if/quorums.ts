@@ -1,7 +1,7 @@
 /**
- * The premises of may-stop (its requirements for a yes) that concern ZooKeeper and the KRaft controllers: a stopping
- * broker's partitions can fail over, the remaining voters are a quorum, and every broker can still reach one of them.
- * An objection is a failed premise, and a turn is a restart lock.
+ * The premises of may-stop (its safety checks) that concern ZooKeeper and the KRaft controllers: a stopping broker's
+ * partitions can fail over, the remaining voters are a quorum, and every broker can still reach one of them. An
+ * objection is a reason why a premise fails, and a turn is a restart lock.
  */
 import { addressText } from '../../../model/helpers/address.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'

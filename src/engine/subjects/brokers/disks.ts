@@ -68,7 +68,7 @@ const soonMs = 45 * 60_000
 const pollGapMs = 60_000
 /** How long a running broker's disk report stays valid. The metrics show the report for the same time. */
 const maxReportAgeMs = 180_000
-/** The most log directories that are kept. The limit bounds memory if a response is malicious. */
+/** The most log directories that are kept for one broker. The limit bounds memory if a response is malicious. */
 const maxDirectories = 1_000
 
 /**

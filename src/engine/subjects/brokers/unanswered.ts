@@ -40,8 +40,8 @@ export interface Unanswered extends Pick<UnansweredRequest, 'subject' | 'since'>
   readonly blocksStops: boolean
   /**
    * When the request became `isNoticed` (`mono` ms). Undefined before that, and for a Fetch. A request counts as stuck
-   * only after a retry has confirmed it. The wait of the alert `broker_degraded` counts from this earlier time, so that
-   * the retry does not delay the alert.
+   * only once it is confirmed, usually by an unanswered repeat. The wait of the fault `broker_degraded` counts from
+   * this earlier time, so that the repeat does not delay the alert.
    */
   readonly heldSince: number | undefined
   /** This request or another one keeps the exporter from reading the broker's offsets. */

@@ -95,10 +95,10 @@ export function isAtRetention(ageMs: number, { retentionMs = Infinity }: SkipFac
  * Whether the records that Kafka has deleted beyond the commit were unread. That is so if the consumer has left, has
  * stopped, or is too slow to have reached the log start.
  *
- * A consumer is too slow if more than twice as many records are deleted as it can read in the time since its last
- * commit plus one commit interval. Example: at 100 records/s, with a commit every 15 s and the last one 30 s ago, it
- * can read 4,500 records, so more than 9,000 deleted ones are a loss. Without the factor 2, a burst of speed would
- * raise a false alarm. A larger factor reports a real loss later.
+ * A consumer is too slow if it has a backlog, and more than twice as many records are deleted as it can read in the
+ * time since its last commit plus one commit interval. Example: at 100 records/s, with a commit every 15 s and the last
+ * one 30 s ago, it can read 4,500 records, so more than 9,000 deleted ones are a loss. Without the factor 2, a burst of
+ * speed would raise a false alarm. A larger factor reports a real loss later.
  */
 export function isUnread(commitHistory: CommitHistory, facts: SkipFacts): boolean {
   if (facts.haveMembersLeft || hasStopped(commitHistory, commitHistory.waitedMs, facts)) return true

@@ -127,8 +127,8 @@ export function areAllPartitionsAvailable({ view, history, judgement: { health }
 }
 
 /**
- * The severity of a total outage. Brokers that keep their sessions may be serving clients, although none of them
- * answers the exporter.
+ * The severity of `cluster_unreachable`. It is `unknown` while a broker keeps its session, because that broker may be
+ * serving clients although no broker answers the exporter.
  */
 export function severityOfUnreachable({ judgement }: Situation, ids: readonly number[]): Severity {
   return ids.some((id) => judgement.brokers.get(id)?.session.sessionAlive === true) ? 'unknown' : 'critical'

@@ -50,7 +50,10 @@ export interface Ledger {
   readonly closedMs: ReadonlyMap<string, number>
   /** For each topic of `closedMs` that the metadata lacks, the time (`mono` ms) at which it went missing. */
   readonly unlistedSince: ReadonlyMap<string, number>
-  /** The partition-seconds without writes and without a leader, counted up to `settledUntil`. */
+  /**
+   * The partition-seconds without writes (counted up to `settledUntil`), and those in which a partition was leaderless
+   * or had an unreachable leader (counted up to `now`).
+   */
   readonly partitionSeconds: { readonly unwritable: number; readonly unavailable: number }
   /** The length in seconds of each closed period in which a partition was unavailable. */
   readonly unavailableFor: Histogram
