@@ -88,7 +88,11 @@ describe('a SASL server', () => {
             value: call.api === 'SaslHandshake' ? undefined : { bytes: prefixed(message), sessionMs: 0 },
           } as never)
         }
-        const result = await authenticator({ request, login: request, versions: new Map() }, { host: 'h', port: 1 }, 1_000)
+        const result = await authenticator(
+          { request, login: request, versions: new Map() },
+          { host: 'h', port: 1 },
+          1_000,
+        )
         outcomes[result.ok ? 'in' : result.failure.reason === 'auth' ? 'auth' : 'other']++
       }
       expect(outcomes.other).toBe(0)
