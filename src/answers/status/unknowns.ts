@@ -138,7 +138,7 @@ export function unprovenQuorumText(
     flag === undefined
       ? []
       : [kind === 'zookeeper' ? listingAdvice(state, option) : `Set ${option('kafka.controller')} to watch ${servers}.`]
-  if (!isSuspect) return { text: `${text}.`, advice: watch.join(' ') }
+  if (!isSuspect) return { text: `${text}.`, advice: watch[0] ?? `Check why the exporter cannot read ${servers}.` }
   const missingProof =
     cause === 'not_read' ? 'nothing recent proves it' : 'brokers do not respond to requests that need it'
   const why = cause === 'no_leader' ? 'no leader has a majority' : missingProof

@@ -1,4 +1,4 @@
-/** What the status and may-stop say when two of three controllers are down. */
+/** What the status and may-stop say when controllers are down or reject the exporter. */
 import { expect, it } from 'vitest'
 import { findingsOf } from '../../../src/answers/status/findings.ts'
 import type { QuorumAnswer } from '../../../src/model/facts/kraft.ts'
@@ -34,4 +34,16 @@ it('may-stop says once that the quorum has no majority', () => {
   const answer = ask(cluster, 'broker=1')
   expect(answer).toMatch(/^no: /)
   expect(answer?.match(/has no majority| first\./g)).toEqual(['has no majority', ' first.'])
+})
+
+it('notes that the quorum is not known if all configured controllers reject the exporter', () => {
+  const cluster = new Restarts('kraft').poll()
+  for (let i = 0; i < 40; i++) cluster.poll(2_000).receives('quorum', kraftQuorum([rejects, rejects, rejects]))
+  expect(findingsOf(cluster.state)).toMatchObject([
+    {
+      severity: 'note',
+      text: 'Not known whether the controllers have a quorum.',
+      advice: 'Check why the exporter cannot read the controllers.',
+    },
+  ])
 })

@@ -32,7 +32,7 @@ export type QuorumProof =
       readonly kind: QuorumKind
       readonly state: 'unknown'
       readonly cause: UnprovenCause
-      /** The flag that would make the exporter watch the servers, or undefined if it already does. */
+      /** The flag that would make the exporter watch the servers, or undefined if it needs no flag for that. */
       readonly flag: '--zookeeper.server' | '--kafka.controller' | undefined
       /**
        * Set if the quorum is suspect and most controller addresses refuse connections. That does not prove its loss,

@@ -303,13 +303,16 @@ export function quorumSuspect(situation: Situation): readonly Detection<Unproven
 }
 
 /**
- * Detects a quorum whose state is not known. It leaves out the cause `no_fetch_times`, which is reported as
+ * Detects a quorum whose state is not known because the exporter does not watch its servers: none is configured, or no
+ * configured controller has ever answered. It leaves out the cause `no_fetch_times`, which is reported as
  * `voters_unconfirmed`.
  */
 export function quorumUnwatched(situation: Situation): readonly Detection<UnprovenQuorum>[] {
   if (isFirstReading(situation)) return []
+  const hasControllerAnswered = (situation.history.quorums.kraft?.answered.size ?? 0) > 0
   return unprovenQuorums(situation)
-    .filter(({ isSuspect, flag, cause }) => !isSuspect && flag !== undefined && cause !== 'no_fetch_times')
+    .filter(({ kind, flag }) => flag !== undefined || (kind === 'kraft' && !hasControllerAnswered))
+    .filter(({ isSuspect, cause }) => !isSuspect && cause !== 'no_fetch_times')
     .flatMap(presentWith)
 }
 
