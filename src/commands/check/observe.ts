@@ -189,7 +189,8 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       // is unanswered any more, probe again before finishing.
       const isOutdated = faultsOf(state, ['request_unanswered']).length > 0 && !running.gates.isAnyUnanswered
       if (isOutdated) running.trigger('liveness')
-      // A server that has responded slowly does not hang, so its probe gets the rest of the time.
+      // If the first response of a bootstrap server was slow, an unanswered probe suggests an overload and not a hang.
+      // So keep waiting for that probe until the check's timeout.
       const isOnlySlow = paces.link.slowMs !== undefined && seemsHung(state)
       isDone =
         !isOutdated && !isOnlySlow && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))

@@ -1,17 +1,17 @@
 /**
  * The verdict on whether a server's failure is real, or a fault between the exporter and the cluster. The two look the
  * same at first, so each failed server has a `Confirmation`, which begins as `probable`. Failovers, incidents and
- * their metrics read it. The status and the alerts describe the present, so they read only the server's `Presence`
- * (questions/servers/reachability.ts), which is also evidence here.
+ * their metrics read it. The status page's findings and the alerts describe the present, so they read only the server's
+ * `Presence` (questions/servers/reachability.ts), which is also evidence here.
  *
  * | verdict       | meaning                                            | final | impact in incidents | "not confirmed" |
  * | ------------- | -------------------------------------------------- | ----- | ------------------- | --------------- |
- * | `confirmed`   | Kafka has shown the failure                        | yes   | shown               |                 |
+ * | `confirmed`   | Kafka, a restart or a hang has shown the failure   | yes   | shown               |                 |
  * | `probable`    | Kafka may still show it                            |       | shown               |                 |
  * | `one_sided`   | only servers on the exporter's host have shown it  |       | shown               |                 |
  * | `unwitnessed` | no server that could show it responds              |       | hidden              |                 |
  * | `improbable`  | Kafka contradicts it, or should have shown it      |       | hidden              | yes             |
- * | `refuted`     | the server is back, and Kafka has never shown it   | yes   | taken back          | yes             |
+ * | `refuted`     | the server is back, and nothing has confirmed it   | yes   | taken back          | yes             |
  *
  * At each judgement, the first of the rows 1 to 19 that applies gives the next verdict, unless the verdict is final.
  * Rows 20 and 21 then align the servers of one failover. "Exited" means that the server's port was closed, and that the
@@ -26,12 +26,15 @@
  * |  4 | the period lasts, or ended less than 30 s ago                  | `unwitnessed`; all brokers back: as row 3  |
  * |    | **A broker**                                                   |                                            |
  * |  5 | Kafka has deregistered it                                      | `confirmed`                                |
- * |  6 | `one_sided`, and back with current metadata                    | `confirmed`; if it took over: `refuted`    |
+ * |  6 | `one_sided`, and back with current metadata                    | `refuted` if `haveTakenOver`, or else      |
+ * |    |                                                                | `confirmed`                                |
  * |  7 | `one_sided`                                                    | unchanged                                  |
- * |  8 | Kafka has noticed the failure (`isNoticedByKafka`)             | `confirmed`; own host alone: `one_sided`   |
+ * |  8 | Kafka has noticed the failure (`isNoticedByKafka`)             | `confirmed`; `one_sided` if no host but    |
+ * |    |                                                                | the exporter's own responds                |
  * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
- * |    | or that hang ended less than 10 s ago (ended-hang.ts)          | `probable`; once prompt: `confirmed`       |
- * | 10 | back with current metadata                                     | `refuted`; if it restarted: `confirmed`    |
+ * |    | or it is back from a `probable` hang for less than 10 s        | `probable`; once prompt: `confirmed`       |
+ * | 10 | back with current metadata                                     | `refuted`; `confirmed` if it had exited    |
+ * |    |                                                                | and has not kept its leaderships           |
  * | 11 | it has exited                                                  | `probable`                                 |
  * | 12 | back, without current metadata                                 | unchanged                                  |
  * | 13 | the other servers have contradicted the failure                | `improbable`                               |
@@ -41,13 +44,15 @@
  * | 16 | its exit cause is known                                        | `confirmed`                                |
  * | 17 | it is back                                                     | `probable`; from `improbable`: `refuted`   |
  * | 18 | the other servers miss it                                      | `confirmed`                                |
- * | 19 | otherwise                                                      | `probable`; if it may run: `improbable`    |
+ * | 19 | otherwise                                                      | `probable`; `improbable` if contradicted   |
+ * |    |                                                                | or perhaps at its connection limit         |
  * |    | **The failover, except in the 30 s of waiting for the epoch**  |                                            |
  * | 20 | the quorum was lost, and one broker is `confirmed`             | `confirmed` for all uncontradicted brokers |
  * | 21 | no broker's failure is presumed real                           | the brokers' verdict for `probable` voters |
  *
- * Row 20 is the only one that changes a final verdict. If a failure is no longer followed, its incident closes the
- * verdict: `improbable` becomes `refuted`, and `lastConfirmationOf` decides for a server that had not recovered.
+ * Row 20 is the only one that changes a final verdict. Row 21 skips a voter whose port is closed, unless a broker's port
+ * on the same host is closed too. If a failure is no longer followed, its incident closes the verdict: `improbable`
+ * becomes `refuted`, and `lastConfirmationOf` decides for a server that had not recovered.
  *
  * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. If its session expires at 18 s, the
  * failure is `confirmed` (row 5). If Kafka has not reacted by 30 s, it is `improbable` (row 15), and if the broker then
@@ -96,11 +101,12 @@ export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failov
   return isConfirmed !== true && dataLoss === undefined && members.every(isOnlySeenByExporter)
 }
 
-/** Whether the metrics must not count a failure, because it may still be refuted, or has been. */
+/** Whether the metrics must not count a failure, because it may still be refuted, or has been refuted. */
 export function isPendingOrRefuted(member: FailedServer, members: readonly FailedServer[]): boolean {
   if (!isPresumedReal(member)) return true
   const isUndecided = ({ confirmation, hasEnded }: FailedServer): boolean => confirmation === 'probable' && !hasEnded
-  // A controller's or ZooKeeper server's failure may never be confirmed, so it waits only while a broker's does.
+  // A real failure of a controller or a ZooKeeper server may never be confirmed. So it is pending only while a broker's
+  // failure in the same failover is undecided.
   return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
 }
 
@@ -262,7 +268,10 @@ function withAllUnresponsivePeriod(record: Failover, situation: Situation): Fail
   return { ...record, totalSilence: { ...pending, outcome }, ...(hasKeptQuorum && { quorumLostMs: 0 }) }
 }
 
-/** Whether the period lasts, or ended so recently that the quorum and the other servers may be about to respond. */
+/**
+ * Whether all servers are still unresponsive, or were so recently that the quorum and the other servers may be about to
+ * respond.
+ */
 function isWithinQuorumWait(period: AllUnresponsivePeriod | undefined, { at }: Situation): boolean {
   return period !== undefined && at.wall - period.until < confirmedWithinMs
 }

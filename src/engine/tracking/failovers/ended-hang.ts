@@ -5,7 +5,10 @@
 import type { FailedServer } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 
-/** After a pause, a broker counts as slow until it has answered three probes promptly. This is ample time for those. */
+/**
+ * How long after the end of a hang a broker has to become prompt, for the hang to count as a pause. Even a paused broker
+ * counts as slow until it has answered three probes promptly, and this is ample time for three probes.
+ */
 const promptWithinMs = 10_000
 
 /** Whether a broker is just back from an unconfirmed hang, so that its next probes show whether it was paused. */

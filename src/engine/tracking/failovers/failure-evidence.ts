@@ -23,8 +23,8 @@ export function epochOutcomeOf(
 
 /**
  * Whether a broker has accepted connections and answered nothing for as long as a client waits. That confirms a failure
- * by itself, because Kafka does not notice a hung listener. A shorter hang does not, because an overload begins in the
- * same way.
+ * by itself, because Kafka does not notice a hung listener. A shorter hang may be the start of an overload, so
+ * ended-hang.ts judges it once it has ended.
  */
 export function hasKeptHanging({ id, lostAt, backAt }: FailedServer, { judgement, at }: Situation): boolean {
   return backAt === undefined && downReasonOf(judgement, Number(id)) === 'hung' && at.wall - lostAt >= maxResponseMs
@@ -52,6 +52,10 @@ export function hasKeptLeadership({ id, neededAt }: FailedServer, { judgement }:
   return leader.some((other, row) => other === broker && listLength(isr, row) > 1)
 }
 
+/**
+ * Whether the cluster shows an effect of this broker's failure, such as a smaller ISR or stalled writes. `suspects` are
+ * the ids of the brokers that share the blame for a stall with it, including its own.
+ */
 export function isNoticedByKafka(member: FailedServer, suspects: readonly number[], situation: Situation): boolean {
   const { degradation, awaited } = situation.judgement
   const id = Number(member.id)
@@ -73,8 +77,8 @@ export function hasLeftAnIsr({ id, inSyncBefore = Infinity }: FailedServer, { ju
 
 /**
  * Whether a quorum loss confirms the failure of a broker that is still down. The broker's port must not be closed,
- * because closed ports alone make a quorum look lost. Hosts that time out do so only if a responding server reports
- * that it has no quorum.
+ * because closed ports alone make a quorum look lost. With hosts that only time out, a quorum counts as lost only if
+ * a responding server reports the loss, which is evidence from Kafka.
  */
 function hasCostQuorum({ hasEnded, backAt }: FailedServer, { judgement, conditions }: Situation): boolean {
   const isLost = conditions.some(({ condition, isOverdue }) => condition === 'quorum_lost' && isOverdue === true)
