@@ -85,7 +85,7 @@ it.each(['incidents', 'groups', 'risks', 'exporter', 'runbook'])('%s has no visu
 
 it.each([2_000, 1])('stays short with a third of 100,000 partitions offline in %i topics', async (topics) => {
   const { page } = await site.open(hugeOutage(topics).deps, stillQuery)
-  expect(await page.getByRole('status').innerText()).toMatch(/^35035 partitions .* take no writes/)
+  expect(await page.getByRole('status').innerText()).toMatch(/^35035 of 100100 partitions .* take no writes/)
   expect(await page.evaluate('document.body.scrollHeight')).toBeLessThan(2.5 * screens.laptop.height)
   expect(await visualProblems(page, { withAxe: false })).toEqual([])
 })
