@@ -209,6 +209,10 @@ describe('the overview shows', () => {
     ...seriesOf('b-leaderless', { instance: 'a' }),
   ]
 
+  it('a value of its own if no topic takes writes', () => {
+    expect(failuresOf(seriesOf('c-right-after-the-kill'), [tile('Is Kafka serving?', 10.5)])).toBe('')
+  })
+
   it('the worst view of several exporters, or that of the chosen one', () => {
     const ofA = ({ expr, ...rest }: Expectation): Expectation => ({
       ...rest,
@@ -404,7 +408,7 @@ describe('a fleet', () => {
   it('has a text for every rank', () => {
     const panel = (dashboards().get(file)?.panels as unknown as readonly Panel[]).find(({ title }) => title === table)
     const ranks = [...JSON.stringify(panel).matchAll(/"([\d.]+)":\{"text":"[A-Z]/g)].map(([, value]) => Number(value))
-    expect(new Set(ranks)).toEqual(new Set([...verdicts.keys(), 3.5, 3.75]))
+    expect(new Set(ranks)).toEqual(new Set([...verdicts.keys(), 3.5, 3.75, 10.5]))
   })
 
   it('counts each cluster once, and counts nothing if no cluster is known', () => {
