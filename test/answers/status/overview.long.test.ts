@@ -117,7 +117,9 @@ describe('the affected partitions', () => {
       omitted: [],
       unwritable: undefined,
       unwritableBy: [],
-      availableUnderMinIsr: 0,
+      unwritableInternal: 0,
+      isMetadataCurrent: true,
+      whole: 2,
     })
   })
 })

@@ -21,7 +21,7 @@
  * | -- | -------------------------------------------------------------- | ------------------------------------------ |
  * |    | **All servers were unresponsive; this port was never closed**  |                                            |
  * |  1 | the quorum has a new epoch                                     | `confirmed`                                |
- * |  2 | the wait for the epoch is over, or this server shows a failure | that of rows 5 to 19                       |
+ * |  2 | the period has another outcome, or this server shows a failure | that of rows 5 to 19                       |
  * |  3 | the server is back                                             | `improbable`                               |
  * |  4 | the period lasts, or ended less than 30 s ago                  | `unwitnessed`; all brokers back: as row 3  |
  * |    | **A broker**                                                   |                                            |
@@ -50,6 +50,7 @@
  * | 20 | the quorum was lost, and one broker is `confirmed`             | `confirmed` for all uncontradicted brokers |
  * | 21 | no broker's failure is presumed real                           | the brokers' verdict for `probable` voters |
  *
+ * Rows 1 to 4 skip a server that failed after that period. In row 15, nothing is overdue while the quorum is lost.
  * Row 20 is the only one that changes a final verdict. Row 21 skips a voter whose port is closed, unless a broker's port
  * on the same host is closed too. If a failure is no longer followed, its incident closes the verdict: `improbable`
  * becomes `refuted`, and `lastConfirmationOf` decides for a server that had not recovered.
