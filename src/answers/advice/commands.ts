@@ -16,7 +16,7 @@ const maxZookeeperConnectLength = 2_000
 export const throttleRate = 50_000_000
 
 const verifyIntervalSeconds = 10
-/** How many times a command checks a reassignment before it gives up, which takes about an hour. */
+/** The maximum number of times that a command checks a reassignment. All checks together take about an hour. */
 const maxVerifications = 360
 
 /**

@@ -86,7 +86,9 @@ export class SharedTurns {
     }
   }
 
-  /** Replaces the turns of each removed cluster, and forgets each removed cluster that has no turn left. */
+  /**
+   * Sets the turns of each removed cluster to the result of `turnsOf`. A removed cluster without turns is forgotten.
+   */
   #updateRemoved(nowMs: number, turnsOf: (removed: Holdings) => readonly Turn[]): void {
     this.#removed = this.#removed
       .map((removed) => ({ ...removed, turns: turnsOf({ ...removed, turns: inForce(removed.turns, nowMs) }) }))

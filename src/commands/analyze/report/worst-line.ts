@@ -1,4 +1,4 @@
-/** Finds the worst line of logs that show no incident, for the report's verdict (its conclusion). */
+/** Finds the most severe log line. If the logs show no incident, the report opens with that line. */
 import { allRules } from '../../../collect/logs/rules/all.ts'
 import { quoteText } from '../../../model/facts/log-errors.ts'
 import { logLevels, type LogLevel, type LogSeverity } from '../../../model/facts/log-event.ts'

@@ -49,7 +49,7 @@ export interface Movement extends TopicProgress {
   readonly rewind: { records: number; readonly former: Position[] } | undefined
   /** A partition that used to keep up has ended a late pause. */
   readonly hasResumed: boolean
-  /** The age of the oldest record that these commits have newly covered. */
+  /** The age of the oldest record that the group has committed past since the previous poll. */
   readonly passedAgeMs: number
   /** The longest usual time between commits among the partitions. 0 if none is known. */
   readonly intervalMs: number

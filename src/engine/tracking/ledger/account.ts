@@ -1,7 +1,7 @@
 /**
  * The periods that partitions spend in one state, such as "takes no writes", added up for each topic and for the whole
  * cluster. ledger.ts decides when a period begins and ends, and this file does the arithmetic. Times are ms on the
- * ledger's clock, which stands still while nothing is observed, unless they are marked as Unix ms.
+ * ledger's clock, which is paused while nothing is observed, unless they are marked as Unix ms.
  */
 import type { Layout } from '../../../model/facts/topology.ts'
 

@@ -3,7 +3,7 @@
  * file decides when such a period begins and ends. The counters, the failover records and the incidents all read their
  * durations from here.
  *
- * The ledger has a clock of its own. It follows the monotonic clock, and stands still while nothing is observed.
+ * The ledger has a clock of its own. It follows the monotonic clock, and is paused while nothing is observed.
  */
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
@@ -22,7 +22,7 @@ import { isMetadataCurrent } from '../../history.ts'
 /** Times are ms on the ledger's clock. */
 export interface Ledger {
   readonly now: number
-  /** Whether the partitions' availability is known. If not, the clock stands still and nothing is recorded. */
+  /** Whether the partitions' availability is known. If not, the clock is paused and nothing is recorded. */
   readonly isKnown: boolean
   /** The end of the last time in which nothing was observed. No period is backdated beyond it. */
   readonly observedFrom: number
