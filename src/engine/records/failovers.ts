@@ -112,8 +112,6 @@ export interface FailureVerdict {
   readonly confirmation?: Confirmation | undefined
   /** The other servers have contradicted the failure at some time. */
   readonly wasAlive?: boolean | undefined
-  /** The metrics have not counted this failure, because it is not confirmed. */
-  readonly isUncounted?: boolean | undefined
 }
 
 /** Servers that failed together. Times are Unix ms, and `until` is absent while the failover lasts. */

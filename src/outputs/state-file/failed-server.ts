@@ -45,7 +45,6 @@ const member: Shape<FailedServer> = {
   hadNoQuorum: flag,
   confirmation: z.enum(confirmations).optional().catch(undefined),
   wasAlive: flag,
-  isUncounted: flag,
   leadersBefore: amount.optional(),
   inSyncBefore: amount.optional(),
 }

@@ -102,15 +102,6 @@ export function isUnconfirmedFailover({ members, isConfirmed, dataLoss }: Failov
   return isConfirmed !== true && dataLoss === undefined && members.every(isOnlySeenByExporter)
 }
 
-/** Whether the metrics must not count a failure, because it may still be refuted, or has been refuted. */
-export function isPendingOrRefuted(member: FailedServer, members: readonly FailedServer[]): boolean {
-  if (!isPresumedReal(member)) return true
-  const isUndecided = ({ confirmation, hasEnded }: FailedServer): boolean => confirmation === 'probable' && !hasEnded
-  // A real failure of a controller or a ZooKeeper server may never be confirmed. So it is pending only while a broker's
-  // failure in the same failover is undecided.
-  return isUndecided(member) && members.some((other) => other.kind === 'broker' && isUndecided(other))
-}
-
 export const isStillDown = ({ backAt, overAt }: FailedServer): boolean => backAt === undefined && overAt === undefined
 
 /** Whether the probes show neither a closed port nor a hang, so that the network may be at fault. */

@@ -27,7 +27,7 @@ import {
   sourceOfKind,
   withCauseOfProcess,
 } from './server-loss.ts'
-import { awaitsEpoch, isPendingOrRefuted, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { awaitsEpoch, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
@@ -352,8 +352,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const voters = current.history.quorums.kraft?.voters ?? []
   const caused = known.map((member) => withCauseOfProcess(member, known, voters))
   const judged = withConfirmations({ ...record, members: caused }, current)
-  const { quorumLostMs } = judged
-  const members = withUncounted(judged.members, record.members)
+  const { quorumLostMs, members } = judged
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
@@ -377,20 +376,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   }
 }
 
-/**
- * Marks the failures that the metrics must not count yet. A counter cannot decrease, so a failure that may be refuted
- * waits, and one that was counted stays counted.
- */
-function withUncounted(members: readonly FailedServer[], before: readonly FailedServer[]): readonly FailedServer[] {
-  return members.map((member, i) => {
-    const isUncounted = !isCounted(before[i] ?? member) && isPendingOrRefuted(member, members)
-    return isUncounted === (member.isUncounted === true) ? member : { ...member, isUncounted: isUncounted || undefined }
-  })
-}
-
 const isSettled = ({ cause, overAt }: FailedServer): boolean => cause !== 'unknown' || overAt !== undefined
-
-const isCounted = (member: FailedServer): boolean => isSettled(member) && member.isUncounted !== true
 
 /** Adds the ledger's new time without writes, and its blocked groups, to the failover that may have caused them. */
 function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
@@ -617,12 +603,11 @@ const phaseBounds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 900, 3
 export function changedFailures(
   before: readonly Failover[],
   now: readonly Failover[],
-  only: (member: FailedServer) => boolean = () => true,
 ): { readonly settled: readonly FailedServer[]; readonly over: readonly FailedServer[] } {
   const keyOf = ({ kind, id, lostAt }: FailedServer): string => `${kind} ${id} ${lostAt}`
   const newly = (holds: (member: FailedServer) => boolean): readonly FailedServer[] => {
     const matching = (all: readonly Failover[]): readonly FailedServer[] =>
-      all.flatMap(({ members }) => members.filter((member) => holds(member) && only(member)))
+      all.flatMap(({ members }) => members.filter(holds))
     const known = new Set(matching(before).map(keyOf))
     return matching(now).filter((member) => !known.has(keyOf(member)))
   }
@@ -633,7 +618,7 @@ export function changedFailures(
 }
 
 function nextTallies({ records: before, tallies }: FailoverHistory, records: readonly Failover[]): FailoverTallies {
-  const { settled, over } = changedFailures(before, records, isCounted)
+  const { settled, over } = changedFailures(before, records)
   if (settled.length === 0 && over.length === 0) return tallies
   const losses = tallies.losses.map((loss) => {
     return { ...loss, count: loss.count + settled.filter((member) => isSameClass(member, loss)).length }

@@ -1,5 +1,6 @@
 /** Servers stop responding and return. Failovers, reports, availability and counters must give the same verdict. */
 import { describe, expect, it } from 'vitest'
+import { isPresumedReal } from '../../../../src/engine/tracking/failovers/confirmation.ts'
 import { IncidentRecorder } from '../../../../src/answers/incidents/recorder.ts'
 import { failoversOf } from '../../../../src/answers/status/failovers.ts'
 import type { FailureReason } from '../../../../src/model/helpers/result.ts'
@@ -54,13 +55,13 @@ class Scene {
   }
 
   get verdicts() {
-    const { records, tallies } = this.#cluster.state.failovers
-    const counted = tallies.losses.filter(({ kind }) => kind === 'broker')
+    const { records } = this.#cluster.state.failovers
+    const brokers = records.flatMap(({ members }) => members).filter(({ kind }) => kind === 'broker')
     return {
       hasFailoverImpact: failoversOf(records).some(({ cost }) => cost.unwritableMs > 0),
       hasOutageReport: this.#recorder.incidents().some(({ kind }) => kind === 'outage'),
       hasDowntime: (this.#recorder.availability.report()?.topics[0]?.unwritableMs ?? 0) > 0,
-      countedBrokers: counted.reduce((sum, { count }) => sum + count, 0),
+      failedBrokers: brokers.filter(isPresumedReal).length,
       isOpen: records.some(({ until }) => until === undefined),
     }
   }
@@ -86,12 +87,12 @@ class Scene {
   }
 }
 
-const outage = { hasFailoverImpact: true, hasOutageReport: true, hasDowntime: true, countedBrokers: 3, isOpen: false }
+const outage = { hasFailoverImpact: true, hasOutageReport: true, hasDowntime: true, failedBrokers: 3, isOpen: false }
 const noOutage = {
   hasFailoverImpact: false,
   hasOutageReport: false,
   hasDowntime: false,
-  countedBrokers: 0,
+  failedBrokers: 0,
   isOpen: false,
 }
 
@@ -122,11 +123,11 @@ describe.each(setups)('%s', (setup) => {
     expect(scene.run(10, { epoch: 6 }).verdicts).toEqual(outage)
   })
 
-  it('still counts the failure of a broker that Kafka no longer lists, although the epoch is the same', () => {
+  it('still confirms the failure of a broker that Kafka no longer lists, although the epoch is the same', () => {
     const scene = afterSilence()
       .run(10, { brokers: [1, 3], unlisted: [2], epoch: 5 })
       .run(10, { epoch: 5 })
-    expect(scene.verdicts.countedBrokers).toBe(1)
+    expect(scene.verdicts.failedBrokers).toBe(1)
   })
 
   it.each([
@@ -142,7 +143,7 @@ describe.each(setups)('%s', (setup) => {
   it('reports an outage if a broker is prompt again after a pause that Kafka has not noticed', () => {
     const scene = new Scene(setup).run(12, { brokers: [1, 3], epoch: 5, reason: 'hung' })
     scene.run(3, { epoch: 5, slow: [2] }).run(10, { epoch: 5 })
-    expect(scene.verdicts).toEqual({ ...outage, countedBrokers: 1 })
+    expect(scene.verdicts).toEqual({ ...outage, failedBrokers: 1 })
   })
 
   it.each([
@@ -154,7 +155,7 @@ describe.each(setups)('%s', (setup) => {
       .run(18, hang)
       .run(seconds, { ...hang, unlisted })
       .run(10, { epoch: 5 })
-    expect(scene.verdicts).toEqual({ ...outage, countedBrokers: 1 })
+    expect(scene.verdicts).toEqual({ ...outage, failedBrokers: 1 })
   })
 })
 
