@@ -4,6 +4,15 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** The new exporter had not seen the rack of broker 4, and allowed the stop of that rack as if it had only broker 1. */
+  'rack-of-the-only-replica-is-not-known': {
+    setup: { mode: 'kraft', brokers: 4, topics: [{ name: '__transaction_state', replicas: '4', minIsr: 1 }], racks: 3 },
+    acts: [
+      { after: 4, do: 'stop', broker: 4 },
+      { after: 0, do: 'restart-exporter', downSeconds: 3, keepsState: true },
+      { after: 4, do: 'wait' },
+    ],
+  },
   /** The steps advised both its restart and its return. */
   'active-controller-is-out-of-reach': {
     setup: {

@@ -4,7 +4,8 @@
  * restart lock. Turns are taken in turn-requests.ts.
  */
 import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
-import { judgeStop, type Premise, type StopVerdict } from './may-stop.ts'
+import { brokersWithUnknownRack } from '../../engine/questions/servers/names.ts'
+import { judgeStop, type Premise, type StopRequest, type StopVerdict } from './may-stop.ts'
 import { planRestarts } from './restart-plan.ts'
 import { isEmptyStop, noServers } from '../../engine/questions/what-if/processes.ts'
 import {
@@ -14,7 +15,7 @@ import {
   type StopReason,
 } from '../../engine/questions/what-if/objections.ts'
 import type { Stop } from '../../model/records/turns.ts'
-import { list, truncate, fullList } from '../../model/text/text.ts'
+import { brokers as brokersText, list, truncate, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { mayLearnNames, namedServers } from './server-names.ts'
 import {
@@ -110,10 +111,30 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
     )
   }
   if (isEmptyStop(named)) return undefined
-  const verdict = judgeStop(state, named, { accepted, takenAt, isByRack: query.has('rack') })
+  const request = { accepted, takenAt, isByRack: query.has('rack') }
+  const ofNamed = judgeStop(state, named, request)
+  const unsafe = ofNamed.answer === 'yes' && request.isByRack ? unsafeIfInRack(state, named, request) : undefined
+  const verdict = unsafe?.verdict ?? ofNamed
   const isForced = verdict.answer !== 'yes' && hasForce(query)
   const answer = isForced ? forcedAnswer(state, verdict) : plainAnswer(state, verdict, takenAt === undefined)
-  return { answer, stop: verdict.stop, isForced }
+  const text = unsafe === undefined ? answer.text : `${answer.text} ${unsafe.note}`
+  return { answer: { ...answer, text }, stop: ofNamed.stop, isForced }
+}
+
+/**
+ * Judges the stop of a rack together with the brokers whose rack is not known, because one of them may be in that rack
+ * and have the only complete copy of a partition. Returns undefined if that stop is safe too.
+ */
+function unsafeIfInRack(
+  state: State,
+  named: Stop,
+  request: StopRequest,
+): { readonly verdict: StopVerdict; readonly note: string } | undefined {
+  const ids = brokersWithUnknownRack(state).filter((id) => !named.brokers.has(id))
+  if (ids.length === 0) return undefined
+  const verdict = judgeStop(state, { ...named, brokers: new Set([...named.brokers, ...ids]) }, request)
+  const note = `This answer includes ${brokersText(ids)}, whose rack is not known. To leave out a broker of another rack, name the brokers by id.`
+  return verdict.answer === 'yes' ? undefined : { verdict, note }
 }
 
 /** Only these values enable `force`, so a template that renders `False`, `no` or nothing does not force a stop. */

@@ -173,6 +173,36 @@ describe('the answer for brokers', () => {
     expect(outcome(store, 'rack=c')).toBe('unknown')
     expect(outcome(store, 'host=kafka2')).toBe('yes')
   })
+
+  describe('a rack, while broker 3 is down', () => {
+    const inRacks = (...racks: readonly string[]) => racks.map((rack, i) => ({ id: i + 1, ...addressOf(i + 1), rack }))
+    const thirdUnknown = { brokers: inRacks('a', 'b'), states: oneGone, minIsr: 1 }
+    const onlyOnThird = { orders: [everywhere(1, [1, 2])], logs: [{ leader: -1, replicas: [3], offline: [3] }] }
+
+    it('includes a broker whose rack is not known, if that makes the stop unsafe', () => {
+      const store = cluster(onlyOnThird, thirdUnknown)
+      expect(outcome(store, 'rack=a')).toBe('no only-copy')
+      expect(answerTo(store, 'rack=a')?.text).toContain('This answer includes broker 3, whose rack is not known.')
+    })
+
+    it.each(['broker=1', 'rack=a&accept=only-copy', 'rack=a&force=true'])('allows %s for broker 1 alone', (query) => {
+      const decision = decideStop(cluster(onlyOnThird, thirdUnknown).state, new URLSearchParams(query))
+      expect(decision).toMatchObject({ answer: { answer: 'yes' }, stop: { brokers: new Set([1]) } })
+    })
+
+    it('may stop if that is safe in whichever rack the broker is', () => {
+      expect(outcome(cluster({ orders: onlyOnThird.orders }, thirdUnknown), 'rack=a')).toBe('yes')
+    })
+
+    it('leaves out a broker that was last seen in another rack', () => {
+      const healthy = { orders: [everywhere(1)], logs: [on(3)] }
+      const store = cluster(healthy, { brokers: inRacks('a', 'b', 'c'), minIsr: 1 })
+        .receives('liveness', oneGone)
+        .receives('topology', topology({ topics: onlyOnThird, brokers: thirdUnknown.brokers }))
+        .tick(100)
+      expect(outcome(store, 'rack=a')).toBe('yes')
+    })
+  })
 })
 
 describe('the only complete copy', () => {

@@ -105,6 +105,16 @@ export function brokersWithoutHost(known: SituationWithSources): readonly number
 }
 
 /**
+ * The brokers that may be in any rack. Kafka reports a rack only while its broker is registered, so the exporter lacks
+ * the rack of a broker that has been down since the exporter started.
+ */
+export function brokersWithUnknownRack({ judgement }: Situation): readonly number[] {
+  return [...judgement.brokers].flatMap(([id, { rack, isListed }]) =>
+    rack === undefined && isListed !== true ? [id] : [],
+  )
+}
+
+/**
  * Whether the servers' names are complete. They may not be while a server is down, because it may report its host, rack
  * or id when it returns.
  */
