@@ -3,6 +3,7 @@
  * partition always has a gap between the two, so the rules look at progress over time and never at the size of the gap.
  */
 import { longestProbeMs, slowBrokerTimes, type SlowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { respondingAddresses } from '../../../model/facts/liveness.ts'
 import { stretchedDeadlineMs, stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import { wallOf, type Instant } from '../../../model/time/instant.ts'
 import { listOf, sameInts } from '../../../model/helpers/int-lists.ts'
@@ -21,6 +22,7 @@ import {
 } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
 import { reach, reachOf, hasClosedPort, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
+import { judgeUnanswered } from '../brokers/unanswered.ts'
 import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
 import { neededInSync, type MinIsr } from './min-isr.ts'
 
@@ -253,6 +255,8 @@ interface Poll {
   readonly replicas: ReplicaEnds | undefined
   readonly minIsr: MinIsr | undefined
   readonly slow: SlowBrokerTimes
+  /** The brokers whose offsets cannot be read because a request to them is long overdue. */
+  readonly blocked: ReadonlySet<number>
 }
 
 function pollOf(offsets: Offsets, commits: CommitChecks, { view, now, minIsr }: StallInputs): Poll {
@@ -265,7 +269,17 @@ function pollOf(offsets: Offsets, commits: CommitChecks, { view, now, minIsr }: 
     replicas: view.replicas?.value,
     minIsr,
     slow: slowBrokerTimes(view),
+    blocked: blockedBrokers(view, now),
   }
+}
+
+function blockedBrokers({ liveness, knownBrokers }: StallInputs['view'], now: Instant): ReadonlySet<number> {
+  if (liveness?.value.unanswered === undefined || knownBrokers === undefined) return new Set()
+  const blocked = [...respondingAddresses(knownBrokers, liveness.value)].filter(([, address]) => {
+    const unanswered = judgeUnanswered(liveness.value, address, now.mono)
+    return unanswered?.isNoticed === true && unanswered.hidesOffsets
+  })
+  return new Set(blocked.map(([id]) => id))
 }
 
 function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
@@ -335,17 +349,21 @@ function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, r
 
 /**
  * Whether a slow leader's last response still applies. A poll does not wait for a slow leader, so that response stays
- * valid until the next one is overdue.
+ * valid until the next one is overdue: a request is reported as unanswered, or the time for a whole poll has passed.
  */
-function isBetweenResponses(leader: number, { offsets, commits, slow, now }: Poll, polledRow: number): boolean {
+function isBetweenResponses(leader: number, poll: Poll, polledRow: number): boolean {
+  const { offsets, commits, slow, blocked, now } = poll
   const times = slow.get(leader)
-  if (times === undefined || offsets.answeredBy[polledRow] !== leader || commits.refused?.has(polledRow) === true)
-    return false
+  if (times === undefined || blocked.has(leader)) return false
+  if (offsets.answeredBy[polledRow] !== leader || commits.refused?.has(polledRow) === true) return false
   const ageMs = now.mono - (offsets.observedAt[polledRow] ?? -Infinity)
   return ageMs < stretchedDeadlineMs(maxUnreadMs, Math.max(times.probeMs ?? 0, times.offsetsMs ?? 0))
 }
 
-/** How much longer than usual a commit may take, because the followers' fetches wait in the queue of a slow broker. */
+/**
+ * How much longer than usual a commit may take if a member of the ISR is slow. Fetches wait in the queue of a slow
+ * leader, and the load or network that slows a follower's responses may slow its fetches too.
+ */
 function replicationDelayMs({ isr }: Partitions, row: number, { slow }: Poll): number {
   return slow.size === 0 ? 0 : stretchedWaitMs(0, longestProbeMs(slow, listOf(isr, row)))
 }

@@ -33,6 +33,7 @@ class Cluster {
   topics: Readonly<Record<string, readonly PartitionSpec[]>> = healthy
   dead: readonly number[] = []
   slow: Liveness['slow']
+  unanswered: Liveness['unanswered']
 
   constructor() {
     this.refresh().store.receives('configs', configs({ orders: 2, alerts: 2 }))
@@ -54,7 +55,8 @@ class Cluster {
   refresh(): this {
     const state = (id: number) => (this.dead.includes(id) ? down() : up())
     this.store.receives('topology', topology({ topics: this.topics }))
-    this.store.receives('liveness', { ...liveness({ 1: state(1), 2: state(2), 3: state(3) }), slow: this.slow })
+    const { slow, unanswered } = this
+    this.store.receives('liveness', { ...liveness({ 1: state(1), 2: state(2), 3: state(3) }), slow, unanswered })
     return this
   }
 
@@ -322,6 +324,19 @@ describe('with a slow broker', () => {
     expect(withoutNewResponse(cluster, readAt, 45).stalled).toEqual([])
     expect(withoutNewResponse(cluster, readAt, 10).stalled).toBeUndefined()
     expect(cluster.store.state.judgement.unreadLeaders).toEqual([1])
+  })
+
+  it.each([
+    ['offsets', undefined],
+    ['log_dirs', []],
+  ] as const)('once a slow leader has left a request for %s unanswered, the stalls are %j', (subject, stalled) => {
+    const cluster = slowOn(1, { offsetsMs: 8_000 })
+    const readAt = cluster.store.now.mono
+    cluster.unanswered = new Map([[textOf(1), [{ subject, since: readAt }]]])
+    expect(withoutNewResponse(cluster, readAt, 35).stalled).toEqual([])
+    expect(withoutNewResponse(cluster, readAt, 10).stalled).toEqual(stalled)
+    cluster.unanswered = undefined
+    expect(cluster.poll().stalled).toEqual([])
   })
 
   it('finds a stall across the gap between two responses', () => {
