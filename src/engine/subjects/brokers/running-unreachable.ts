@@ -13,7 +13,14 @@ import { probeResponsesOf, type KnownBrokers, type Liveness } from '../../../mod
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
 import { isThrottled } from '../../../model/facts/throttling.ts'
-import { replicaLogEndOf, type Offsets, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import {
+  mapRows,
+  replicaLogEndOf,
+  type Layout,
+  type Offsets,
+  type Partitions,
+  type ReplicaEnds,
+} from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
 import { health, type PartitionHealth } from '../partitions/health.ts'
 import type { Stalls, StallHistory } from '../partitions/stalls.ts'
@@ -64,7 +71,8 @@ export interface RunningUnreachableHistory {
   readonly aliveAt: ReadonlyMap<number, number>
   /**
    * The partitions as they were when the broker last responded. Followers that had already left its ISRs by that time
-   * are no evidence that the broker has failed.
+   * are no evidence that the broker has failed. For a broker that has never responded, they are the partitions as they
+   * were when the cluster last showed no fault of that broker.
    */
   readonly lastPartitions: ReadonlyMap<number, Partitions>
 }
@@ -149,7 +157,8 @@ export function judgeRunningUnreachable(facts: Facts): {
     if (isAlive) aliveAt.set(id, now.mono)
   }
   const lastPartitions = failing.flatMap(([id]) => {
-    const partitions = lastPartitionsOf(before, id)
+    const seemsHealthy = periods.has(id) && !wasEverReached(before, id)
+    const partitions = seemsHealthy ? before.partitions?.partitions : lastPartitionsOf(before, id)
     return partitions === undefined ? [] : [[id, partitions] as const]
   })
   return { brokers, runningUnreachable: { silences: periods, aliveAt, lastPartitions: new Map(lastPartitions) } }
@@ -160,6 +169,11 @@ function lastPartitionsOf(
   id: number,
 ): Partitions | undefined {
   return brokers.get(id)?.state === 'up' ? partitions?.partitions : runningUnreachable.lastPartitions.get(id)
+}
+
+/** Unlike `hasEverResponded`, this also counts a response from before a restart of the exporter. */
+function wasEverReached({ sessions }: EarlierVerdicts, id: number): boolean {
+  return lastResponseAt(sessions.responseTimes, id) !== undefined
 }
 
 /** The brokers that fail their probes, while the cluster shows that they run and replicate. */
@@ -268,12 +282,17 @@ function isReplicating({ before }: Facts, id: number): boolean {
   const wasAlone = (row: number): boolean =>
     earlier?.layout === known.partitions.layout && listLength(earlier.isr, row) === 1
   const rows = rowsWithoutFollowers(known.partitions, brokerStates).get(id) ?? []
-  if (lastResponseAt(before.sessions.responseTimes, id) !== undefined) return rows.every(wasAlone)
-  // The exporter has never reached this broker, so it cannot know when the followers left the ISR. A single follower
-  // may have left earlier through its own fault, so one missing follower is no evidence against the leader.
+  if (wasEverReached(before, id)) return rows.every(wasAlone)
+  const hadFollowers = (row: number): boolean =>
+    earlier !== undefined && listLength(earlier.isr, rowsIn(earlier.layout, known.partitions.layout)[row] ?? -1) > 1
+  if (rows.some(hadFollowers)) return false
+  // The followers were already out of sync when the exporter first saw these partitions. A single follower may have
+  // left through its own fault, so one missing follower is no evidence against the leader.
   const followers = rows.flatMap((row) => [...listOf(known.partitions.replicas, row)]).filter((other) => other !== id)
   return new Set(followers).size <= 1
 }
+
+const rowsIn = memoize((from: Layout, to: Layout) => mapRows(from, to))
 
 /**
  * Leader's id -> its partitions whose followers all respond but have all left the ISR. A partition is omitted if each

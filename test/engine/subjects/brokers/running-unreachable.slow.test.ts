@@ -15,6 +15,7 @@ import {
   textOf,
   topology,
   up,
+  type PartitionSpec,
 } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
@@ -32,6 +33,7 @@ class Scene {
   watchesQuorum = true
   readsReplicas = false
   recordsPerSecond = 0
+  otherTopics: Readonly<Record<string, readonly PartitionSpec[]>> = {}
   #end = 100
   #fetchedAt = 0
   #alerts: readonly Alert[] = []
@@ -69,7 +71,7 @@ class Scene {
       ids.filter((id) => this.isInSync || (leader === 3 ? id === 3 : id !== 3 || this.stillFetches))
     const orders = ids.map((leader) => ({ leader, replicas: ids, isr: isrOf(leader) }))
     if (this.watchesQuorum) store.receives('quorum', kraftQuorum([answer]))
-    store.receives('topology', topology({ brokers: ids, topics: { orders } }))
+    store.receives('topology', topology({ brokers: ids, topics: { ...this.otherTopics, orders } }))
     store.receives('configs', configs({ orders: 1 })).receives('reassignments', { access: 'granted', partitions: [] })
     this.#end += this.recordsPerSecond
     const read = offsets(store.state.history.topology ?? topology(), mono)
@@ -164,6 +166,16 @@ describe('a broker that only the exporter cannot use', () => {
     expect(Object.assign(new Scene(ids), { isInSync: false, stillFetches: true }).pass(20, down('timeout')).state).toBe(
       state,
     )
+  })
+
+  it('that was never reached is down from when it is seen to lose its only follower until that is back', () => {
+    const scene = Object.assign(new Scene([1, 3]), { stillFetches: true })
+    const stateAfter = (change: Partial<Scene>) => Object.assign(scene, change).pass(20, down('timeout')).state
+    expect(stateAfter({ isInSync: false })).toBe('unknown')
+    expect(stateAfter({ isInSync: true })).toBe('unknown')
+    expect(stateAfter({ isInSync: false })).toBe('down')
+    expect(stateAfter({ otherTopics: { audit: [{ leader: 1, replicas: [1] }] } })).toBe('down')
+    expect(stateAfter({ isInSync: true })).toBe('unknown')
   })
 
   it('does not page while its followers copy new records, and pages a minute after the last one', () => {
