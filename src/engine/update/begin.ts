@@ -115,12 +115,18 @@ function withRebuildLoss(
 }
 
 /**
- * Drops the znodes if they were read from a ZooKeeper server that runs standalone beside its ensemble, because that
- * server's data is not the ensemble's.
+ * Drops the znodes and the `dump` of sessions if they were read from a ZooKeeper server that runs standalone beside its
+ * ensemble, because that server's data is not the ensemble's.
  */
-function withoutStrayData({ znodes }: View, { quorums }: History): Partial<View> {
-  const isOfStray = znodes !== undefined && quorums.zookeeper?.voters.standalone.strays.includes(znodes.value.server)
-  return isOfStray === true ? { znodes: undefined } : {}
+function withoutStrayData({ znodes, sessions }: View, { quorums }: History): Partial<View> {
+  const isStray = (server = ''): boolean => quorums.zookeeper?.voters.standalone.strays.includes(server) === true
+  return {
+    ...(isStray(znodes?.value.server) && { znodes: undefined }),
+    ...(sessions &&
+      isStray(sessions.value.dump?.server) && {
+        sessions: { ...sessions, value: { ...sessions.value, dump: undefined } },
+      }),
+  }
 }
 
 /**

@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import type { EnsembleServer } from '../../../../src/model/facts/zookeeper.ts'
-import { dead, ensemble, follows, leads, notServing, server, znodes } from '../../../../testbed/scenes/coordinators.ts'
+import {
+  dead,
+  ensemble,
+  follows,
+  leads,
+  notServing,
+  server,
+  znodes,
+  zxid,
+} from '../../../../testbed/scenes/coordinators.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
 import { statusIn, stepsIn } from '../../../support/outages.ts'
 import { running, type Restarts } from '../../../support/restarts.ts'
@@ -49,6 +58,20 @@ describe('a standalone server beside others', () => {
     const from = (address: string) => cluster.receives('znodes', znodes({ server: address })).state.view.znodes
     expect(from('zk1:2181')).toBeUndefined()
     expect(from('zk2:2181')).toBeDefined()
+  })
+
+  it.each([
+    ['zk1:2181', []],
+    ['zk3:2181', [1]],
+  ])('is no source of sessions: the dump of %s shows those of brokers %j', (address, alive) => {
+    const isStray = address === 'zk1:2181'
+    const stray = server('standalone', { zxid: zxid(5, 100) })
+    const cluster = play(healthy(), 2, () => [stray, follows(), leads()])
+    play(cluster, 2, () => (isStray ? [stray, notServing, notServing] : [stray, follows(), leads()]))
+    const sessions = new Map([['0x1', { broker: 1, expiresAt: cluster.now.wall + 18_000 }]])
+    const dump = { at: cluster.now, server: address, epoch: 5, sessions, errorMs: 0 }
+    cluster.receives('sessions', { dump, servers: new Map() })
+    expect([...cluster.state.judgement.sessions.keys()]).toEqual(alive)
   })
 
   it('keeps the caution about diverged data while the server is stopped', () => {
