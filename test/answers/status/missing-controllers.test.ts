@@ -22,6 +22,18 @@ it.each([
   })
 })
 
+it('claims no lost quorum if all controller ports are closed and the brokers deny DescribeQuorum', () => {
+  const cluster = new Restarts('kraft').poll()
+  const closed = silent(cluster.now.mono, 'refused')
+  const denied: QuorumAnswer = { kind: 'refused', detail: 'CLUSTER_AUTHORIZATION_FAILED' }
+  for (let i = 0; i < 12; i++) cluster.poll(2_000).receives('quorum', kraftQuorum([closed, closed, closed], denied))
+  expect(findingsOf(cluster.state)[0]).toMatchObject({
+    text: 'Not known whether the controllers have a quorum: nothing listens at 3 of 3 controller addresses, and the brokers deny DescribeQuorum.',
+    advice:
+      'Check the addresses in --kafka.controller, and that the controllers are running. Until then, do not restart brokers.',
+  })
+})
+
 it('may-stop says once that the quorum has no majority', () => {
   const cluster = new Restarts('kraft').poll()
   const leader = described([1, 2, 3].map((id) => replica(id, 100, 0)))
