@@ -3,6 +3,7 @@
  * nothing else may be called slow.
  */
 import { describe, expect, it } from 'vitest'
+import { lag } from '../../../testbed/fake-kafka/services/mock.ts'
 import { slowCluster } from './slow-cluster.ts'
 
 const all = [1, 2, 3]
@@ -113,6 +114,16 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     expect(cluster.alertNames()).not.toContain('KafkaBrokerDegraded')
     expect(cluster.view.status().level).toBe('ok')
   })
+})
+
+it.each(['every request', 'ListGroups'])('a broker that delays %s adds no lag to the other brokers', async (kind) => {
+  const cluster = await slowCluster('zookeeper')
+  // Broker 1 leads the first partition, and broker 2 coordinates the group.
+  cluster.delay([1], ({ api }) => (kind === 'every request' || api === kind ? 5_000 : 0))
+  cluster.start()
+  await cluster.pass(150)
+  const { lags } = await cluster.after(0)
+  expect(lags).toEqual([expect.any(Number), lag, lag])
 })
 
 it('a link with 450 ms of latency does not make the exporter query the quorum without a pause', async () => {

@@ -31,6 +31,11 @@ const maxConcurrentRequests = 16
  * only use up their deadline in the queue.
  */
 const maxConcurrentSlowRequests = 2
+/**
+ * A poll's deadline grows with a slow broker's OffsetFetch requests only as far as they take this long in all. The lag
+ * of all groups waits for that broker, so its remaining groups are left to the next polls.
+ */
+const maxSlowRequestsMs = 20_000
 /** The coordinators' share of a poll's time. The rest is for the high watermarks and the times of records. */
 const pollShare = 1 / 2
 /**
@@ -116,6 +121,7 @@ export class Coordinator {
   readonly #described = new Map<string, Description>()
   /** Counts polls, to rotate through the batches of groups to describe. */
   #polls = 0
+  #lastPollMs = 0
   readonly #descriptions: ResponseCache<Descriptions> = new Map()
 
   constructor(broker: AnsweringBroker, pool: Pool, setup: GroupsSetup) {
@@ -130,11 +136,23 @@ export class Coordinator {
     return this.#deniedUntil.size
   }
 
+  /** Whether the next poll is likely to take over a second, judging by the last poll and by the broker's probes. */
+  get isSlow(): boolean {
+    return Math.max(this.#lastPollMs, this.#pool.gates.of(this.broker.address).probeMs) > slowResponseMs
+  }
+
   /**
    * Resolves with whether the broker responded. `expected` are the groups that this broker should coordinate,
    * because it leads their partition of `__consumer_offsets`.
    */
   async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
+    const startedAt = this.#setup.clock().mono
+    const hasResponded = await this.#read(expected, keepsUnlisted)
+    this.#lastPollMs = this.#setup.clock().mono - startedAt
+    return hasResponded
+  }
+
+  async #read(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
     this.groups = []
     this.deleted = []
     this.#budget = new TimeBudget(this.#setup, pollShare)
@@ -257,9 +275,11 @@ export class Coordinator {
         else take(response)
       }
     }
-    const { counters } = this.#setup
-    counters.waitsFor?.(responseMsForMany(this.#pool.gates.of(this.broker.address).probeMs, requests.length))
-    const workers = (counters.responseMs ?? 0) > slowResponseMs ? maxConcurrentSlowRequests : maxConcurrentRequests
+    const gate = this.#pool.gates.of(this.broker.address)
+    const awaited = Math.min(requests.length, maxSlowRequestsMs / Math.max(1, gate.probeMs))
+    this.#setup.counters.waitsFor?.(responseMsForMany(gate.probeMs, awaited))
+    const responseMs = Math.max(gate.probeMs, gate.lane('offsets').ownResponseMs('OffsetFetch'))
+    const workers = responseMs > slowResponseMs ? maxConcurrentSlowRequests : maxConcurrentRequests
     await Promise.all(Array.from({ length: workers }, worker))
     this.#nextRequestIndex = sent < requests.length ? first + sent : 0
     this.deleted = await this.#stillUnlisted(deleted)

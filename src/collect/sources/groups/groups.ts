@@ -85,8 +85,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     // Keep unlisted groups only on a service with a single broker. With several brokers, a group that is no longer
     // listed may have moved.
     const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
-    const responded = await Promise.all(
-      coordinators.map((coordinator) => coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted)),
+    const responded = await pollSlowFirst(coordinators, (coordinator) =>
+      coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted),
     )
     if (!responded.includes(true)) return undefined
 
@@ -261,6 +261,19 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
     return columns
   }
+}
+
+/**
+ * Polls the prompt coordinators after the slow ones have finished. The high watermarks are read after the last commit,
+ * so a commit that was read early would have every record that was written during the wait as its lag.
+ */
+function pollSlowFirst(
+  coordinators: readonly Coordinator[],
+  poll: (coordinator: Coordinator) => Promise<boolean>,
+): Promise<readonly boolean[]> {
+  const slowPolls = coordinators.map((coordinator) => (coordinator.isSlow ? poll(coordinator) : undefined))
+  const slowFinished = Promise.allSettled(slowPolls.filter((started) => started !== undefined))
+  return Promise.all(coordinators.map((coordinator, i) => slowPolls[i] ?? slowFinished.then(() => poll(coordinator))))
 }
 
 /** For each partition, its leader, or -1 if no group consumes the partition. */

@@ -126,6 +126,22 @@ function rowsOf(groups: Groups | undefined): Record<string, readonly unknown[]> 
   return Object.fromEntries(Array.from(offsets, (offset, i) => [keyOf(i), [offset, lag[i]]]))
 }
 
+it.each([
+  { groups: 3, responseMs: 2_500 },
+  { groups: 8, responseMs: 3_333 },
+  { groups: 300, responseMs: 3_333 },
+])('extends a poll for at most 20 s of slow OffsetFetch requests: $groups groups', async ({ groups, responseMs }) => {
+  const ids = Array.from({ length: groups }, (_, i) => `group-${1_000 + i}`)
+  const broker = await coordinator({ listed: ids.map((id) => ({ id })), commits: ids.map((id) => committed(id, 1)) }, 7)
+  const gates = new Gates()
+  onTestFinished(() => gates.close())
+  gates.of(broker.address).probeMs = 2_500
+  const waits: number[] = []
+  const counters = Object.assign(new TestCounters(), { waitsFor: (ms: number) => void waits.push(ms) })
+  await new Setup([broker], { gates, counters }).poll()
+  expect(Math.round(Math.max(...waits))).toBe(responseMs)
+})
+
 it('commits beyond the limit are left out and counted, and groups that still fit are kept', () => {
   const counts = [3, 4, 2]
   const response = {
