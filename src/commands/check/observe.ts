@@ -42,10 +42,14 @@ const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
 const defaultTimeoutMs = 60_000
 /**
- * The shortest wait for a server's first response. A longer wait would delay the report of a hung server by the same
+ * The usual wait for a server's first response. A longer wait would delay the report of a hung server by the same
  * amount.
  */
-const minFirstResponseWaitMs = 7_500
+const usualFirstResponseWaitMs = 7_500
+/** The wait for a first response under a short --timeout. With less, a long GC pause would be reported as a hang. */
+const minFirstResponseWaitMs = 6_000
+/** The time that a check needs after that wait to report a hung server. */
+const reportHangMs = 2_500
 /**
  * How long a check watches a broker that has just become slow. A single pause makes a broker look slow until its next
  * three probes, so the check waits for those.
@@ -111,6 +115,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
   const timeoutMs = until - performance.now()
   const firstResponseWaitMs = Math.max(
     minFirstResponseWaitMs,
+    Math.min(usualFirstResponseWaitMs, timeoutMs - reportHangMs),
     options.until === undefined ? 0 : timeoutMs / minRoundTrips,
   )
   const paces = await Paces.measure(given.kafka, firstResponseWaitMs, timeoutMs)

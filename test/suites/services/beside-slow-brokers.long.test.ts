@@ -126,6 +126,17 @@ it.each(['every request', 'ListGroups'])('a broker that delays %s adds no lag to
   expect(lags).toEqual([expect.any(Number), lag, lag])
 })
 
+it.each([
+  { ids: [1], delayMs: Infinity, timeout: '8s', level: 'critical' },
+  { ids: all, delayMs: Infinity, timeout: '9s', level: 'critical' },
+  { ids: all, delayMs: 5_500, timeout: '8s', level: 'unknown' },
+  { ids: all, delayMs: 7_000, timeout: '15s', level: 'unknown' },
+])('check --timeout=$timeout is $level if brokers $ids need $delayMs ms', async ({ ids, delayMs, timeout, level }) => {
+  const cluster = await slowCluster('zookeeper')
+  cluster.delay(ids, () => delayMs)
+  expect((await cluster.check(`--timeout=${timeout}`)).level).toBe(level)
+})
+
 it('a link with 450 ms of latency does not make the exporter query the quorum without a pause', async () => {
   const cluster = await slowCluster('kraft')
   let requests = 0
