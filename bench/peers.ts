@@ -60,7 +60,7 @@ async function bench(options: Options): Promise<boolean> {
     if (options.scrapes !== true) return await compare({ cluster, options, ours, peer })
     await untilComplete(exporters, topics * partitions)
     await Promise.all(exporters.filter((each) => each !== peer).map((each) => untilCalm(each, calmDeadlineMs)))
-    return await compareScrapeTimes(cluster, exporters)
+    return await compareScrapeTimes(cluster, { builds: exporters.filter((each) => each !== peer), peer }, options)
   } finally {
     await Promise.all(exporters.map((exporter) => exporter.stop()))
     await cluster.destroy()

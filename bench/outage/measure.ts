@@ -1,11 +1,10 @@
 /** Measures one exporter for one phase. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
+import { setBody, startBareServer } from '../bare-server.ts'
 import { median, sum } from '../figures.ts'
-import { launchMeasured } from '../launch.ts'
 import { probe } from '../probe.ts'
 import { levelOf, repeat, timeRequests } from '../requests.ts'
 import { cpuSeconds, mebibyte, usageOf } from '../usage.ts'
@@ -14,7 +13,6 @@ import { options } from './options.ts'
 import { loggedAt, type Subject } from './subject.ts'
 
 const sampleEveryMs = 1_000
-const floorDeadlineMs = 30_000
 /** Only a phase's last scrapes are kept for their ages, because each may have 100 MB. */
 const keptScrapes = 4
 
@@ -71,11 +69,9 @@ export async function measure(subject: Subject, seconds: number): Promise<Measur
 
 /** Measures the floor: the least that a Node process needs to serve this body. */
 export async function measureFloor(body: Buffer): Promise<Measured> {
-  const command = [process.execPath, join(import.meta.dirname, 'from-memory.mjs')]
-  const floor = await launchMeasured([], { name: 'from memory', command })
+  const floor = await startBareServer()
   try {
-    await floor.waitUntilReady(() => floor.text('/'), floorDeadlineMs)
-    await fetch(floor.url, { method: 'PUT', body: new Uint8Array(body), signal: AbortSignal.timeout(floorDeadlineMs) })
+    await setBody(floor, body)
     return await measureScrapes(floor, options.seconds)
   } finally {
     await floor.stop()

@@ -12,7 +12,9 @@ requests, CPU and memory, healthy and with two of three brokers killed. Takes ab
   --topics N          default 500
   --partitions N      of each topic, default 8
   --rounds N          scrapes of each while healthy, one every 15 s, default 4; in the outage two less
-  --scrapes           measures only scrapes, CPU and memory: for a minute in calm, and for each of two minutes from the kill
+  --scrapes           measures only scrapes, CPU and memory: for a minute in calm, and for each of two minutes from the kill.
+                      A bare Node server that sends this build's response from memory shows the limit
+  --plain             with --scrapes: without gzip
   --beside DIR        with --scrapes: another built checkout to compare with; may be repeated
   --json FILE         writes all figures as JSON
   --check             exit code 1 when a budget is missed
@@ -28,6 +30,7 @@ export interface Options {
   readonly partitions: number
   readonly rounds: number
   readonly scrapes: boolean | undefined
+  readonly plain: boolean
   readonly beside: readonly string[] | undefined
   readonly json: string | undefined
   readonly check: boolean
@@ -38,10 +41,12 @@ export class UsageError extends Error {
 }
 
 export function parseOptions(argv: readonly string[]): Options | 'help' {
-  const { peer, node, kafka, topics, partitions, rounds, scrapes, beside, json, check, help } = parseStrictly(argv)
+  const { peer, node, kafka, topics, partitions, rounds, scrapes, plain, beside, json, check, help } =
+    parseStrictly(argv)
   if (help === true) return 'help'
   if (peer === undefined) throw new UsageError('--peer PATH of a kafka_exporter binary is needed')
   if (beside !== undefined && scrapes !== true) throw new UsageError('--beside needs --scrapes')
+  if (plain === true && scrapes !== true) throw new UsageError('--plain needs --scrapes')
   return {
     peer,
     node,
@@ -50,6 +55,7 @@ export function parseOptions(argv: readonly string[]): Options | 'help' {
     partitions: count('partitions', partitions),
     rounds: count('rounds', rounds),
     scrapes,
+    plain: plain === true,
     beside,
     json,
     check: check === true,
@@ -73,6 +79,7 @@ function parseStrictly(argv: readonly string[]) {
         partitions: { type: 'string', default: '8' },
         rounds: { type: 'string', default: '4' },
         scrapes: { type: 'boolean' },
+        plain: { type: 'boolean' },
         beside: { type: 'string', multiple: true },
         json: { type: 'string' },
         check: { type: 'boolean' },

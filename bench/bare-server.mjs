@@ -1,4 +1,4 @@
-// The floor for a scrape: serves a copy of an exposition from memory. A PUT replaces the copy.
+// The process of bare-server.ts. It serves a copy of an exposition from memory. A PUT replaces the copy.
 import { Buffer } from 'node:buffer'
 import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
