@@ -112,6 +112,7 @@ export function decide(gate: GateState, lane: LaneState, now: number, isFirstRis
   if (now - Math.max(gate.interruptedAt, gate.lossEndedAt) < graceMs) return withhold('not_due')
   if (request.api === 'Fetch') return decideFetch(gate, lane, request.since, now)
   if (isArriving(lane, now)) return withhold('receiving')
+  if (waitsForQuorum(gate, lane)) return withhold('symptom')
   if (lane !== nextToRepeat(gate, now)) return withhold('other_lane_first')
   if (now - request.since < repeatPauseMs(0, lane.responseMs)) return withhold('not_due')
   return decideRepeat(gate, lane, request, now)
@@ -222,7 +223,16 @@ function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
   const rankOf = ({ name, repeatedAt }: LaneState): number => (name === 'offsets' ? -1 : repeatedAt.length)
   return gate.lanes
     .filter((lane) => lane.isTaken && !isArriving(lane, now) && lane.unanswered?.api !== 'Fetch')
+    .filter((lane) => !waitsForQuorum(gate, lane))
     .sort((a, b) => rankOf(a) - rankOf(b))[0]
+}
+
+/**
+ * Whether the lane's requests need ZooKeeper while its quorum is lost. That explains the missing response, and a repeat
+ * would only block a second request handler. So not even the first repeat is sent until the quorum is back.
+ */
+function waitsForQuorum({ symptoms }: GateState, { name }: LaneState): boolean {
+  return name === 'zookeeper' && symptoms?.lacksQuorum === true
 }
 
 function isArriving({ isReceiving, unanswered }: LaneState, now: number): boolean {

@@ -18,6 +18,7 @@ const healthy: Omit<GateState, 'lanes'> = {
   recordsAbandonedAt: -Infinity,
 }
 const sick = { symptoms: { ...noSymptoms, isOutOfSync: true } }
+const noQuorum = { symptoms: { ...noSymptoms, lacksQuorum: true } }
 
 function idle(name: LaneName, rest: Partial<LaneState> = {}): LaneState {
   const unused = { unanswered: undefined, answeredAt: undefined, queuedSince: undefined }
@@ -69,6 +70,11 @@ const rows: readonly Row[] = [
   ['an early repeat', [lost], {}, 9.9, 'withhold not_due'],
   ['the first repeat', [lost], {}, 10, 'repeat first'],
   ['the first repeat, with a symptom', [lost], sick, 10, 'repeat first'],
+  ['a request that needs ZooKeeper, without a quorum', [taken('zookeeper')], noQuorum, day, 'withhold symptom'],
+  ['the same with another symptom', [taken('zookeeper')], sick, 10, 'repeat first'],
+  ['the same once the quorum is back', [taken('zookeeper')], { symptomAt: 60_000 }, 61, 'repeat first'],
+  ['another lane beside it', [taken('groups'), taken('zookeeper')], noQuorum, 10, 'repeat first'],
+  ['a lane with a repeat beside it', [taken('groups', { repeatedAt: [10_000] }), taken('zookeeper')], { ...noQuorum, lossEndedAt: 40_000 }, 42, 'repeat loss'],
   ['an early repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 29.9, 'withhold not_due'],
   ['the first repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 30, 'repeat first'],
   ['a repeat by check', [lost], { isOneShot: true }, day, 'withhold one_shot'],
