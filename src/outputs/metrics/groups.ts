@@ -101,12 +101,12 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
       perPartition(
         'kafka_ha_consumergroup_lag_seconds',
         'Consumer lag in time: the age of the oldest unconsumed record at the last poll, or 0 without lag.',
-        lagSeconds,
+        (commits, row, state) => rounded(lagSeconds(commits, row, state), 1e3),
       ),
       perPartition(
         'kafka_ha_consumergroup_retention_used_ratio',
         'Experimental estimate: lag as a share of the retained records. At 1, the next deletion loses records. Absent with unlimited retention.',
-        retentionUsed,
+        (commits, row, state) => rounded(retentionUsed(commits, row, state), 1e6),
       ),
       scalarGauge(
         'kafka_ha_stalled_consumergroups',
@@ -213,6 +213,14 @@ const unwantedTopics = memoize(({ partitions, partitionOf }: GroupLayout, wantsT
 
 /** Computes a family's value for one committed offset (one group in one partition). NaN means no series. */
 type CommitValue = (commits: Commits, row: number, state: State) => number
+
+/**
+ * Rounds an estimate to multiples of `1 / scale`. Its further digits are noise, but with a series for each committed
+ * offset they are slow to print, and gzip cannot compress them.
+ */
+function rounded(value: number, scale: number): number {
+  return Math.round(value * scale) / scale
+}
 
 function topicAt({ topics, topicOf }: Layout, partition = -1): string {
   return topics[topicOf[partition] ?? -1]?.name ?? ''

@@ -117,6 +117,13 @@ describe('consumer groups', () => {
     })
   })
 
+  it('have their lag in time to the millisecond', () => {
+    const { commits } = groups
+    const writtenAt = commits.writtenAt.map((at) => at - 1.234_567)
+    const store = storeWithGroups().receives('groups', { ...groups, commits: { ...commits, writtenAt } })
+    expect(shown(store, 'kafka_ha_consumergroup_lag_seconds')?.['consumergroup=slow,topic=t,partition=1']).toBe(60.001)
+  })
+
   it('have a retention ratio by age for a recent batch that is the whole log', () => {
     const { commits } = groups
     const settings = configs({ t: 1, u: 1 })
