@@ -43,6 +43,7 @@ export function collisionsOf(families: readonly Family[], constant: Labels): rea
 
 /** Adds the constant labels to a line that prom-client has rendered. Comment lines are returned unchanged. */
 export function withConstantLabels(line: string, constant: Labels): string {
+  if (Object.keys(constant).length === 0) return line
   const [, name, labels = '', value] = sampleLine.exec(line) ?? []
   if (name === undefined || value === undefined) return line
   const pairs = [labelText(constant), renameIn(labels, constant)].filter((text) => text !== '').join(',')

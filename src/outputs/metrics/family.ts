@@ -158,8 +158,14 @@ export interface Worst {
   readonly omitted: number
 }
 
+/** The first `maxSeries` items as series. They are built only when read, because one caller needs only `omitted`. */
 export function firstOf<T>(all: readonly T[], row: (item: T) => Row): Worst {
-  return { rows: all.slice(0, maxSeries).map(row), omitted: Math.max(0, all.length - maxSeries) }
+  return {
+    get rows() {
+      return all.slice(0, maxSeries).map(row)
+    },
+    omitted: Math.max(0, all.length - maxSeries),
+  }
 }
 
 /** A family that may omit series, and reports the number in kafka_ha_series_omitted. */

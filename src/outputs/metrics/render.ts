@@ -8,10 +8,10 @@ import type { LabelBlock } from './labels.ts'
 export const contentType = 'text/plain; version=0.0.4; charset=utf-8'
 
 /**
- * The sizes of the first and of the largest chunk. Each chunk waits for the event loop, behind whatever else is due, so
- * a large exposition needs larger chunks. The largest is still filled in a few milliseconds.
+ * The sizes of the first chunk and of the later ones. Each chunk waits for the event loop, behind whatever else is due,
+ * so a large exposition needs larger chunks. Even those are filled in a few milliseconds.
  */
-const chunkBytes = { first: 128 * 1024, max: 512 * 1024 }
+const chunkBytes = { first: 128 * 1024, later: 512 * 1024 }
 
 /**
  * Renders the families that have series, as UTF-8 chunks of whole lines. A chunk holds at most 512 KiB, unless a single
@@ -26,10 +26,9 @@ export function* render(
   ofKafkaExporter = common,
   mayOverwrite = false,
 ): Generator<Buffer> {
-  let chunks = 1
   let chunk = new Bytes(chunkBytes.first)
   const nextChunk = (minBytes: number): Bytes => {
-    const size = Math.max(minBytes, Math.min(++chunks * chunkBytes.first, chunkBytes.max))
+    const size = Math.max(minBytes, chunkBytes.later)
     if (!mayOverwrite || size !== chunk.length + chunk.room) return new Bytes(size)
     chunk.clear()
     return chunk

@@ -31,7 +31,7 @@ describe('an exposition of 100,000 partitions', () => {
   it('is the same after gzip if its chunks may be overwritten, and then takes a buffer for each size', async () => {
     const overwriting = () => render(catalogue(catalogueOptions), state, '', '', true)
     expect(gunzipSync(await buffer(gzipped(overwriting()))).equals(Buffer.concat(chunks))).toBe(true)
-    expect(new Set([...overwriting()].map((chunk) => chunk.buffer)).size).toBe(4)
+    expect(new Set([...overwriting()].map((chunk) => chunk.buffer)).size).toBe(2)
   })
 
   it('comes in chunks that grow from 128 KiB to 512 KiB, each of whole lines', () => {

@@ -103,7 +103,7 @@ describe('columns', () => {
   })
 
   it('put a line that is longer than a chunk into its own chunk', () => {
-    const long = Array.from({ length: 3 }, (_, i) => `n="${'ä'.repeat(100_000)}${i}"`)
+    const long = Array.from({ length: 3 }, (_, i) => `n="${'ä'.repeat(300_000)}${i}"`)
     const chunks = [...render([family(long, [1, 2, 3])], state)]
     expect(Buffer.concat(chunks).toString()).toBe(about + long.map((labels, i) => `x{${labels}} ${i + 1}\n`).join(''))
     expect(chunks).toHaveLength(3)

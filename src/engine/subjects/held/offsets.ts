@@ -45,7 +45,7 @@ function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offs
 
 /** Whether the poll has read both offsets of every partition. */
 function isComplete({ latest, earliest, answeredBy, observedAt }: Offsets, polledAt: number): boolean {
-  for (const readAt of observedAt) if (readAt < polledAt) return false
+  if (observedAt.some((readAt) => readAt < polledAt)) return false
   return !answeredBy.includes(-1) && !latest.includes(Number.NaN) && !earliest.includes(Number.NaN)
 }
 

@@ -1,6 +1,5 @@
 /** Streams the /metrics exposition, with backpressure, optional gzip, and limits on concurrency and duration. */
 import { once } from 'node:events'
-import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
@@ -24,6 +23,8 @@ const timeoutHeader = 'X-Prometheus-Scrape-Timeout-Seconds'
 /** How long a scrape waits for the first polls if the scraper does not state its timeout. Telegraf's timeout is 5 s. */
 const defaultWaitMs = 4_000
 const recheckMs = 20
+/** The reason with which a scrape is aborted when its client has gone. */
+const disconnected = new Error('the client has disconnected')
 
 /**
  * Rendering pauses for a slow client and stops if the client disconnects. A client that is too slow is disconnected, so
@@ -65,36 +66,53 @@ async function awaitFirstPolls(deps: ScrapeDeps, request: Request, response: Res
 
 async function stream(deps: ScrapeDeps, request: Request, response: Response, timeoutMs: number): Promise<void> {
   const controller = new AbortController()
-  const timeoutError = new Error(`the response took longer than ${timeoutMs} ms`)
-  const onClose = () => controller.abort()
+  const onClose = () => controller.abort(disconnected)
   response.once('close', onClose)
-  const timer = setTimeout(() => controller.abort(timeoutError), timeoutMs)
+  const timer = setTimeout(
+    () => controller.abort(new Error(`the response took longer than ${timeoutMs} ms`)),
+    timeoutMs,
+  )
   let chunks: AsyncGenerator<string | Buffer> | undefined
   try {
     const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
     const isGzip = request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
-    const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: isGzip && compressesAtOnce }
+    const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: !isGzip || compressesAtOnce }
     chunks = inSlices(deps.render(options), deps, controller.signal)
-    // Send no headers before the first chunk, so that an early error can still become a 500.
-    const first = await Promise.race([chunks.next(), once(controller.signal, 'abort')])
-    if (Array.isArray(first)) throw controller.signal.reason as Error
-    const body = first.done ? [] : startingWith(first.value, chunks)
-    if (isGzip) {
-      response.set('Content-Encoding', 'gzip')
-      await pipeline(gzipped(body), response, { signal: controller.signal })
-    } else {
-      await pipeline(body, response, { signal: controller.signal })
-    }
+    await Promise.race([send(chunks, isGzip, response, controller.signal), once(controller.signal, 'abort')])
+    controller.signal.throwIfAborted()
   } catch (error) {
     // A client disconnect is normal and is not logged.
-    if (controller.signal.reason === timeoutError) failed(deps, response, timeoutError)
-    else if (!controller.signal.aborted || !isDisconnect(error)) failed(deps, response, error)
+    if (error !== disconnected) failed(deps, response, error)
   } finally {
     clearTimeout(timer)
     response.off('close', onClose)
     // Not awaited, because `return` never resolves if the rendering hangs.
     void chunks?.return(undefined).catch(() => undefined)
   }
+}
+
+/**
+ * Writes the chunks as the body. It requests the next chunk only after the socket has taken the last one, so that the
+ * renderer can reuse its buffer. After an abort it writes nothing, because the response may already be an error.
+ */
+async function send(
+  chunks: AsyncGenerator<string | Buffer>,
+  isGzip: boolean,
+  response: Response,
+  signal: AbortSignal,
+): Promise<void> {
+  // Send no headers before the first chunk, so that an early error can still become a 500.
+  const first = await chunks.next()
+  signal.throwIfAborted()
+  const body = first.done ? [] : startingWith(first.value, chunks)
+  if (isGzip) response.set('Content-Encoding', 'gzip')
+  for await (const chunk of isGzip ? gzipped(body) : body) {
+    signal.throwIfAborted()
+    // A failed write needs no handling here: it closes the response, which aborts the signal.
+    await new Promise((resolve) => response.write(chunk, resolve))
+  }
+  signal.throwIfAborted()
+  response.end()
 }
 
 /** Identifies the client of a scrape. Undefined for the kubelet's probes, which read no values. */
@@ -137,12 +155,4 @@ async function* inSlices(chunks: Chunks, owner: object, signal: AbortSignal): As
 async function* startingWith<T>(first: T, rest: AsyncGenerator<T>): AsyncGenerator<T> {
   yield first
   yield* rest
-}
-
-function isDisconnect(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  const code = 'code' in error ? error.code : undefined
-  return (
-    error.name === 'AbortError' || code === 'ERR_STREAM_PREMATURE_CLOSE' || code === 'EPIPE' || code === 'ECONNRESET'
-  )
 }

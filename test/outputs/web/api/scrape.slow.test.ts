@@ -291,6 +291,21 @@ describe('a misbehaving client', () => {
     },
   )
 
+  it('that pauses gets every chunk as it was rendered, although the renderer reuses its buffer', async () => {
+    // Small chunks, because a socket queues several of them before it asks the writer to wait.
+    const [count, size] = [4_000, 4_096]
+    let rendered = 0
+    function* render({ mayOverwrite = false } = {}) {
+      const chunk = Buffer.alloc(size)
+      while (rendered < count && mayOverwrite) yield chunk.fill(rendered++ % 251)
+    }
+    const response = await open(await serve(depsWith({ render })), { 'Accept-Encoding': 'identity' })
+    let before = -1
+    await expect.poll(() => before === (before = rendered), { interval: 100 }).toBe(true)
+    const expected = Buffer.concat(Array.from({ length: count }, (_, i) => Buffer.alloc(size, i % 251)))
+    expect((await bodyOf(response)).equals(expected)).toBe(true)
+  })
+
   it('beyond the concurrency limit gets a 503 with Retry-After, until a slot is free', async () => {
     const { chunks, end } = endless()
     const port = await serve(depsWith({ render: chunks, limits: { maxScrapes: 1 } }))
