@@ -2,7 +2,7 @@
  * Times the requests on a probe's connections. A deadline only reports a request as overdue. The request keeps waiting,
  * because an overloaded server answers it later, and that response counts like any other.
  */
-import { maxResponseDeadlineMs, responseDeadlineMs } from '../../model/facts/response-times.ts'
+import { maxResponseDeadlineMs, responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import { ResponseTime } from '../net/response-time.ts'
@@ -14,6 +14,9 @@ import { throttleTimeMs } from './request-quota.ts'
 const probeApis: ReadonlySet<ApiName> = new Set(['Metadata', 'DescribeCluster', 'DescribeQuorum'])
 /** A network thread may answer these by itself, so a quick response says nothing about the request handlers. */
 const handshakeApis: ReadonlySet<ApiName> = new Set(['ApiVersions', 'SaslHandshake'])
+
+/** Two slow responses show an overload if the second request was sent within this time of the first response. */
+const overloadGapMs = 60_000
 
 /** Callbacks that report the overdue requests of one connection. */
 interface WaitEvents {
@@ -30,8 +33,11 @@ export interface WaitsSetup {
   readonly deadlineMs: number
   /** The response time in ms to expect until the address has responded once, such as that of the other brokers. */
   readonly expectedMs?: () => number
-  /** Called with the new response time in ms, as soon as a response has been measured. */
-  readonly measured?: (responseMs: number) => void
+  /**
+   * Called as soon as a response has been measured, with the new response time and the time that deadlines should
+   * allow for, both in ms. The second is 0 once a single pause has ended.
+   */
+  readonly measured?: (responseMs: number, nextResponseMs: number) => void
 }
 
 export class ProbeWaits {
@@ -42,6 +48,16 @@ export class ProbeWaits {
   readonly #mutedUntil = new WeakMap<Connection, number>()
   readonly #setup: WaitsSetup
   #hasResponded = false
+  /**
+   * The latest slow response. `at` is when it arrived, on the clock of `unblockedNow`. `isRepeated` means that another
+   * one preceded it: see `overloadGapMs`.
+   */
+  #lastSlow = { at: -Infinity, isRepeated: false }
+  /**
+   * Whether a prompt probe has followed a single slow response, as after a long garbage collection. The deadlines are
+   * then short again, so that another pause shows as soon as the first one did.
+   */
+  #hasPauseEnded = false
 
   constructor(setup: WaitsSetup) {
     this.#setup = setup
@@ -54,13 +70,19 @@ export class ProbeWaits {
   /** Call this when the server's process has exited, because the next process starts with the usual deadline. */
   forget(): void {
     this.#responseTime.forget()
-    this.#setup.measured?.(0)
+    this.#lastSlow = { at: -Infinity, isRepeated: false }
+    this.#setup.measured?.(0, 0)
   }
 
   /** The deadline for one round trip. */
   get deadlineMs(): number {
     const { deadlineMs, expectedMs } = this.#setup
-    return responseDeadlineMs(deadlineMs, this.#hasResponded ? this.responseMs : (expectedMs?.() ?? 0))
+    return responseDeadlineMs(deadlineMs, this.#hasResponded ? this.#nextResponseMs : (expectedMs?.() ?? 0))
+  }
+
+  /** How long the next response is expected to take. */
+  get #nextResponseMs(): number {
+    return this.#hasPauseEnded ? 0 : this.responseMs
   }
 
   /** Takes over the waits for the connection's probe and handshake requests. */
@@ -106,6 +128,16 @@ export class ProbeWaits {
     this.#mutedUntil.set(connection, now + throttleMs)
     const tookMs = Math.max(0, now - sentAt - Math.max(throttleMs, mutedMs))
     if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
-    this.#setup.measured?.(this.responseMs)
+    if (tookMs > slowResponseMs) this.#noteSlow(sentAt, now)
+    else if (probeApis.has(call.api))
+      this.#hasPauseEnded = this.responseMs > slowResponseMs && !this.#lastSlow.isRepeated
+    this.#setup.measured?.(this.responseMs, this.#nextResponseMs)
+  }
+
+  #noteSlow(sentAt: number, now: number): void {
+    const { at, isRepeated } = this.#lastSlow
+    // Requests that were waiting at the same time count as one, because one pause delays them all.
+    this.#lastSlow = { at: now, isRepeated: sentAt < at ? isRepeated : sentAt - at < overloadGapMs }
+    this.#hasPauseEnded = false
   }
 }

@@ -130,8 +130,8 @@ export class Prober<V> {
   }
 
   /**
-   * Whether the address needs an immediate probe, because its state is unknown or its connection changed since the last
-   * probe.
+   * Whether the address needs an immediate probe, because its state is unknown, or because its connection changed or a
+   * late response arrived since the last probe.
    */
   get urgent(): boolean {
     return this.state === undefined || this.#hasChanged
@@ -332,6 +332,8 @@ export class Prober<V> {
     const wasDown = this.state?.up !== true
     if (wasDown || this.#trial === undefined) this.#startTrials()
     this.#markUp(result.value)
+    // Probe again at once, because the deadline stays long until a prompt response shows that this was only a pause.
+    this.#hasChanged = true
     if (wasDown) this.#setup.alert()
   }
 

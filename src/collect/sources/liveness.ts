@@ -227,8 +227,8 @@ export class LivenessSource implements Source<Liveness> {
         notify()
       },
       expectedMs: () => Math.max(0, ...Array.from(this.#probers.values(), ({ responseMs }) => responseMs)),
-      measured: (responseMs) => {
-        if (gate !== undefined) gate.probeMs = responseMs
+      measured: (responseMs, nextResponseMs) => {
+        if (gate !== undefined) gate.probeMs = nextResponseMs
         counters.probed?.(text, responseMs)
       },
       sent: (api) => counters.sent(api),

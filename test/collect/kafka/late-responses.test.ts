@@ -111,6 +111,46 @@ describe.each(delays)('a broker that needs %i ms for each request', (delayMs) =>
   })
 })
 
+describe('a broker that has answered one probe promptly after a pause of 20 s', () => {
+  /** Holds back all responses for `ms`, and then lets the broker answer one more probe. */
+  async function pauseOnce({ broker, watched }: Awaited<ReturnType<typeof probed>>, ms: number) {
+    const held: ReceivedRequest[] = []
+    broker.behaviours.every = (request) => void held.push(request)
+    const verdicts = await watch(watched, ms)
+    broker.behaviours = {}
+    for (const request of held) if (!request.socket.destroyed) answer(request)
+    await pass(stepMs)
+    await finished(watched.probed())
+    return verdicts
+  }
+
+  async function resumed() {
+    const scene = await probed()
+    await watch(scene.watched, 2_000)
+    await pauseOnce(scene, 20_000)
+    return scene
+  }
+
+  it('is hung within 4 s of the next pause', async () => {
+    const scene = await resumed()
+    expect(scene.watched.verdict).toBe('up')
+    expect(settledMs(await pauseOnce(scene, 6_000), 'hung')).toBeLessThan(4_000)
+  })
+
+  it('keeps the long deadline once a second late response shows an overload', async () => {
+    const scene = await resumed()
+    await pauseOnce(scene, 7_000)
+    for (let i = 0; i < 3; i++) expect(new Set(await pauseOnce(scene, 7_000))).toEqual(new Set(['up']))
+  })
+
+  it('is not taken for overloaded because of a pause two minutes earlier', async () => {
+    const scene = await resumed()
+    await watch(scene.watched, 120_000)
+    await pauseOnce(scene, 20_000)
+    expect(settledMs(await pauseOnce(scene, 6_000), 'hung')).toBeLessThan(4_000)
+  })
+})
+
 it('a broker that never responds has at most five connections', async () => {
   const { broker, watched } = await probed()
   broker.behaviours.every = silent
