@@ -6,6 +6,7 @@ import type { Gate } from '../kafka/gate/gate.ts'
 import { metadataCall } from '../kafka/metadata.ts'
 import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
 import {
+  advertisersOf,
   probeResponsesOf,
   modeOf,
   prevailingCluster,
@@ -199,33 +200,39 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   /**
    * Queries all brokers, or a few in a huge cluster, and merges their responses. The timeout is half of the usual one,
    * so that a hung broker does not hold back the responses of the others. A huge cluster gets the full timeout, because
-   * its responses need it. Slow brokers are awaited only if no prompt broker responds.
+   * its responses need it. Slow brokers are awaited only if no prompt broker responds, or if the prompt ones seem
+   * to be isolated.
    */
   async #readFromAll(
     candidates: Candidates,
     liveness: Liveness,
-    { hasKraftTakenOver, topology: last }: View,
+    { hasKraftTakenOver, knownBrokers, topology: last }: View,
   ): Promise<Topology | undefined> {
     const deadlineMs = this.#isHuge ? undefined : this.pace.deadlineMs / 2
     // A broker that is still busy with an earlier request is not asked again, unless all are.
-    const free = new Set([...candidates].filter((text) => this.#gateOf(text).isFree('metadata')))
-    const askable = free.size > 0 ? free : candidates
-    const asked = this.#isHuge
-      ? representatives(this.#ordered(askable, liveness, last?.value.respondedFrom[0]), liveness)
-      : [...askable]
-    const cluster = prevailingCluster(liveness)
-    const isKraft = hasKraftTakenOver || modeOf(liveness) === 'kraft'
-    const isPrompt = asked.map(
-      // In a huge cluster only the probes count, because the size of a Metadata response makes it slow on every broker.
+    const free = [...candidates].filter((text) => this.#gateOf(text).isFree('metadata'))
+    const available = free.length > 0 ? free : [...candidates]
+    // In a huge cluster only the probes count, because the size of a Metadata response makes it slow on every broker.
+    const prompt = available.filter(
       (text) => !hasSlowProbes(text, liveness) && (this.#isHuge || this.#responseMs(text) <= slowResponseMs),
     )
+    const promptIds = prompt.flatMap((text) => advertisersOf(knownBrokers).get(text) ?? [])
+    // A broker that is cut off from the controller is often the only prompt one, because it has lost its clients. Its
+    // metadata is outdated. So a slow or busy broker is awaited too if its probe lists none of the prompt brokers.
+    const needed = new Set([...prompt, ...[...candidates].filter((text) => listsNoneOf(promptIds, text, liveness))])
+    const askable = [...candidates].filter((text) => available.includes(text) || needed.has(text))
+    const asked = this.#isHuge
+      ? representatives(this.#ordered(askable, liveness, last?.value.respondedFrom[0]), liveness)
+      : askable
+    const cluster = prevailingCluster(liveness)
+    const isKraft = hasKraftTakenOver || modeOf(liveness) === 'kraft'
     const responses: (MetadataResponse | undefined)[] = asked.map(() => undefined)
     const requests = asked.map(async (from, i) => {
       const answer = await this.#requestAllTopics(from, cluster, deadlineMs)
       if (answer.ok) responses[i] = { from, metadata: answer.value }
     })
     const all = Promise.all(requests)
-    await Promise.race([all, Promise.all(requests.filter((_, i) => isPrompt[i]))])
+    await Promise.race([all, Promise.all(requests.filter((_, i) => needed.has(asked[i] ?? '')))])
     if (!responses.some((response) => response !== undefined)) await all
     const [first, ...rest] = responses.filter((response) => response !== undefined)
     if (first === undefined || rest.length === 0) return first && topologyFrom(first)
@@ -298,6 +305,13 @@ type Candidates = ReadonlySet<string>
 
 function hasSlowProbes(text: string, liveness: Liveness | undefined): boolean {
   return liveness?.slow?.get(text)?.probeMs !== undefined
+}
+
+/** Whether the probe of the broker at `text` lists other brokers, but none of `ids`. False if `ids` is empty. */
+function listsNoneOf(ids: readonly number[], text: string, liveness: Liveness): boolean {
+  const state = liveness.targets.get(text)
+  const listed = state?.up === true && state.view.mayListSome !== true ? state.view.brokerIds : []
+  return ids.length > 0 && listed.length > 0 && !ids.some((id) => listed.includes(id))
 }
 
 /** A few brokers, with as many different views as possible. Of those that agree, the earlier in `ordered` is preferred. */

@@ -7,7 +7,7 @@ import { waitUntil } from '../../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { allBut, allUp, livenessOf, knownBrokersOf } from '../../support/clusters.ts'
 import { openHandles, longTimeoutMs, plain, timed } from '../../support/connections.ts'
-import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
+import { answer, type FakeBroker, type ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
 import { close, silent } from '../../../testbed/fake-kafka/behaviours.ts'
 import { znodes as znodesOf } from '../../../testbed/scenes/coordinators.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
@@ -104,6 +104,41 @@ describe('beside a slow broker', () => {
     const { result, ms } = await timed(new Setup(brokers).poll(slowAt(livenessOf(states), a)))
     expect(result?.respondedFrom.toSorted()).toEqual(doOthersFail ? [a.text] : [b.text, c.text].toSorted())
     expect(ms).toBeLessThan(longTimeoutMs / 2)
+  })
+
+  /** The controller has replaced broker 1 as the leader, but broker 1 is cut off from the controller. */
+  async function withIsolatedBroker() {
+    const brokers = await cluster()
+    const [isolated, ...others] = brokers
+    for (const node of others) node.metadata = { ...node.metadata, topics: [{ name: 't', partitions: [led(2, 6)] }] }
+    const states = others.map((node) => [node, upWith({ brokerIds: [2, 3] })] as const)
+    return { brokers, isolated, others, liveness: livenessOf([[isolated, upWith()], ...states]) }
+  }
+
+  it('the slow brokers are awaited if they list none of the prompt ones', async () => {
+    const { brokers, others, liveness } = await withIsolatedBroker()
+    for (const node of others) node.behaviours = { Metadata: (request) => void setTimeout(() => answer(request), 100) }
+    expect(leaderOf(await new Setup(brokers).poll(slowAt(liveness, ...others)))).toBe(2)
+  })
+
+  it('a slow broker is not awaited if it is the isolated one', async () => {
+    const { brokers, isolated, others, liveness } = await withIsolatedBroker()
+    isolated.behaviours = { Metadata: (request) => void setTimeout(() => answer(request), longTimeoutMs / 4).unref() }
+    const topology = await new Setup(brokers).poll(slowAt(liveness, isolated))
+    expect(topology?.respondedFrom.toSorted()).toEqual(others.map(({ text }) => text).toSorted())
+  })
+
+  it('busy brokers are asked if they list none of the free ones', async () => {
+    const { brokers, others, liveness } = await withIsolatedBroker()
+    const setup = new Setup(brokers)
+    const held: ReceivedRequest[] = []
+    for (const node of others) node.behaviours = { Metadata: (request) => void held.push(request) }
+    const earlier = setup.poll(livenessOf(others.map((node) => [node, upWith({}, now)])))
+    await waitUntil('both brokers are busy', () => held.length === 2, 60_000, 2)
+    const later = setup.poll(liveness)
+    for (const node of others) node.behaviours = {}
+    held.forEach((request) => answer(request))
+    expect((await Promise.all([earlier, later])).map((topology) => topology?.respondedFrom.length)).toEqual([2, 3])
   })
 
   it('the topology is read if all brokers are slow', async () => {
