@@ -10,8 +10,8 @@ import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import type { Clock } from '../../model/time/instant.ts'
 
 /**
- * The first pause. It grows only if the exporter's TLS or SASL settings may be wrong, because other rejections can end
- * by themselves.
+ * The first pause. It grows only if the exporter's TLS or SASL settings may be wrong and the controller has never
+ * responded, because other rejections can end by themselves, as when an identity provider returns.
  */
 const firstPauseMs = 30_000
 const pauseFactor = 4
@@ -76,7 +76,7 @@ export class ControllerBackoff {
 
   async #probeIfDue(): Promise<void> {
     const { clock, probe, isListening, hasAnswered } = this.#setup
-    if (clock().mono < this.#retryAt && (this.#wasListening !== true || (await isListening()) !== false)) return
+    if (clock().mono < this.#retryAt && (this.#wasListening === false || (await isListening()) !== false)) return
     const probedAt = clock().mono
     const failure = await probe()
     if (failure === undefined || !isRejected(failure)) {
@@ -85,9 +85,12 @@ export class ControllerBackoff {
     }
     const pauses = this.#rejections++ - (hasAnswered() ? toleratedRejections : 0)
     if (pauses < 0) return
-    const pauseMs = mayBeMisfit(failure) ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs
-    this.#retryAt = clock().mono + pauseMs
-    this.#wasListening = await isListening(failure.reason === 'closed' ? clock().mono - probedAt : 0)
+    const rejectedAt = clock().mono
+    const grows = mayBeMisfit(failure) && !hasAnswered()
+    this.#retryAt = rejectedAt + (grows ? Math.min(maxPauseMs, firstPauseMs * pauseFactor ** pauses) : firstPauseMs)
+    this.#wasListening = await isListening(failure.reason === 'closed' ? rejectedAt - probedAt : 0)
+    // Keep the pause short if the controller was not found listening, because only a probe can then show its exit.
+    if (this.#wasListening === false) this.#retryAt = Math.min(this.#retryAt, rejectedAt + firstPauseMs)
     // If the peer closed the connection and is not listening, it is probably a proxy whose controller is down. Do not
     // pause in that case, so that the controller's return shows at once.
     if (failure.reason === 'closed' && this.#wasListening === false) {

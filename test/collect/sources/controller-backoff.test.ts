@@ -1,16 +1,17 @@
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { isListening } from '../../../src/collect/net/listening.ts'
 import { ControllerBackoff } from '../../../src/collect/sources/controller-backoff.ts'
 import type { Failure } from '../../../src/model/helpers/result.ts'
 import { optionNamesIn } from '../../../src/model/text/option-names.ts'
+import { finished } from '../../support/stepped-clock.ts'
 
 const closed: Failure = { reason: 'closed', detail: 'closed during the TLS handshake' }
 
 class Controller {
   seconds = 0
-  listens = true
+  listens: boolean | undefined = true
   hasAnswered = false
   failure: Failure | undefined
   /** When it was probed, in seconds. */
@@ -75,6 +76,27 @@ describe('settings that do not fit', () => {
   })
 })
 
+describe('a controller that rejects the authentication', () => {
+  const rejected: Failure = { reason: 'auth', detail: 'Authentication failed' }
+
+  it('is tried every 30 s if it has responded before, as when its identity provider is down', async () => {
+    const controller = await Object.assign(new Controller(rejected), { hasAnswered: true }).pollUntil(120)
+    expect(controller.probes).toEqual([0, 5, 10, 40, 70, 100])
+  })
+
+  it('is tried every 30 s if an empty connection cannot show its exit', async () => {
+    const controller = await Object.assign(new Controller(rejected), { listens: false }).pollUntil(100)
+    expect(controller.probes).toEqual([0, 30, 60, 90])
+  })
+
+  it('is watched from the moment that its state is reported', async () => {
+    const controller = await Object.assign(new Controller(rejected), { listens: undefined }).pollUntil(200)
+    expect(controller.probes).toEqual([0, 30, 150])
+    Object.assign(controller, { listens: false, failure: { reason: 'refused', detail: '' } })
+    expect((await controller.pollUntil(205)).probes.at(-1)).toBe(200)
+  })
+})
+
 it.each([
   [true, undefined],
   [false, closed.detail],
@@ -96,16 +118,21 @@ it.each<[string, (socket: Socket) => unknown, boolean]>([
   ['a paused server', (socket) => onTestFinished(() => void socket.destroy()), false],
   ['a proxy without servers', (socket) => socket.destroy(), false],
 ])('an empty connection to %s', async (_, accept, expected) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   const server = createServer({ allowHalfOpen: true }, accept).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
-  expect(await isListening({ host: '127.0.0.1', port: (server.address() as AddressInfo).port }, 1_000)).toBe(expected)
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  expect(await finished(isListening(address, 1_000))).toBe(expected)
 })
 
 it.each<[string, (socket: Socket) => unknown, boolean]>([
   ['a proxy that gives up on its server', (socket) => setTimeout(() => socket.resume().end(), 400), false],
   ['a running server', (socket) => socket.resume().on('end', () => socket.end()), true],
 ])('a probe that is closed after 400 ms by %s', async (_, accept, isRejection) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   const server = createServer({ allowHalfOpen: true }, accept).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
@@ -120,7 +147,7 @@ it.each<[string, (socket: Socket) => unknown, boolean]>([
     isListening: (closedAfterMs) => isListening(address, 2_000, closedAfterMs),
     hasAnswered: () => true,
   })
-  for (let poll = 0; poll < 3; poll++) await backoff.probeIfDue()
+  for (let poll = 0; poll < 3; poll++) await finished(backoff.probeIfDue())
   expect(backoff.answerOf(closed)?.kind === 'refused').toBe(isRejection)
 })
 
