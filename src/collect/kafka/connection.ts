@@ -74,6 +74,8 @@ export interface ConnectionEvents {
   readonly sent?: (api: ApiName) => void
   /** Called at most once, when the connection closes or fails without the exporter having closed it. */
   readonly closed?: (failure: Failure) => void
+  /** Called when the TCP connection is established, before any TLS handshake. */
+  readonly accepted?: () => void
   /** Called when a TLS handshake completes after its deadline. The next connection gets more time. */
   readonly securedLate?: () => void
 }
@@ -170,7 +172,8 @@ export class Connection extends RequestConnection {
       if (isLate) events.securedLate?.()
     }
     const connectMs = slowTls?.deadlineMs(target, deadlineMs) ?? deadlineMs
-    const socket = await openSocket(target, options.tls, connectMs, { onSecured: slowTls && secured })
+    const { accepted } = events
+    const socket = await openSocket(target, options.tls, connectMs, { accepted, onSecured: slowTls && secured })
     if (!socket.ok && socket.failure.reason === 'refused') options.logins?.forgetOverdue(target)
     return socket.ok
       ? success(new Connection(socket.value, target, options, events))

@@ -2,7 +2,7 @@
 import { Connection, type ConnectionOptions } from '../kafka/connection.ts'
 import { slowResponseMs } from '../../model/facts/response-times.ts'
 import type { Address } from '../../model/helpers/address.ts'
-import type { Result } from '../../model/helpers/result.ts'
+import { success, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import { firstAnswer } from '../net/first-answer.ts'
 
@@ -15,8 +15,8 @@ export interface NetworkLink {
   /** No bootstrap server responded, and at least one timed out. */
   readonly isSilent: boolean
   /**
-   * How long the first response took, in ms, if that was slow. A TLS handshake that completes after the measurement
-   * sets it later.
+   * How long the first response took, in ms, if that was slow. It counts from the TCP connection, so that a slow name
+   * server is not blamed on Kafka. A TLS handshake that completes after the measurement sets it later.
    */
   slowMs?: number
 }
@@ -35,23 +35,26 @@ export async function measureLink(
   const elapsedMs = (): number => unblockedNow() - startedAt
   let failures = 0
   let link: NetworkLink | undefined = undefined
-  const securedLate = (): void => {
-    if (link?.isSilent === true) link.slowMs ??= elapsedMs()
-  }
-  const greet = async (address: Address): Promise<Result<unknown>> => {
-    const connected = await Connection.connect(address, options, { securedLate }, timeoutMs)
-    const hasResponded = options.tls !== undefined && elapsedMs() > slowResponseMs
+  /** Resolves with the time from the TCP connection to the server's first response, in ms. */
+  const greet = async (address: Address): Promise<Result<number>> => {
+    let acceptedAt = startedAt
+    const serverMs = (): number => unblockedNow() - acceptedAt
+    const accepted = (): void => void (acceptedAt = unblockedNow())
+    const securedLate = (): void => {
+      if (link?.isSilent === true && serverMs() > slowResponseMs) link.slowMs ??= serverMs()
+    }
+    const connected = await Connection.connect(address, options, { accepted, securedLate }, timeoutMs)
+    const hasResponded = options.tls !== undefined && serverMs() > slowResponseMs
     const greeted = !connected.ok || hasResponded ? connected : await connected.value.handshake(timeoutMs - elapsedMs())
     if (connected.ok) connected.value.destroy()
     if (!greeted.ok && !['timeout', 'hung'].includes(greeted.failure.reason)) failures++
-    return greeted
+    return greeted.ok ? success(serverMs()) : greeted
   }
   const first = await deadline(firstAnswer(servers, 0, greet), timeoutMs)
-  const tookMs = first === undefined ? 0 : elapsedMs()
   link = {
     isSilent: first === undefined && failures < servers.length,
-    slowness: Math.max(1, tookMs / nearbyMs),
-    ...(tookMs > slowResponseMs && { slowMs: tookMs }),
+    slowness: first === undefined ? 1 : Math.max(1, elapsedMs() / nearbyMs),
+    ...(first !== undefined && first.answer > slowResponseMs && { slowMs: first.answer }),
   }
   return link
 }
