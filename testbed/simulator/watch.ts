@@ -112,10 +112,12 @@ export class Watch {
    */
   async #handOver(stopped: Exporter, started: Exporter): Promise<Restart> {
     const path = this.#newFile()
+    // Reading the reports judges again, which extends their timelines. So they are read before the file is written.
+    const before = stopped.incidents()
     await stopped.saveState(path)
     await started.loadState(path)
     started.messages.push(...stopped.messages)
-    return { before: stopped.incidents(), after: started.incidents() }
+    return { before, after: started.incidents() }
   }
 
   #newFile(): string {
