@@ -4,6 +4,15 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** The kill counts as a clean stop, because a cluster's only broker has no handover that could be missing. */
+  'only-broker-is-killed-during-its-turn': {
+    setup: { mode: 'kraft', brokers: 1, topics: orders('1', 1) },
+    acts: [
+      { after: 4, do: 'take-turn', broker: 1 },
+      { after: 2, do: 'kill', broker: 1 },
+      { after: 15, do: 'wait' },
+    ],
+  },
   /** The new exporter had not seen the rack of broker 4, and allowed the stop of that rack as if it had only broker 1. */
   'rack-of-the-only-replica-is-not-known': {
     setup: { mode: 'kraft', brokers: 4, topics: [{ name: '__transaction_state', replicas: '4', minIsr: 1 }], racks: 3 },

@@ -30,6 +30,18 @@ function* checkFacts(
       yield [`${where} wrongly says: ${fact.replace(/ \d+/, '')}`, `"${text}" at ${at / stepMs} s`]
 }
 
+/**
+ * Counts the kills of a cluster's only broker during a turn. Such a broker hands nothing over, so a kill looks like the
+ * clean stop that the turn announced (docs/reference/verdicts.md, "Turns").
+ */
+function killsThatLookClean({ cluster, chronicle }: Truth, from: number, until: number): number {
+  if (cluster.brokers.length > 1) return 0
+  return chronicle.injections.filter(
+    (fault) =>
+      fault.type === 'unclean stop' && fault.servers.includes('broker 1') && from <= fault.from && fault.from <= until,
+  ).length
+}
+
 /** Checks a claim that a server stopped cleanly. A dedicated controller never stops cleanly in a story. */
 function* checkCleanStops(
   truth: Truth,
@@ -41,7 +53,8 @@ function* checkCleanStops(
   const isBroker = server.kind === 'broker' || truth.cluster.setup.combined === true
   const fact: GoodFact = `broker ${voterNumberOf(server.id)} is shutting down`
   const stops = isBroker ? truth.goodTimes.count(fact, from, storyTimeOf(claim.until)) : 0
-  if (stops < claim.times)
+  const kills = server.kind === 'broker' ? killsThatLookClean(truth, from, storyTimeOf(claim.until)) : 0
+  if (stops + kills < claim.times)
     yield [
       `${where} wrongly says: stopped cleanly`,
       `"${claim.text}", ${server.kind} ${server.id} had ${stops} clean stops`,
