@@ -81,6 +81,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     refresh: onSource('bench/refresh.ts', 'polling the topology and the offsets'),
     render: onSource('bench/render.ts', 'serving /metrics, compared with prom-client'),
     rules: onSource('bench/rules.ts', 'the time that Prometheus spends on the rules'),
+    slow: onBuild('bench/slow.ts', 'how slow a cluster can still be read, compared with kafka_exporter'),
     soak: onBuild('bench/soak.ts', 'growth through faults, reloads and churn'),
   },
 }
