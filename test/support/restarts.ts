@@ -18,9 +18,9 @@ import { TestStore } from '../../testbed/scenes/state.ts'
 interface Observation {
   /** Brokers that do not answer the exporter. */
   readonly silent?: Readonly<Record<number, FailureReason>>
-  /** Brokers that Kafka does not list, and that are therefore in no ISR. */
   /** The brokers with a late response among their last probes. */
   readonly slow?: readonly number[]
+  /** Brokers that Kafka does not list, and that are therefore in no ISR. */
   readonly unlisted?: readonly number[]
   /** Brokers that are listed, but in no ISR. */
   readonly outOfSync?: readonly number[]

@@ -6,13 +6,14 @@ import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import type { Event } from '../../model/records/incident.ts'
 import { serverListText, type ServerName } from '../../model/records/turns.ts'
 import { isOwnHostAlone } from '../../engine/questions/servers/hosts.ts'
+import { endBeforeVerdictOf } from '../../engine/tracking/failovers/ended-hang.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
 import { dataLossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { certainImpactOf } from './certain-impact.ts'
 import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
 import { confirmationOf, type UnconfirmedFailure } from './confirmation.ts'
 import { crashLoopStart } from './crash-loop.ts'
-import type { Confirmation } from '../../engine/records/failovers.ts'
+import type { Confirmation, Failover } from '../../engine/records/failovers.ts'
 import { isFinal, isPresumedReal, isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
@@ -92,12 +93,21 @@ const lateIsrNote =
 const ownHostNote =
   "For a time, only the exporter's own host responded. If that host was the one that was cut off, Kafka has failed over without it, and the exporter did not see how long that took."
 
+const partlyRefutedNote =
+  'For a time, no server responded to the exporter, but the quorum kept its leader and not every broker had failed. All of that time is counted as impact, so clients may have been affected less.'
+
 const overlapNote =
   'While the exporter could not reach a working broker, only the effects of other faults were counted.'
 
 /** Whether clients were affected for at least `minMs` at a stretch. */
 export function hasImpact(runs: readonly ImpactRun[], minMs: number): boolean {
   return runs.some((run) => ofClients.has(run.severity) && lengthOf(run) >= minMs)
+}
+
+/** Whether only some of the brokers had really failed in a period in which no server responded. */
+function isPartlyRefuted({ totalSilence, members }: Failover): boolean {
+  const verdicts = members.filter(({ kind }) => kind === 'broker').map(({ confirmation }) => confirmation)
+  return totalSilence?.outcome === 'same_epoch' && verdicts.includes('confirmed') && verdicts.includes('refuted')
 }
 
 function isRejectingWrites({ conditions, at }: ObservedSituation): boolean {
@@ -164,6 +174,13 @@ export class IncidentDraft {
   /** Whether partitions were without writes at any time after `changedAt`. */
   get isStillUnwritable(): boolean {
     return (this.#impact.latestRun('unwritable')?.until ?? 0) > this.#facts.changedAt
+  }
+
+  /** The end of an incident that is found recovered at `now`. It leaves out a final wait for the verdict on a hang. */
+  endOf(now: number): number {
+    const { losses, degraded, faults = [], gaps, test } = this.#facts
+    const others = [...this.latestRuns, ...degraded, ...faults, ...gaps, ...(test ? [test] : [])]
+    return Math.min(now, Math.max(endBeforeVerdictOf(losses) ?? now, ...others.map(({ until = now }) => until)))
   }
 
   change(changes: Partial<DraftFacts>): void {
@@ -238,6 +255,8 @@ export class IncidentDraft {
     if (this.#facts.wasUnderMinIsr !== true && isRejectingWrites(state))
       this.change({ wasUnderMinIsr: true, underMinIsrAt: sample.at - minImpactMs })
     if (isOwnHostAlone(state)) this.addNote(ownHostNote)
+    if (state.failovers.records.some((record) => record.until === undefined && isPartlyRefuted(record)))
+      this.addNote(partlyRefutedNote)
     this.#followDemotions(state, before)
     if (lostAt !== undefined) this.#beginUnconfirmed(lostAt, before)
     if (sample.isKnown) {

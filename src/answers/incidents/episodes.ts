@@ -23,7 +23,8 @@ import {
 } from './record.ts'
 import { isControllerOfCombinedNode, type ObservedSituation } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
-import { isStillDown, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
+import { isFinal, isStillDown, lastConfirmationOf } from '../../engine/tracking/failovers/confirmation.ts'
+import { isUndecidedHang } from '../../engine/tracking/failovers/ended-hang.ts'
 import type { FailedServer } from '../../engine/records/failovers.ts'
 
 /**
@@ -58,16 +59,27 @@ export function nextServerFailures(
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
     const isLostAgain = member !== undefined && member.lostAt > failure.lostAt
-    const ended = { ...failure, confirmation: lastConfirmationOf(failure) }
+    const ended =
+      isLostAgain && isUndecidedHang(failure) ? failure : { ...failure, confirmation: lastConfirmationOf(failure) }
     return isLostAgain
       ? { ...ended, overAt: member.lostAt, isLostAgain }
-      : { ...ended, backAt: failure.backAt ?? now, overAt: now }
+      : { ...ended, backAt: failure.backAt ?? now, overAt: failure.recoveredAt ?? now }
   })
   const followed = new Set(updated.filter(({ overAt }) => overAt === undefined).map(serverKey))
   const added = [...members.values()].filter(
     (member) => isStillDown(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
-  return withoutExcess([...updated, ...added.map((member) => withTurn(newFailure(member, state)))])
+  return withoutExcess([...updated, ...added.map((member) => withTurn(newFailure(member, state)))].map(withNextVerdict))
+}
+
+/**
+ * If a broker fails again before its hang is judged, the hang gets the verdict on the broker's last failure. Pauses in
+ * a row, or a pause and a kill, are then all real. The hangs of a growing overload are all refuted.
+ */
+function withNextVerdict(failure: ServerFailure, _: number, all: readonly ServerFailure[]): ServerFailure {
+  if (failure.isLostAgain !== true || !isUndecidedHang(failure)) return failure
+  const last = all.findLast((other) => serverKey(other) === serverKey(failure)) ?? failure
+  return isFinal(last) ? { ...failure, confirmation: last.confirmation } : failure
 }
 
 /**

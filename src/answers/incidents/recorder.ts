@@ -393,7 +393,7 @@ export class IncidentRecorder {
       gap.from > draft.facts.from &&
       draft.latestRuns.every(({ until }) => until <= gap.until + simultaneousWithinMs)
     if (!isEndUnobserved) {
-      draft.change({ until: now })
+      draft.change({ until: draft.endOf(now) })
       return
     }
     const note =

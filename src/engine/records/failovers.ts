@@ -100,6 +100,8 @@ export interface RecoveryPhase {
   readonly relistedAt?: number | undefined
   /** When the server responded again, or was shown to run. It is `relistedAt` if the new process failed before that. */
   readonly backAt?: number | undefined
+  /** When a broker was back in sync while the verdict on its hang was pending. It becomes `overAt` with the verdict. */
+  readonly recoveredAt?: number | undefined
   /** When the server was back with all replicas in sync, or was decommissioned. */
   readonly overAt?: number | undefined
   /** The server was decommissioned. */

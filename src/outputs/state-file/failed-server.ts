@@ -32,6 +32,7 @@ const member: Shape<FailedServer> = {
   leaderless: amount.optional(),
   relistedAt: time.optional(),
   backAt: time.optional(),
+  recoveredAt: time.optional(),
   overAt: time.optional(),
   isRemoved: flag,
   hasEnded: z.boolean(),

@@ -32,7 +32,7 @@
  * |  8 | Kafka has noticed the failure (`isNoticedByKafka`)             | `confirmed`; `one_sided` if no host but    |
  * |    |                                                                | the exporter's own responds                |
  * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
- * |    | or it is back from a `probable` hang for less than 10 s        | `probable`; once prompt: `confirmed`       |
+ * |    | or it is back from an undecided hang for less than 10 s        | `probable`; once prompt: `confirmed`       |
  * | 10 | back with current metadata                                     | `refuted`; `confirmed` if it had exited    |
  * |    |                                                                | and has not kept its leaderships           |
  * | 11 | it has exited                                                  | `probable`                                 |
@@ -43,6 +43,7 @@
  * |    | **A ZooKeeper server or a controller**                         |                                            |
  * | 16 | its exit cause is known                                        | `confirmed`                                |
  * | 17 | it is back                                                     | `probable`; from `improbable`: `refuted`   |
+ * |    | it is back from `unwitnessed`, and the epoch is the same       | `refuted`, unless its port was closed      |
  * | 18 | the other servers miss it                                      | `confirmed`                                |
  * | 19 | otherwise                                                      | `probable`; `improbable` if contradicted   |
  * |    |                                                                | or perhaps at its connection limit         |
@@ -161,6 +162,8 @@ function afterAllUnresponsive(
 
 function showsOwnFailure(member: FailedServer, situation: Situation): boolean {
   if (member.reason !== undefined || member.givenUpAt !== undefined) return true
+  // Voters that are paused together keep their epoch, so the epoch cannot refute a hang.
+  if (isJustBackFromHang(member, situation)) return true
   return isBroker(member) && (hasLeftAnIsr(member, situation) || hasKeptHanging(member, situation))
 }
 
@@ -203,9 +206,14 @@ function isConfirmationOverdue({ lostAt }: FailedServer, situation: Situation): 
 }
 
 /** Rows 16 to 19. ZooKeeper's leader reports its followers only with `mntr`, so a real failure can stay `probable`. */
-function ofQuorumServer(member: FailedServer, { quorumElectedAt }: Failover, situation: Situation): Confirmation {
+function ofQuorumServer(
+  member: FailedServer,
+  { quorumElectedAt, totalSilence: period }: Failover,
+  situation: Situation,
+): Confirmation {
   if (member.reason !== undefined) return 'confirmed' // 16
-  if (!isStillDown(member)) return isOnlySeenByExporter(member) ? 'refuted' : 'probable' // 17
+  const hasKeptEpoch = period?.outcome === 'same_epoch' && member.confirmation === 'unwitnessed' && !member.hasEnded
+  if (!isStillDown(member)) return isOnlySeenByExporter(member) || hasKeptEpoch ? 'refuted' : 'probable' // 17
   const presence = serverPresenceOf(situation, member)
   if (presence === 'down') return 'confirmed' // 18
   // A server at its connection limit closes new connections, and the quorum is not affected by that.

@@ -11,10 +11,24 @@ import type { Situation } from '../../situation.ts'
  */
 const promptWithinMs = 10_000
 
-/** Whether a broker is just back from an unconfirmed hang, so that its next probes show whether it was paused. */
+/** Whether a broker is back from a hang that nothing has confirmed or contradicted. */
+export function isUndecidedHang({ kind, confirmation, lastReason, wasAlive, backAt }: FailedServer): boolean {
+  const isUndecided = confirmation === 'probable' || confirmation === 'unwitnessed'
+  return kind === 'broker' && isUndecided && lastReason === 'hung' && wasAlive !== true && backAt !== undefined
+}
+
+/** Whether a broker is just back from an undecided hang, so that its next probes show whether it was paused. */
 export function isJustBackFromHang(broker: FailedServer, { at }: Situation): boolean {
-  const { confirmation, lastReason, wasAlive = false, backAt = -Infinity } = broker
-  return confirmation === 'probable' && lastReason === 'hung' && !wasAlive && at.wall - backAt < promptWithinMs
+  return isUndecidedHang(broker) && at.wall - (broker.backAt ?? -Infinity) < promptWithinMs
+}
+
+/**
+ * The end of the last failure, if that end had to wait for the verdict on a hang. A failover or an incident is then
+ * dated to this time, because the wait is no part of the recovery.
+ */
+export function endBeforeVerdictOf(failures: readonly FailedServer[]): number | undefined {
+  const end = Math.max(...failures.map(({ overAt = Infinity }) => overAt))
+  return failures.some(({ recoveredAt }) => recoveredAt === end) ? end : undefined
 }
 
 export function respondsPromptly({ id }: FailedServer, { judgement }: Situation): boolean {

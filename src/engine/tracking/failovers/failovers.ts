@@ -28,6 +28,7 @@ import {
   withCauseOfProcess,
 } from './server-loss.ts'
 import { awaitsEpoch, isUnconfirmedFailover, withConfirmations } from './confirmation.ts'
+import { endBeforeVerdictOf } from './ended-hang.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
@@ -363,6 +364,8 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const awaitsQuorum = quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
   const isOver =
     !isLoading && !awaitsQuorum && !awaitsEpoch(judged) && members.every(({ overAt }) => overAt !== undefined)
+  const hasOnlyServerPhases = quorumLostMs === 0 && record.coordinatorLoadMs === undefined
+  const endedAt = (hasOnlyServerPhases ? endBeforeVerdictOf(members) : undefined) ?? current.at.wall
   const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
   return {
     ...judged,
@@ -372,7 +375,7 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
     ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
     quorumElectedAt: record.quorumElectedAt ?? electedSince(record.from, current),
     controllerElectedAt: record.controllerElectedAt ?? (controllerChanged ? current.at.wall : undefined),
-    until: isOver ? current.at.wall : undefined,
+    until: isOver ? endedAt : undefined,
   }
 }
 

@@ -44,6 +44,7 @@ export const failedServerShifts: FieldShifts<FailedServer> = {
   electedAt: time,
   relistedAt: time,
   backAt: time,
+  recoveredAt: time,
   overAt: time,
   failedStartSeenAt: time,
   failedStartAt: fixed,
@@ -152,13 +153,16 @@ function followBroker(before: FailedServer, situation: Situation): FailedServer 
   const id = Number(member.id)
   const metadata = metadataAfterFailure(member, situation)
   const isRecovered = isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation)
+  const awaitsVerdict = isJustBackFromHang(member, situation)
+  const recoveredAt = isRecovered ? (member.recoveredAt ?? (awaitsVerdict ? at.wall : undefined)) : undefined
   const updated = {
     ...member,
     ...reregistrationProgress(member, situation),
     ...electionProgress(member, metadata, situation),
     ...causeFields(member, situation),
     sessionMs: member.sessionMs ?? knownSessionTimeoutMs(situation, id),
-    overAt: isRecovered && !isJustBackFromHang(member, situation) ? at.wall : undefined,
+    recoveredAt,
+    overAt: isRecovered && !awaitsVerdict ? (recoveredAt ?? at.wall) : undefined,
   }
   return { ...updated, cause: causeOf(updated, situation) }
 }
@@ -252,7 +256,8 @@ function hasStayedUnresponsive(member: FailedServer, situation: Situation): bool
   if (member.hasEnded) return false
   if (sessionEndOf(member, situation)?.kind === 'expired') return true
   const isReal = member.givenUpAt !== undefined || isQuorumLost(situation) || member.lastReason === 'hung'
-  const until = (isJustBackFromHang(member, situation) ? member.backAt : undefined) ?? situation.at.wall
+  const hasOnlyHung = member.lastReason === 'hung' && member.givenUpAt === undefined
+  const until = (hasOnlyHung ? member.backAt : undefined) ?? situation.at.wall
   return isReal && !member.isFoundLost && until - member.lostAt > minOutageMs
 }
 

@@ -20,6 +20,7 @@ interface Look {
   readonly isQuorumUnread?: boolean
   readonly reason?: FailureReason
   readonly unlisted?: readonly number[]
+  readonly outOfSync?: readonly number[]
   readonly slow?: readonly number[]
 }
 
@@ -37,11 +38,19 @@ class Scene {
 
   run(
     seconds: number,
-    { brokers = all, epoch, reason = 'timeout', unlisted = [], slow = [], isQuorumUnread = false }: Look,
+    {
+      brokers = all,
+      epoch,
+      reason = 'timeout',
+      unlisted = [],
+      outOfSync = [],
+      slow = [],
+      isQuorumUnread = false,
+    }: Look,
   ): this {
     const silent = Object.fromEntries(all.filter((id) => !brokers.includes(id)).map((id) => [id, reason]))
     for (let second = 0; second < seconds; second++) {
-      if (brokers.length > 0) this.#cluster.poll(999, { silent, unlisted, slow })
+      if (brokers.length > 0) this.#cluster.poll(999, { silent, unlisted, outOfSync, slow })
       else
         this.#cluster.pass(1_000).receives('liveness', liveness({ 1: down(reason), 2: down(reason), 3: down(reason) }))
       if (isQuorumUnread) continue
@@ -52,6 +61,17 @@ class Scene {
 
   get costText(): string | undefined {
     return failoversOf(this.#cluster.state.failovers.records)[0]?.costText
+  }
+
+  get incident() {
+    return this.#recorder.incidents().at(-1)
+  }
+
+  /** How many seconds the failure, its failover and its incident lasted. */
+  get seconds(): readonly (number | undefined)[] {
+    const [record] = this.#cluster.state.failovers.records
+    const failure = record?.members.map(({ lostAt, overAt }) => ({ from: lostAt, until: overAt }))[0]
+    return [failure, record, this.incident].map((span) => span?.until && Math.round((span.until - span.from) / 1_000))
   }
 
   get verdicts() {
@@ -128,6 +148,20 @@ describe.each(setups)('%s', (setup) => {
       .run(10, { brokers: [1, 3], unlisted: [2], epoch: 5 })
       .run(10, { epoch: 5 })
     expect(scene.verdicts.failedBrokers).toBe(1)
+    expect(scene.incident?.title).toBe('Broker 2 became unreachable')
+    expect(scene.incident?.notes.join()).toContain('clients may have been affected less')
+  })
+
+  it('does not qualify the impact of an outage that a new epoch confirms', () => {
+    expect(afterSilence().run(10, { epoch: 6 }).incident?.notes.join()).not.toContain('affected less')
+  })
+
+  it.each([
+    ['all brokers', { brokers: [], epoch: 5 }],
+    ['all servers', { brokers: [] }],
+  ])('reports an outage if %s are prompt again after a pause, although the epoch is the same', (_, look) => {
+    const scene = new Scene(setup).run(20, { ...look, reason: 'hung' }).run(3, { epoch: 5, slow: all })
+    expect(scene.run(10, { epoch: 5 }).verdicts).toEqual(outage)
   })
 
   it.each([
@@ -164,4 +198,37 @@ it('stops waiting for a quorum that cannot be read any more', () => {
     .run(60, { brokers: [], isQuorumUnread: true })
     .run(35, { isQuorumUnread: true })
   expect([scene.verdicts, scene.costText]).toEqual([noOutage, undefined])
+})
+
+describe("the wait for the verdict on a broker's hang", () => {
+  const hangs = { brokers: [1, 3], epoch: 5, reason: 'hung' } as const
+  const slow = { epoch: 5, slow: [2] }
+  const calm = { epoch: 5 }
+  const afterHang = (seconds: number): Scene => new Scene('ZooKeeper').run(seconds, hangs)
+
+  it.each([3, 9, 15])('is no part of the recovery if the broker stays slow for %i s', (seconds) => {
+    expect(afterHang(12).run(seconds, slow).run(10, calm).seconds).toEqual([12, 12, 12])
+  })
+
+  it('does not shorten the recovery of a broker that has to catch up', () => {
+    const scene = afterHang(12)
+      .run(1, slow)
+      .run(7, { ...slow, outOfSync: [2] })
+    expect(scene.run(10, calm).seconds).toEqual([20, 20, 20])
+  })
+
+  it('does not turn a pause of 3 s into a failover', () => {
+    expect(afterHang(3).run(3, slow).run(10, calm).seconds).toEqual([undefined, undefined, 3])
+  })
+
+  it.each<[Look, string]>([
+    [hangs, 'Broker 2 hung 2 times'],
+    [{ ...hangs, reason: 'refused', unlisted: [2] }, 'Broker 2 hung; then broker 2 stopped cleanly'],
+  ])('keeps the hang as the first cause if the broker fails again meanwhile: %j', (look, title) => {
+    expect(afterHang(12).run(2, slow).run(12, look).run(10, calm).incident?.title).toBe(title)
+  })
+
+  it('refutes both hangs of a growing overload', () => {
+    expect(afterHang(6).run(2, slow).run(12, hangs).run(15, slow).run(10, calm).verdicts).toEqual(noOutage)
+  })
 })
