@@ -2,7 +2,7 @@
  * The only table of the log lines with which a Kafka or ZooKeeper process exits, and of the exit causes that they show.
  */
 import { chainWithoutSecrets, withoutSecrets } from '../text/log-secrets.ts'
-import { cutQuote } from '../text/quote.ts'
+import { cutQuote, fileReasonOf } from '../text/quote.ts'
 import type { LogEvent } from './log-event.ts'
 import type { PodCause } from './pod-state.ts'
 
@@ -138,11 +138,13 @@ export function quotesOfChain(message: string, chain: readonly string[], maxLeng
 
 /**
  * Shortens the redacted text `safe`. Words that identify an exit cause are appended if redacting or shortening removed
- * them, so that the quote yields the same cause as the `raw` line.
+ * them, so that the quote yields the same cause as the `raw` line. So is the reason of a file error.
  */
 export function shortened(safe: string, maxLength: number, raw = safe): string {
   const quote = cutQuote(safe, maxLength)
   if (quote === raw) return quote
   const lost = tellingWords.flatMap((pattern) => pattern.exec(raw)?.[0] ?? []).filter((words) => !quote.includes(words))
+  const reason = fileReasonOf(safe) ?? ''
+  if (![quote, ...lost].some((words) => words.includes(reason))) lost.push(reason)
   return [quote, ...lost].join(' … ').replace('… … ', '… ')
 }

@@ -1,5 +1,5 @@
 /**
- * Shortens text that quotes a log. A quote is cut only at its end. A cut quote never includes an instruction (`order`),
+ * Shortens text that quotes a log. A quote is cut only at its end. A cut quote ends before an instruction (`order`),
  * because the instruction's condition may be in the part that was cut off: "Remove all data. Do that only for a new
  * broker."
  */
@@ -20,6 +20,9 @@ const order = new RegExp(
   'i',
 )
 
+/** Matches a drastic verb in any form, and the nouns that begin alike. */
+const drasticWord = /\b(?:delet|remov|eras|wip|purg|clear|clean|(?:re-?)?format|reset|truncat|kill|drop|rm\b)/i
+
 /**
  * How many characters beyond the cut are searched, so that an instruction that begins just before the cut is still
  * recognized.
@@ -28,13 +31,28 @@ const lookAhead = 60
 
 /**
  * The first `length` characters of a longer text. If they include an instruction, the result ends before the sentence
- * with the first instruction.
+ * with the first instruction. An instruction in the first sentence stays if the text mentions nothing drastic, because
+ * "You must set node.id" is the error itself, and nothing would be left of it.
  */
 function startOf(text: string, length: number): string {
-  const orderAt = text.slice(0, length + lookAhead).search(order)
+  const searched = text.slice(0, length + lookAhead)
+  const orderAt = searched.search(order)
   if (orderAt < 0 || orderAt >= length) return text.slice(0, length)
   const sentenceEnd = text.lastIndexOf('. ', orderAt)
+  if (sentenceEnd < 0 && !drasticWord.test(searched)) return text.slice(0, length)
   return text.slice(0, sentenceEnd < 0 ? orderAt : sentenceEnd).trimEnd()
+}
+
+/**
+ * Matches the operating system's reason at the end of a file error: `/a -> /b: Stale file handle`, or `/a (Permission
+ * denied)`. It also matches after the ellipsis of a quote that was already cut.
+ */
+const fileReason = /(?:\/[^\s/]*(?::| (?=\())|…) ?\(?([A-Z][a-z/ -]{3,50})\)?$/
+
+/** The reason of a file error, which a cut would lose behind long paths. */
+export function fileReasonOf(text: string): string | undefined {
+  const reason = fileReason.exec(text.slice(-400))?.[1]
+  return reason === undefined || order.test(`${reason} `) ? undefined : reason
 }
 
 /** At most `maxLength` characters, including the ellipsis. */

@@ -18,6 +18,11 @@ it.each([
     'Delete failed for the segment at the offset 12345…',
   ],
   ['If this broker is new, remove all data.', 'If this broker is new, remove all data.'],
+  [
+    'You must set node.id to the same value as broker.id on this node',
+    'You must set node.id to the same value as broker.…',
+  ],
+  ['You should try deleting the directory, unless it has the last replica.', '…'],
 ])('%s is quoted as %s', (text, quote) => {
   expect(cutQuote(text, 50)).toBe(quote)
 })
@@ -31,6 +36,16 @@ it('keeps the words that name an exit cause even if they come after the cut', ()
   expect(shortened(`Cannot write /${'x'.repeat(99)}: No space left on device`, 17)).toBe(
     'Cannot write /xx… No space left on device',
   )
+})
+
+it.each([
+  [': Stale file handle', 'Cannot write /xx… Stale file handle'],
+  [' (Permission denied)', 'Cannot write /xx… Permission denied'],
+  [': No space left on device', 'Cannot write /xx… No space left on device'],
+  [': Remove the directory', 'Cannot write /xx…'],
+])("keeps a file error's reason behind a long path, but no instruction: %s", (end, quote) => {
+  const once = shortened(`Cannot write /${'x'.repeat(99)}${end}`, 50)
+  expect(shortened(once, 17)).toBe(quote)
 })
 
 it.each([
