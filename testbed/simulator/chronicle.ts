@@ -17,6 +17,7 @@ import {
   type Partition,
 } from './kafka/cluster.ts'
 import { answersExporter } from './sources/world.ts'
+import { canaryTopic } from './story.ts'
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 /** `showsInMs` is undefined while the fault has no symptom. */
@@ -29,6 +30,11 @@ export class Chronicle {
   readonly failovers: number[] = []
   /** The servers that have exited between a start and their first response. A kill then looks like a failed start. */
   readonly failedStarts = new Set<string>()
+  /**
+   * The seconds in which a broker was not registered and had no replicas but the canary's. Nothing distinguishes such a
+   * broker from a decommissioned one (docs/topics/operations.md).
+   */
+  readonly seemedRemoved: { readonly id: number; readonly at: number }[] = []
   #starting: readonly Broker[] = []
   readonly #isrs = new Map<Partition, readonly number[]>()
   readonly #turns = new Set<string>()
@@ -116,6 +122,8 @@ export class Chronicle {
     this.#closed = new Set(closed.map(({ id }) => `broker ${id}`))
     this.#turns.clear()
     for (const broker of cluster.brokers) this.#noteResponse(cluster, broker)
+    for (const { id } of cluster.brokers.filter((broker) => seemsRemoved(cluster, broker)))
+      this.seemedRemoved.push({ id, at: now })
     for (const { id } of this.#starting.filter(({ process }) => process === 'down'))
       for (const name of namesOf(cluster, id)) this.failedStarts.add(name)
     this.#starting = cluster.brokers.filter(({ process, servesFrom }) => process === 'starting' || now < servesFrom)
@@ -165,6 +173,12 @@ export class Chronicle {
     this.injections.push(injection)
     return injection
   }
+}
+
+function seemsRemoved({ partitions }: Cluster, { id, session }: Broker): boolean {
+  return (
+    session === undefined && partitions.every(({ topic, replicas }) => topic === canaryTopic || !replicas.includes(id))
+  )
 }
 
 /** The brokers that are out of an ISR or follow in a stalled one, and the leaders that alone have lost their followers. */

@@ -39,8 +39,10 @@ const happened: Readonly<Record<Ending['kind'], Check>> = {
         ({ type, from }) => (type === 'kill' || type.endsWith('stop')) && isIn(period, from),
       ),
     ),
-  server_removed: ({ cluster }, _, servers) =>
-    cluster.brokers.every(({ id, membership }) => membership !== 'member' || !servers.includes(`broker ${id}`)),
+  server_removed: ({ cluster, chronicle }, period, servers) =>
+    cluster.brokers
+      .filter(({ id, membership }) => membership === 'member' && servers.includes(`broker ${id}`))
+      .every((broker) => chronicle.seemedRemoved.some(({ id, at }) => id === broker.id && isIn(period, at))),
   quorum_back: (truth, period, servers) =>
     truth.goodTimes.began('the quorum has a leader', period.from, period.until) &&
     servers.every((server) => cameBack(truth, period, server)),
