@@ -24,8 +24,8 @@ export interface UnansweredRequest {
   /** When it was sent, in `mono` ms. */
   readonly since: number
   /**
-   * A retry is unanswered too, or three different requests are. One unanswered request is not enough to blame the
-   * broker, because the network may lose any request.
+   * A repeat is unanswered too, or three different requests are, or a lost ZooKeeper quorum explains the wait (before
+   * Kafka 2.7). One unanswered request is not enough to blame the broker, because the network may lose any request.
    */
   readonly isConfirmed?: true
   /** So many requests are unanswered that the broker is not asked for its offsets either. */

@@ -96,6 +96,8 @@ const graceMs = 2_000
 const sparedAfterMs = 3_000
 /** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
 const maxArrivalMs = 60_000
+/** The lanes whose requests take a partition's lock and can be repeated. */
+const partitionLockLanes: ReadonlySet<LaneName> = new Set(['offsets', 'disk', 'canary'])
 
 const withhold = (reason: WithholdReason): GateDecision => ({ action: 'withhold', reason })
 
@@ -228,11 +230,21 @@ function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
 }
 
 /**
- * Whether the lane's requests need ZooKeeper while its quorum is lost. That explains the missing response, and a repeat
- * would only block a second request handler. So not even the first repeat is sent until the quorum is back.
+ * Whether the lane's request probably waits for ZooKeeper's quorum. A repeat would only block a second request handler,
+ * so not even the first repeat is sent. An ISR that fails to shrink is the only evidence of a lost quorum for an
+ * exporter that cannot reach ZooKeeper.
  */
-function waitsForQuorum({ symptoms }: GateState, { name }: LaneState): boolean {
-  return name === 'zookeeper' && symptoms?.lacksQuorum === true
+function waitsForQuorum(gate: GateState, lane: LaneState): boolean {
+  if (lane.name !== 'zookeeper') return waitsBehindIsrChange(gate, lane)
+  return gate.symptoms?.lacksQuorum === true || gate.symptoms?.mayWaitToShrinkIsr === true
+}
+
+/**
+ * Whether the lane's request probably waits for a partition's lock because ZooKeeper's quorum is lost. Before Kafka
+ * 2.7, a leader holds that lock until it has written an ISR change to ZooKeeper.
+ */
+export function waitsBehindIsrChange(gate: GateState, { name }: LaneState): boolean {
+  return partitionLockLanes.has(name) && gate.writesIsrItself && gate.symptoms?.lacksQuorum === true
 }
 
 function isArriving({ isReceiving, unanswered }: LaneState, now: number): boolean {

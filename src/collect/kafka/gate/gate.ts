@@ -10,7 +10,7 @@ import { failed, type Failure, type Result } from '../../../model/helpers/result
 import type { Clock } from '../../../model/time/instant.ts'
 import { isOlderThan27, type ApiVersions } from '../api.ts'
 import type { Connection } from '../connection.ts'
-import { countHeld, decide, isReportable, type GateDecision, type GateState } from './decision.ts'
+import { countHeld, decide, isReportable, waitsBehindIsrChange, type GateDecision, type GateState } from './decision.ts'
 import type { Sender } from './lane-connection.ts'
 import { Lane, unsent, withheld, type LaneRequest, type InFlightRequest } from './lane.ts'
 import type { LaneName, Route } from './requests.ts'
@@ -186,6 +186,8 @@ export class Gate {
   isConfirmed(lane: Lane): boolean {
     if (lane.unanswered === undefined) return false
     if (lane.abandonedFetches > 0 || this.#takenLanes.length >= maxUnanswered) return true
+    // Such a request is not repeated, so the lost quorum has to confirm it.
+    if (lane.isTaken && waitsBehindIsrChange(this.#state, lane)) return true
     return this.#handlerLanes.some((each) => each.repeatedAt.some((at) => isReportable(at, each, this.#now)))
   }
 

@@ -19,6 +19,8 @@ const healthy: Omit<GateState, 'lanes'> = {
 }
 const sick = { symptoms: { ...noSymptoms, isOutOfSync: true } }
 const noQuorum = { symptoms: { ...noSymptoms, lacksQuorum: true } }
+const mayLackQuorum = { symptoms: { ...noSymptoms, mayWaitToShrinkIsr: true } }
+const before27 = { writesIsrItself: true }
 
 function idle(name: LaneName, rest: Partial<LaneState> = {}): LaneState {
   const unused = { unanswered: undefined, answeredAt: undefined, queuedSince: undefined }
@@ -75,6 +77,12 @@ const rows: readonly Row[] = [
   ['the same once the quorum is back', [taken('zookeeper')], { symptomAt: 60_000 }, 61, 'repeat first'],
   ['another lane beside it', [taken('groups'), taken('zookeeper')], noQuorum, 10, 'repeat first'],
   ['a lane with a repeat beside it', [taken('groups', { repeatedAt: [10_000] }), taken('zookeeper')], { ...noQuorum, lossEndedAt: 40_000 }, 42, 'repeat loss'],
+  ['a request that needs ZooKeeper, while an ISR fails to shrink', [taken('zookeeper')], mayLackQuorum, 10, 'withhold symptom'],
+  ['offsets without a quorum', [lost], noQuorum, 10, 'repeat first'],
+  ['offsets without a quorum, before Kafka 2.7', [lost], { ...noQuorum, ...before27 }, day, 'withhold symptom'],
+  ['a write without a quorum, before Kafka 2.7', [taken('canary')], { ...noQuorum, ...before27 }, 10, 'withhold symptom'],
+  ['groups without a quorum, before Kafka 2.7', [taken('groups'), lost], { ...noQuorum, ...before27 }, 10, 'repeat first'],
+  ['offsets with an unresponsive follower, before Kafka 2.7', [lost], { ...mayLackQuorum, ...before27 }, 10, 'repeat first'],
   ['an early repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 29.9, 'withhold not_due'],
   ['the first repeat to a slow broker', [taken('offsets', { responseMs: 5_000 })], {}, 30, 'repeat first'],
   ['a repeat by check', [lost], { isOneShot: true }, day, 'withhold one_shot'],

@@ -59,3 +59,19 @@ it('the check command reads the log directory states of an out-of-sync broker, b
   expect(await cluster.ask(broker, callOf('DescribeLogDirs', 'no_sizes'))).toMatchObject({ ok: true })
   expect(await cluster.ask(broker, callOf('DescribeLogDirs'))).toBe(withheld)
 })
+
+it('holds one handler of Kafka 2.6 without ZooKeeper, confirms the request, and repeats it once the quorum is back', async () => {
+  const cluster = new GatedBrokers('2.6')
+  const broker = await cluster.add()
+  const { handlers, gate } = broker
+  handlers.block(({ api }) => api === 'ListOffsets')
+  cluster.symptoms = { ...noSymptoms, lacksQuorum: true }
+  await cluster.ask(broker, callOf('ListOffsets'))
+  for (const seconds of [10, 600]) await cluster.pass(seconds)
+  expect([handlers.held.length, gate.unanswered[0]?.isConfirmed]).toEqual([1, true])
+  handlers.link.drop(broker.fake.open)
+  handlers.thaw()
+  cluster.symptoms = noSymptoms
+  await cluster.pass(3)
+  expect(await cluster.ask(broker, callOf('ListOffsets'))).toMatchObject({ ok: true })
+})
