@@ -39,6 +39,7 @@ import type { StalledGroup } from './subjects/groups/stalled-groups.ts'
 import { noMovements, type Movements } from './subjects/partitions/leader-changes.ts'
 import type { PartitionVerdicts } from './subjects/partitions/partitions.ts'
 import type { LagSample } from './subjects/partitions/replica-lag.ts'
+import { noCommitProofs, type CommitProofs } from './subjects/partitions/commit-proofs.ts'
 import { noUnresponsiveFollowers, type UnresponsiveFollowers } from './subjects/partitions/unresponsive-followers.ts'
 import { noStallHistory, type StallHistory } from './subjects/partitions/stalls.ts'
 import { noUncleanTopics, type UncleanTopics } from './subjects/data-loss/unclean-topics.ts'
@@ -118,6 +119,7 @@ export interface History extends Coordination {
   readonly lags: readonly LagSample[]
   readonly stalls: StallHistory
   readonly unresponsiveFollowers: UnresponsiveFollowers
+  readonly commitProofs: CommitProofs
   readonly degradation: DegradationHistory
   readonly canary: CanaryHistory
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
@@ -190,6 +192,7 @@ export function firstHistory(now: Instant): History {
     canary: noCanaryHistory,
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
+    commitProofs: noCommitProofs,
     logs: undefined,
     serverLogs: [],
     lives: new Map(),
@@ -225,6 +228,7 @@ export function forgetCluster(history: History): History {
     canary: noCanaryHistory,
     stalls: noStallHistory,
     unresponsiveFollowers: noUnresponsiveFollowers,
+    commitProofs: noCommitProofs,
     partitions: undefined,
     leaderEnds: undefined,
     epochHistory: undefined,

@@ -159,6 +159,7 @@ function applyOnce(
       degradation,
       stalls: writeUpdate.stalls,
       unresponsiveFollowers: writeUpdate.unresponsiveFollowers,
+      commitProofs: writeUpdate.commitProofs,
       canary: writeUpdate.canary,
       logs,
       serverLogs:

@@ -46,6 +46,7 @@ import {
   noneEligible,
   type Deregistrations,
 } from '../subjects/partitions/elr.ts'
+import { committingFollowers, nextCommitProofs } from '../subjects/partitions/commit-proofs.ts'
 import { nextStallHistory } from '../subjects/partitions/stalls.ts'
 import { nextUnresponsiveFollowers, fetchingFollowers } from '../subjects/partitions/unresponsive-followers.ts'
 import type { WriteEvidence, PartitionHealth } from '../subjects/partitions/health.ts'
@@ -169,7 +170,7 @@ export function updateDeregistrations(
   })
 }
 
-interface WriteUpdate extends Pick<History, 'stalls' | 'unresponsiveFollowers' | 'canary'> {
+interface WriteUpdate extends Pick<History, 'stalls' | 'unresponsiveFollowers' | 'commitProofs' | 'canary'> {
   readonly canaryVerdict: CanaryVerdict | undefined
 }
 
@@ -197,13 +198,21 @@ export function updateWrites(
     failsOver: before.failsOver,
     now: now.mono,
   })
-  return { stalls, unresponsiveFollowers, canary, canaryVerdict: judgeCanary(canary, view, before, now) }
+  const commitProofs = nextCommitProofs(before.commitProofs, {
+    view,
+    partitions,
+    stalls: stalls.stalls,
+    followers: unresponsiveFollowers,
+    failsOver: before.failsOver,
+    now: now.mono,
+  })
+  return { stalls, unresponsiveFollowers, commitProofs, canary, canaryVerdict: judgeCanary(canary, view, before, now) }
 }
 
 function writeEvidenceOf(
   { view, now }: Update,
   { brokers, runningUnreachable, undecidedBrokers, knownBrokers, liveness, addresses }: BrokerUpdate,
-  { stalls, unresponsiveFollowers, canaryVerdict }: WriteUpdate,
+  { stalls, unresponsiveFollowers, commitProofs, canaryVerdict }: WriteUpdate,
 ): Omit<WriteEvidence, 'raisedTopics'> {
   const aliveButDown = provenAlive(runningUnreachable).filter((id) => brokers.get(id)?.state === 'down')
   return {
@@ -212,7 +221,11 @@ function writeEvidenceOf(
     notWriting: leadersNotWriting(canaryVerdict, view),
     runningUnreachable: new Set([...brokers.keys()].filter((id) => isRunningUnreachable(brokers.get(id)))),
     undecidedBrokers: new Set(undecidedBrokers.keys()),
-    fetching: new Set([...fetchingFollowers(unresponsiveFollowers), ...aliveButDown]),
+    fetching: new Set([
+      ...fetchingFollowers(unresponsiveFollowers),
+      ...committingFollowers(commitProofs),
+      ...aliveButDown,
+    ]),
     misrouted: settledMisrouted(misroutedBrokers(knownBrokers, liveness, view.service), addresses, now.mono),
   }
 }

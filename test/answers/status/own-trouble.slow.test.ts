@@ -164,6 +164,16 @@ describe('a broker whose probes hang', () => {
     expect(outcome(scene, 'broker=2')).not.toMatch(/^yes/)
     expect(kinds(scene.run(10))[0]?.[0]).toBe('outage')
   })
+
+  it.each([
+    ['does not stall the writes of other leaders while they commit', false],
+    ['counts as stalling the writes of other leaders while nothing shows that it fetches', true],
+  ])('%s', (_, isIdle) => {
+    const scene = new Scene().run(70, { ...hung, isIdle })
+    expect([scene.status.level, scene.fired.has('KafkaAcksAllWritesStalled')]).toEqual(['critical', isIdle])
+    expect(scene.fired).toContain('KafkaPartitionLeadersUnreachable')
+    expect(outcome(scene, 'broker=2')).not.toMatch(/^yes/)
+  })
 })
 
 describe('one ZooKeeper server', () => {

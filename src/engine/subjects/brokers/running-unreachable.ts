@@ -22,6 +22,7 @@ import {
   type ReplicaEnds,
 } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
+import { hasNewCommit } from '../partitions/commit-proofs.ts'
 import { health, type PartitionHealth } from '../partitions/health.ts'
 import type { Stalls, StallHistory } from '../partitions/stalls.ts'
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
@@ -455,10 +456,7 @@ const committersOf = memoize((current: Offsets, first: Offsets, { layout, leader
   const ids = new Set<number>()
   if (current.layout !== layout || first.layout !== layout) return ids
   leader.forEach((id, row) => {
-    const isSameLog = first.answeredBy[row] === id && current.answeredBy[row] === id
-    // Take the higher of the two offsets. They come from separate requests, so either may be the newer one.
-    const appended = Math.max(first.commits?.logEnd[row] ?? Infinity, first.latest[row] ?? Infinity)
-    if (isSameLog && (current.latest[row] ?? 0) > appended) for (const member of listOf(isr, row)) ids.add(member)
+    if (hasNewCommit(current, first, row, id)) for (const member of listOf(isr, row)) ids.add(member)
   })
   return ids
 })

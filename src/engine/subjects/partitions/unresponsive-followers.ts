@@ -1,7 +1,7 @@
 /**
  * Decides which brokers replicate although they do not answer the exporter. A restarted broker rejoins the ISRs a second
  * or more before it answers a probe, and a KRaft broker fetches for many seconds before it opens its listeners. Writes
- * do not wait for such a follower. There are two proofs that it fetches:
+ * do not wait for such a follower. This file has two proofs that it fetches, and commit-proofs.ts has a third:
  * - Kafka dropped the broker, and has added it to an ISR again. A leader adds only a replica that has just fetched.
  * - A stall has ended under the same leader, while the broker stayed in the ISR. This counts only in KRaft mode. With
  *   ZooKeeper the leader may have shrunk the ISR, which Metadata can show late.

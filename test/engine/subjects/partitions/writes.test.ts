@@ -14,11 +14,14 @@ interface Second {
   readonly listed?: readonly number[]
   readonly silent?: readonly number[]
   readonly isStalled?: boolean
+  /** `orders` commits a new record. */
+  readonly commits?: boolean
 }
 
 function played(seconds: readonly Second[], { kraft = false, hasOffsets = true, controllerId = 1 } = {}): TestStore {
   const store = new TestStore().receives('configs', configs({ orders: 1, __transaction_state: 1 }))
-  for (const { isr, listed = isr, silent = [], isStalled = false } of [{ isr: all }, ...seconds]) {
+  let end = 101
+  for (const { isr, listed = isr, silent = [], isStalled = false, commits = false } of [{ isr: all }, ...seconds]) {
     const probe = (id: number) => (silent.includes(id) ? down() : up({ kraft, brokerIds: listed, controllerId }))
     const partitions = [{ leader: 1, replicas: all, isr }]
     store
@@ -29,7 +32,8 @@ function played(seconds: readonly Second[], { kraft = false, hasOffsets = true, 
         'topology',
         topology({ brokers: listed, topics: { __transaction_state: partitions, orders: partitions } }),
       )
-    const looks = isStalled ? { 1: { logEnd: 151, highWatermark: 101 } } : {}
+    if (commits) end += 100
+    const looks = { 1: { logEnd: isStalled ? end + 50 : end, highWatermark: end } }
     if (hasOffsets)
       store.receives('offsets', offsetsWith(store.state.history.topology ?? topology(), store.now.mono, looks))
   }
@@ -40,6 +44,7 @@ const times = (count: number, second: Second): readonly Second[] => Array.from({
 const crashed: Second = { isr: all, silent: [3] }
 const dropped: Second = { isr: [1, 2], silent: [3] }
 const stalled: Second = { ...crashed, isStalled: true }
+const committing: Second = { ...crashed, commits: true }
 
 describe('writes with acks=all, if a follower that does not answer', () => {
   // prettier-ignore
@@ -57,6 +62,17 @@ describe('writes with acks=all, if a follower that does not answer', () => {
     ['has answered in between, and fails again', [dropped, crashed, { isr: all }, crashed], 'waiting', [3]],
     ['has ended a stall in KRaft mode', [...times(5, stalled), crashed], 'ok', [], { kraft: true }],
     ['seems to have ended a stall with ZooKeeper, where the ISR may have shrunk', [...times(5, stalled), crashed], 'waiting', [3]],
+    ['stays in an ISR that keeps committing', times(12, committing), 'ok', []],
+    ['stays in an ISR that commits now and then', [crashed, crashed, committing, ...times(20, crashed), committing, ...times(20, crashed)], 'ok', []],
+    ['stays in an ISR that commits, without a controller', times(40, committing), 'ok', [], { controllerId: -1 }],
+    ['stays in an ISR that commits again after a stall', [...times(5, stalled), ...times(12, committing)], 'ok', []],
+    ['stays in an idle ISR', times(40, crashed), 'waiting', [3]],
+    ['took part in commits only at first', [...times(3, committing), ...times(20, crashed)], 'waiting', [3]],
+    ['took part in commits, and then a partition stalls', [...times(12, committing), ...times(5, stalled)], 'waiting', [3]],
+    ['took part in commits some time ago, and no controller could drop it', [...times(12, committing), ...times(16, crashed)], 'waiting', [3], { controllerId: -1 }],
+    ['may have left the ISR that commits, which Metadata shows late', [...times(30, stalled), ...times(8, committing)], 'waiting', [3]],
+    ['may have left the ISR that commits, and no controller reports it', [...times(30, stalled), ...times(40, committing)], 'waiting', [3], { controllerId: -1 }],
+    ['is in the ISR that commits, but no longer registered', times(20, { ...committing, listed: [1, 2] }), 'waiting', [3]],
   ])('%s', (_, story, writes, blocking, options) => {
     const { health } = played(story, options).state.judgement
     expect([...(health?.writes ?? [])]).toEqual([writeStates[writes], writeStates[writes]])
