@@ -54,8 +54,8 @@ const usualIntervalMs = 60_000
 /** The interval while a chain is rejected or about to expire, and after a failed handshake. */
 const shortIntervalMs = 5_000
 /**
- * The interval for a controller with which no handshake has ever succeeded. It is long, because a plaintext listener
- * logs a stack trace for each handshake.
+ * The interval for a controller that rejects the exporter's settings, or with which no handshake has ever succeeded. It
+ * is long, because Kafka logs each failed handshake, on a plaintext listener with a stack trace.
  */
 const longIntervalMs = 300_000
 const maxConcurrent = 16
@@ -145,7 +145,8 @@ export class CertificatesSource implements Source<Certificates> {
     const last = this.#attempts.get(keyOf(target))
     if (last === undefined || circumstancesOf(target).some((each, i) => each !== last.circumstances[i])) return true
     const { at, reading, hasFailed } = last
-    if (target.kind === 'controller' && hasFailed && reading === undefined) return now.mono - at.mono >= longIntervalMs
+    const mayBeLogged = target.rejectsHandshakes === true || (hasFailed && reading === undefined)
+    if (target.kind === 'controller' && mayBeLogged) return now.mono - at.mono >= longIntervalMs
     if (reading?.isCurrent !== true)
       return now.mono - at.mono >= (target.failure === undefined ? shortIntervalMs : usualIntervalMs)
     const end = endOf(reading.chain)
@@ -156,11 +157,11 @@ export class CertificatesSource implements Source<Certificates> {
 
   async #attempt(target: Target): Promise<void> {
     const { clock, counters } = this.#setup
-    const { kind, member, address = '', failure } = target
+    const { kind, member, address = '' } = target
     const [at, circumstances] = [clock(), circumstancesOf(target)]
     const key = keyOf(target)
     let result: Result<PresentedChain> | undefined
-    if (!unresponsiveReasons.has(failure) && target.rejectsHandshakes !== true) {
+    if (this.#mayShakeHands(target, at)) {
       if (this.#underWay.has(key)) return
       this.#underWay.add(key)
       result = await this.#read(target).finally(() => this.#underWay.delete(key))
@@ -172,6 +173,17 @@ export class CertificatesSource implements Source<Certificates> {
       : last && { ...last, isCurrent: false }
     const hasFailed = result?.ok === false && !unresponsiveReasons.has(result.failure.reason)
     this.#attempts.set(key, { at, circumstances, reading, hasFailed })
+  }
+
+  /**
+   * Whether a handshake may be tried. A server that rejects the exporter's settings gets one only to update an earlier
+   * reading, because an alert about that chain would otherwise outlast its renewal.
+   */
+  #mayShakeHands(target: Target, now: Instant): boolean {
+    if (unresponsiveReasons.has(target.failure)) return false
+    if (target.rejectsHandshakes !== true) return true
+    const last = this.#attempts.get(keyOf(target))
+    return last?.reading !== undefined && now.mono - last.at.mono >= longIntervalMs
   }
 
   async #read({ kind, address, tls }: Target): Promise<Result<PresentedChain>> {

@@ -270,4 +270,28 @@ describe('controllers that may log each handshake', () => {
     for (; seconds < 400; seconds += 5) await source.observe(pollOf(view))
     expect(handshakes).toEqual(expected)
   })
+
+  it('reject the probes after their chain was read, and have their renewal seen within 5 minutes', async () => {
+    let seconds = 0
+    const handshakes: number[] = []
+    const source = new CertificatesSource({
+      connection: { tls: {} },
+      zookeeperTls: undefined,
+      bootstrapServers: [],
+      controllers: [address],
+      zookeeperServers: [],
+      clock: () => ({ mono: seconds * 1_000, wall: startedAt.wall }),
+      counters: new TestCounters(),
+      pace: sources.certificates.pace,
+      read: () => {
+        handshakes.push(seconds)
+        return Promise.resolve(success({ chain: [seconds === 0 ? certificate(365, 2) : fresh], isRejected: false }))
+      },
+    })
+    await source.observe(pollOf(emptyView))
+    const view = viewOf({ quorum: seen({ controllers: new Map([['c1:9093', rejecting]]) }) })
+    for (seconds = 5; seconds < 700; seconds += 5) await source.observe(pollOf(view))
+    expect(await source.observe(pollOf(view))).toMatchObject([{ chain: [fresh] }])
+    expect(handshakes).toEqual([0, 305, 605])
+  })
 })
