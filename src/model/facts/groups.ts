@@ -54,6 +54,11 @@ export interface Group {
   readonly maxTrail?: number | undefined
   /** The id of the broker that reported the group. */
   readonly coordinator: number
+  /**
+   * When the committed offsets were requested, in `mono` ms. Set only if that was before this poll, because the
+   * coordinator is slow. The group is judged as of that time, also in the later polls that repeat it.
+   */
+  readonly readAt?: number | undefined
 }
 
 type MemberRow = readonly [
@@ -149,6 +154,11 @@ export interface Commits {
   readonly atOpenTransaction?: ReadonlySet<number>
   /** The rows whose Fetch was not sent or brought no result. Their lag may consist of aborted records. */
   readonly awaitsFetch?: ReadonlySet<number>
+  /**
+   * Row -> when its `end` was read, in `mono` ms. Only for the rows of a slow leader, whose `end` was read before the
+   * commit and is raised to the commit if it is lower. Their lag is a lower bound.
+   */
+  readonly earlierEnds?: ReadonlyMap<number, number>
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array
 }

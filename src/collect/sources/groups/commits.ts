@@ -20,6 +20,8 @@ export interface GroupCommits {
   readonly response: CommitsResponse | undefined
   /** The group's index among the response's groups. */
   readonly index: number
+  /** The previous poll had the same response, which has not been requested again. See repeated-groups.ts. */
+  readonly isRepeated?: boolean
 }
 
 /** The topics that pass the topic filter. */

@@ -32,10 +32,15 @@ const maxConcurrentRequests = 16
  */
 const maxConcurrentSlowRequests = 2
 /**
- * A poll's deadline grows with a slow broker's OffsetFetch requests only as far as they take this long in all. The lag
- * of all groups waits for that broker, so its remaining groups are left to the next polls.
+ * A poll's deadline grows with a slow broker's OffsetFetch requests only as far as they take this long in all. The
+ * commits that were read first grow old meanwhile, so the broker's remaining groups are left to the next polls.
  */
 const maxSlowRequestsMs = 20_000
+/**
+ * The longest that a poll waits for one step at a broker with prompt probes, if other brokers are faster. It is above
+ * `slowResponseMs`, because a healthy broker with many groups or partitions can need over a second.
+ */
+export const maxAwaitedMs = 3_000
 /** The coordinators' share of a poll's time. The rest is for the high watermarks and the times of records. */
 const pollShare = 1 / 2
 /**
@@ -84,6 +89,17 @@ interface Listed {
   readonly state: string | undefined
 }
 
+/** The result of one poll of a coordinator. */
+export interface CoordinatorReport extends Readonly<
+  Pick<Coordinator, 'broker' | 'groups' | 'deleted' | 'notCoordinated' | 'loading' | 'hasListedAll'>
+> {
+  readonly hasResponded: boolean
+  /** When the poll began, in Unix ms. */
+  readonly askedAt: number
+  /** When the committed offsets were requested, in `mono` ms. None of them is older. */
+  readonly fetchedAt: number
+}
+
 /** One broker, and its last responses about the groups that it coordinates. */
 export class Coordinator {
   readonly broker: AnsweringBroker
@@ -122,6 +138,7 @@ export class Coordinator {
   /** Counts polls, to rotate through the batches of groups to describe. */
   #polls = 0
   #lastPollMs = 0
+  #fetchedAt = 0
   readonly #descriptions: ResponseCache<Descriptions> = new Map()
 
   constructor(broker: AnsweringBroker, pool: Pool, setup: GroupsSetup) {
@@ -141,15 +158,22 @@ export class Coordinator {
     return Math.max(this.#lastPollMs, this.#pool.gates.of(this.broker.address).probeMs) > slowResponseMs
   }
 
+  /** Whether the other coordinators' groups would grow old while a poll waits for this one. */
+  get isTooSlowToAwait(): boolean {
+    return this.#lastPollMs > maxAwaitedMs || this.#pool.gates.of(this.broker.address).probeMs > slowResponseMs
+  }
+
   /**
-   * Resolves with whether the broker responded. `expected` are the groups that this broker should coordinate,
-   * because it leads their partition of `__consumer_offsets`.
+   * `expected` are the groups that this broker should coordinate, because it leads their partition of
+   * `__consumer_offsets`. Polls of one coordinator must not overlap.
    */
-  async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
-    const startedAt = this.#setup.clock().mono
+  async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<CoordinatorReport> {
+    const startedAt = this.#setup.clock()
     const hasResponded = await this.#read(expected, keepsUnlisted)
-    this.#lastPollMs = this.#setup.clock().mono - startedAt
-    return hasResponded
+    this.#lastPollMs = this.#setup.clock().mono - startedAt.mono
+    const { broker, groups, deleted, notCoordinated, loading, hasListedAll } = this
+    const times = { askedAt: startedAt.wall, fetchedAt: this.#fetchedAt }
+    return { broker, groups, deleted, notCoordinated, loading, hasListedAll, hasResponded, ...times }
   }
 
   async #read(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
@@ -231,6 +255,7 @@ export class Coordinator {
     described: Promise<void>,
   ): Promise<ReadonlyMap<string, Pick<GroupCommits, 'response' | 'index'>>> {
     const { mono, wall } = this.#followClock()
+    this.#fetchedAt = mono
     for (const [id, until] of this.#deniedUntil) if (until <= mono) this.#deniedUntil.delete(id)
     const askable = this.#listed.filter(({ id }) => !this.#deniedUntil.has(id))
     const share = askable.filter(({ type }) => type === 'share').map(({ id }) => id)

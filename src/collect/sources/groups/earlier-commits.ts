@@ -2,7 +2,7 @@
  * Finds each committed offset in the arrays of the previous poll. Their indexes (rows) differ from the current ones
  * once a group or a topic has come or gone.
  */
-import type { Commits } from '../../../model/facts/groups.ts'
+import type { Commits, GroupLayout } from '../../../model/facts/groups.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
 
 export type PolledCommits = Pick<Commits, 'layout' | 'committed'>
@@ -15,16 +15,25 @@ export function earlierCommits(before: PolledCommits | undefined, now: PolledCom
   if (before?.layout === now.layout) return before.committed
   const earlier = new Float64Array(now.committed.length).fill(Number.NaN)
   if (before === undefined) return earlier
-  const [from, to] = [before.layout, now.layout]
+  earlierRows(before.layout, now.layout).forEach((old, row) => {
+    if (old >= 0) earlier[row] = before.committed[old] ?? Number.NaN
+  })
+  return earlier
+}
+
+/** For each row of `to`, the row of the same group and partition in `from`, or -1. */
+export function earlierRows(from: GroupLayout, to: GroupLayout): Int32Array {
+  if (from === to) return to.groupOf.map((_, row) => row)
+  const earlier = new Int32Array(to.groupOf.length).fill(-1)
   const partitionsBefore = mapRows(from.partitions, to.partitions)
   // Both layouts are sorted by group id, and then by partition.
   for (let row = 0, old = 0; row < earlier.length; row++) {
     const id = to.ids[to.groupOf[row] ?? -1] ?? ''
     const partition = partitionsBefore[to.partitionOf[row] ?? -1] ?? -1
-    for (; old < before.committed.length; old++) {
+    for (; old < from.groupOf.length; old++) {
       const oldId = from.ids[from.groupOf[old] ?? -1] ?? ''
       const oldPartition = from.partitionOf[old] ?? -1
-      if (oldId === id && oldPartition === partition) earlier[row] = before.committed[old] ?? Number.NaN
+      if (oldId === id && oldPartition === partition) earlier[row] = old
       if (oldId === id ? oldPartition >= partition : oldId > id) break
     }
   }

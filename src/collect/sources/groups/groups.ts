@@ -2,6 +2,9 @@
  * The source `groups`: committed offsets and consumer lag. Each broker is asked for the groups that it coordinates, in
  * a few batched requests. The high watermarks are requested after the committed offsets, because an older high
  * watermark could give a negative lag.
+ *
+ * While other brokers are prompt, a poll does not wait for a slow one. A slow coordinator is read in the background
+ * (coordinator-polls.ts), and a slow leader's high watermarks come from the source `offsets` (slow-leaders.ts).
  */
 import { latest } from '../../kafka/list-offsets.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
@@ -19,7 +22,10 @@ import { topicsByName, type Layout, type Offsets, type Partitions } from '../../
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
 import { BrokerSource } from '../broker-source.ts'
-import { Coordinator, type GroupsSetup } from './coordinator.ts'
+import { Coordinator, type CoordinatorReport, type GroupsSetup } from './coordinator.ts'
+import { CoordinatorPolls } from './coordinator-polls.ts'
+import { repeatedGroups, withRepeatedRows } from './repeated-groups.ts'
+import { addEarlierEnds, slowLeaders, type HighWatermarks } from './slow-leaders.ts'
 import {
   commitCount,
   committedColumns,
@@ -55,6 +61,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     'Fetch',
   ]
   readonly #coordinators = new Map<number, Coordinator>()
+  readonly #polls = new CoordinatorPolls(this.setup)
   /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
   readonly #listedPartitions = new Set<number>()
   readonly #oldest = new OldestRecords(this.setup)
@@ -81,35 +88,45 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const sought = new Set(named.filter((id) => !this.#knownGroups.has(id) && this.#absent.get(id) !== leaderOf(id)))
     const expected = groupBy([...this.#knownGroups, ...sought], leaderOf)
     const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
-    const askedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
+    const startedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
     // Keep unlisted groups only on a service with a single broker. With several brokers, a group that is no longer
     // listed may have moved.
     const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
-    const responded = await pollSlowFirst(coordinators, (coordinator) =>
+    const { fresh, repeated } = await this.#polls.poll(coordinators, (coordinator) =>
       coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted),
     )
-    if (!responded.includes(true)) return undefined
+    const reports = [...repeated, ...fresh]
+    if (!reports.some(({ hasResponded }) => hasResponded)) return undefined
 
-    const { groups, omitted } = withinLimit(this.#groupsOf(brokers, leaderOf))
+    const earlier = repeatedGroups(
+      repeated.flatMap((report) => report.groups),
+      view.groups,
+    )
+    const { groups, omitted } = withinLimit(
+      groupsOf([...fresh.flatMap((report) => report.groups), ...earlier], leaderOf),
+    )
     for (const response of new Set(groups.map((group) => group.response))) {
       if (response !== undefined) await runInSlice(() => timed(counters, () => mapResponse(response, topics)), counters)
     }
     const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
     const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
-    const ends = await this.#readHighWatermarks(columns, partitions, known, brokers)
-    const commits = await commitsOf(counters, columns, ends, known.latest)
+    const slow = slowLeaders(view, brokers)
+    const prompt = brokers.filter(({ id }) => !slow.has(id))
+    const read = await this.#readHighWatermarks(columns, partitions, known, prompt)
+    const ends = timed(counters, () => addEarlierEnds(read, known, partitions, slow, this.setup.clock().mono))
+    const commits = await commitsOf(counters, columns, groups, ends, known.latest)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
-    const withWriteTimes = {
-      ...commits,
-      ...(await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)),
-    }
-    await this.#oldest.dateByTime(withWriteTimes, partitions, brokers, view)
+    const withWriteTimes = { ...commits, ...(await this.#oldest.find(commits, ends, partitions, offsets, prompt)) }
+    await this.#oldest.dateByTime(withWriteTimes, partitions, prompt, view)
     this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
-    const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
+    const complete = reports.filter(({ hasListedAll, hasResponded }) => hasListedAll && hasResponded)
+    const justListed = complete.filter((report) => fresh.includes(report))
     const isListPartial = !topicsByName(partitions.layout).has(offsetsTopic) && complete.length < view.knownBrokers.size
-    for (const id of coordinators.flatMap(({ deleted }) => deleted)) this.#knownGroups.delete(id)
-    this.#forgetUnlisted(isListPartial ? [] : (expected.get(undefined) ?? []).filter((id) => !listed.has(id)))
+    for (const id of fresh.flatMap(({ deleted }) => deleted)) this.#knownGroups.delete(id)
+    // A repeated list lacks the groups that have moved to its broker since, so it is no reason to forget a group.
+    if (repeated.length === 0)
+      this.#forgetUnlisted(isListPartial ? [] : (expected.get(undefined) ?? []).filter((id) => !listed.has(id)))
     for (const id of listed) this.#knownGroups.add(id)
     this.#confirmAbsent(
       named.filter((id) => !this.#knownGroups.has(id)),
@@ -117,13 +134,13 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       leaderOf,
     )
     const loadingCoordinators = new Map(
-      coordinators.flatMap(({ loading, broker }) => [...loading.keys()].map((id) => [id, broker.id])),
+      reports.flatMap(({ loading, broker }) => [...loading.keys()].map((id) => [id, broker.id])),
     )
     // Ignore NOT_COORDINATOR for a group that another broker lists. The old coordinator returns that error while the
     // group's offsets partition moves.
     const unloaded = new Map([
-      ...coordinators.flatMap(({ notCoordinated }) => [...notCoordinated]).filter(([id]) => !listed.has(id)),
-      ...coordinators.flatMap(({ loading }) => [...loading]),
+      ...reports.flatMap(({ notCoordinated }) => [...notCoordinated]).filter(([id]) => !listed.has(id)),
+      ...reports.flatMap(({ loading }) => [...loading]),
     ])
     // An expected group that no broker has ever listed may not exist, so do not report it as unloaded.
     for (const id of sought) if (!listed.has(id)) unloaded.delete(id)
@@ -131,15 +148,18 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     // while a coordinator is loading, so that the end of a long load is seen as promptly as its start.
     const pace = unloaded.size > 0 ? { ...this.setup.pace, isBulk: false } : this.setup.pace
     this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
+    // A refusal becomes a stall only if a later request is refused too, and a slow coordinator was asked before this poll.
+    const refusing = reports.filter(({ loading, notCoordinated }) => loading.size + notCoordinated.size > 0)
+    const askedAt = startedAt === undefined ? undefined : Math.min(startedAt, ...refusing.map((each) => each.askedAt))
     const isShareStateServed = servesShareState(view, partitions, brokers)
     return {
       groups: groups.map((group) => withCaveats(group, isShareStateServed)),
-      commits: withWriteTimes,
+      commits: timed(counters, () => withRepeatedRows(withWriteTimes, groups, view.groups?.value.commits)),
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,
       loadingCoordinators,
-      unlistedPartitions: this.#unlisted(partitions, complete),
+      unlistedPartitions: this.#unlisted(partitions, justListed),
       unconfirmedIds: named.filter((id) => !this.#knownGroups.has(id) && !this.#absent.has(id)),
       isListPartial,
       deniedCount: brokers.reduce((sum, { id }) => sum + (this.#coordinators.get(id)?.deniedCount ?? 0), 0),
@@ -172,7 +192,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
    */
   #confirmAbsent(
     ids: readonly string[],
-    complete: readonly Coordinator[],
+    complete: readonly CoordinatorReport[],
     leaderOf: (group: string) => number | undefined,
   ): void {
     const absent = new Map<string, number>()
@@ -212,7 +232,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
    * The partitions of `__consumer_offsets` whose groups have never been listed. Only the coordinators that have listed
    * all their groups in this poll (`complete`) count, because an earlier list may predate the broker's leadership.
    */
-  #unlisted({ layout, leader }: Partitions, complete: readonly Coordinator[]): readonly number[] {
+  #unlisted({ layout, leader }: Partitions, complete: readonly CoordinatorReport[]): readonly number[] {
     const { first = 0, count = 0 } = topicsByName(layout).get(offsetsTopic) ?? {}
     const unlisted: number[] = []
     for (let row = first; row < first + count; row++) {
@@ -221,24 +241,6 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       if (!this.#listedPartitions.has(partition)) unlisted.push(partition)
     }
     return unlisted
-  }
-
-  /**
-   * All groups, sorted by id. While a group changes its coordinator, two brokers list it. The entry from the leader of
-   * the group's offsets partition is then used.
-   */
-  #groupsOf(
-    brokers: readonly AnsweringBroker[],
-    leaderOf: (group: string) => number | undefined,
-  ): readonly GroupCommits[] {
-    const byId = new Map<string, GroupCommits>()
-    for (const { id } of brokers) {
-      for (const entry of this.#coordinators.get(id)?.groups ?? []) {
-        const { id: group } = entry.group
-        if (!byId.has(group) || leaderOf(group) === id) byId.set(group, entry)
-      }
-    }
-    return [...byId.values()].sort((a, b) => (a.group.id < b.group.id ? -1 : 1))
   }
 
   /**
@@ -264,16 +266,19 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
 }
 
 /**
- * Polls the prompt coordinators after the slow ones have finished. The high watermarks are read after the last commit,
- * so a commit that was read early would have every record that was written during the wait as its lag.
+ * All groups, sorted by id. While a group changes its coordinator, two brokers list it. The entry from the leader of
+ * the group's offsets partition is then used, or else the first.
  */
-function pollSlowFirst(
-  coordinators: readonly Coordinator[],
-  poll: (coordinator: Coordinator) => Promise<boolean>,
-): Promise<readonly boolean[]> {
-  const slowPolls = coordinators.map((coordinator) => (coordinator.isSlow ? poll(coordinator) : undefined))
-  const slowFinished = Promise.allSettled(slowPolls.filter((started) => started !== undefined))
-  return Promise.all(coordinators.map((coordinator, i) => slowPolls[i] ?? slowFinished.then(() => poll(coordinator))))
+function groupsOf(
+  entries: readonly GroupCommits[],
+  leaderOf: (group: string) => number | undefined,
+): readonly GroupCommits[] {
+  const byId = new Map<string, GroupCommits>()
+  for (const entry of entries) {
+    const { id, coordinator } = entry.group
+    if (!byId.has(id) || leaderOf(id) === coordinator) byId.set(id, entry)
+  }
+  return [...byId.values()].sort((a, b) => (a.group.id < b.group.id ? -1 : 1))
 }
 
 /** For each partition, its leader, or -1 if no group consumes the partition. */
@@ -316,13 +321,16 @@ export function withinLimit(
   return { groups: omitted === 0 ? groups : fitting, omitted }
 }
 
+/** The rows of a repeated group get no high watermark here: see repeated-groups.ts. */
 async function commitsOf(
   counters: Counters,
   { layout, committed, reportedLag }: CommittedColumns,
-  { latest, earliest, answeredBy }: Offsets,
+  groups: readonly GroupCommits[],
+  { latest, earliest, answeredBy, readEarlierAt }: HighWatermarks,
   lastEnds: Float64Array,
 ): Promise<Omit<Commits, 'writtenAt' | 'lost'>> {
-  const { partitionOf } = layout
+  const { partitionOf, groupOf } = layout
+  const earlierEnds = new Map<number, number>()
   const columns = {
     end: new Float64Array(partitionOf.length),
     start: new Float64Array(partitionOf.length),
@@ -330,18 +338,24 @@ async function commitsOf(
     answeredBy: new Int32Array(partitionOf.length),
   }
   await forEachRowInSlices(counters, partitionOf.length, (i) => {
-    const row = partitionOf[i] ?? -1
+    const row = groups[groupOf[i] ?? -1]?.isRepeated === true ? -1 : (partitionOf[i] ?? -1)
     const leader = answeredBy[row] ?? -1
     const next = committed[i] ?? Number.NaN
     let end = latest[row] ?? Number.NaN
     // The leader is new and does not know its high watermark yet, so use the last known value. If the committed offset
     // is higher, use that instead, to avoid a negative lag.
     if (leader >= 0 && Number.isNaN(end)) end = Math.max(lastEnds[row] ?? Number.NaN, next)
+    const readAt = readEarlierAt.get(row)
+    if (readAt !== undefined) {
+      earlierEnds.set(i, readAt)
+      // The group may have committed past the earlier high watermark, which is no negative lag.
+      if (next > end) end = next
+    }
     const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN
     columns.end[i] = end
     columns.start[i] = earliest[row] ?? Number.NaN
     columns.answeredBy[i] = leader
     columns.lag[i] = Number.isNaN(end) || Number.isNaN(reported) ? end - next : reported
   })
-  return { layout, committed, ...columns }
+  return { layout, committed, ...columns, ...(earlierEnds.size > 0 && { earlierEnds }) }
 }

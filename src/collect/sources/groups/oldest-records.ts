@@ -31,6 +31,7 @@ import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
 import { TimeLookups, type PositionWithoutAge } from './time-lookups.ts'
 import { forEachRowInSlices } from '../source.ts'
+import type { HighWatermarks } from './slow-leaders.ts'
 import { withoutStuckWrites } from './stuck-writes.ts'
 
 const offsetOutOfRange = 1
@@ -147,12 +148,12 @@ export class OldestRecords {
   /**
    * For each entry of `commits`, returns when its oldest unconsumed record was written, and how many records were
    * deleted before the group consumed them.
-   * - `ends`: this poll's high watermark for each partition of the topology, or NaN if it was not read.
+   * - `ends`: the high watermark for each partition of the topology, or NaN if it was not read.
    * - `offsets`: the last result of the source `offsets`.
    */
   async find(
     commits: CommittedOffsets,
-    ends: Float64Array,
+    { latest: ends, readEarlierAt }: Pick<HighWatermarks, 'latest' | 'readEarlierAt'>,
     partitions: Partitions,
     offsets: Observed<Offsets> | undefined,
     brokers: readonly AnsweringBroker[],
@@ -167,7 +168,8 @@ export class OldestRecords {
       const end = ends[row] ?? Number.NaN
       if (Number.isNaN(end)) return
       const partition = this.#partitionAt(row)
-      if (!partition.times.observe(end, mono)) partition.positions = partition.index = undefined
+      if (!partition.times.observe(end, readEarlierAt.get(row) ?? mono))
+        partition.positions = partition.index = undefined
     })
     const earlier = earlierCommits(this.#last, commits)
     this.#last = { layout: commits.layout, committed: commits.committed }

@@ -42,6 +42,8 @@ export class RecordTimes {
   /** Records that the high watermark is `offset` at time `at`. Returns false if the log has shrunk. */
   observe(offset: number, at: number): boolean {
     const last = (this.#count - 1) * markSize
+    // A slow leader's high watermark can be older than the last sample, and is then lower although nothing has shrunk.
+    if (this.#count > 0 && at < (this.#marks[this.#base + last + 2] ?? 0)) return true
     const known = this.#count === 0 ? -1 : (this.#marks[this.#base + last] ?? -1)
     if (offset === known) {
       this.#marks[this.#base + last + 2] = at

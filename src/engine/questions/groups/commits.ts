@@ -58,8 +58,10 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
  * The age of the oldest unread record at the time of the poll. The age is not advanced to the present, because the
  * group may have committed since. 0 without lag. NaN: not known.
  */
-export function lagSeconds({ lag, writtenAt }: Commits, row: number, { view, at }: Situation): number {
-  return lag[row] === 0 ? 0 : Math.max(0, ((view.groups?.at ?? at).mono - valueAt(writtenAt, row)) / 1_000)
+export function lagSeconds({ layout, lag, writtenAt }: Commits, row: number, { view, at }: Situation): number {
+  if (lag[row] === 0) return 0
+  const readAt = view.groups?.value.groups[layout.groupOf[row] ?? -1]?.readAt ?? (view.groups?.at ?? at).mono
+  return Math.max(0, (readAt - valueAt(writtenAt, row)) / 1_000)
 }
 
 /** The lag as a share of the retained records. NaN if it is not known, or if retention is unlimited. */

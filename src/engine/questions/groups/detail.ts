@@ -1,7 +1,7 @@
 /** Lists the partitions of one consumer group, worst first, each with its diagnosis and its member. */
 import type { Member } from '../../../model/facts/groups.ts'
 import type { Situation } from '../../situation.ts'
-import { activityOf, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
+import { activityOf, asOfReading, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
 import { lagOf, totalsOf, type Lag } from '../../subjects/groups/lag-totals.ts'
 import { Partition, PartitionJudge } from '../../subjects/groups/partition-rules.ts'
 import { readCommitHistory, type CommitHistories } from '../../subjects/groups/commit-history.ts'
@@ -40,9 +40,10 @@ interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'>
 
 /** undefined if no coordinator that is up has reported the group. */
 export function groupDetailOf(situation: Situation, id: string): GroupDetail | undefined {
-  const poll = pollFactsOf(situation)
+  const newest = pollFactsOf(situation)
   const verdict = verdictOnGroup(situation, id)
-  if (poll === undefined || verdict?.group === undefined) return undefined
+  if (newest === undefined || verdict?.group === undefined) return undefined
+  const poll = asOfReading(newest, verdict.group)
   const { commits, isValid, nowMs } = poll
   const judge = new PartitionJudge(
     poll,

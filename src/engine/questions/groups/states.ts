@@ -8,7 +8,7 @@ import type { Observed } from '../../../model/view.ts'
 import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
 import { downBrokers, validCommits } from './commits.ts'
-import { groupLevels, type PollFacts } from '../../subjects/groups/diagnosis.ts'
+import { asOfReading, groupLevels, type PollFacts } from '../../subjects/groups/diagnosis.ts'
 import {
   expectedGroups,
   limitsOfAll,
@@ -180,7 +180,8 @@ class GroupVerdicts {
       expectedBy: this.#expected.get(id),
       limitOf: this.#limitsOf[index] ?? limitsOfGroup(this.#limits, id),
     }
-    return judgeGroup(facts, poll, poll?.nowMs ?? 0)
+    const ofGroup = poll && asOfReading(poll, group)
+    return judgeGroup(facts, ofGroup, ofGroup?.nowMs ?? 0)
   }
 }
 

@@ -28,10 +28,11 @@ export function unmatchedLimits(situation: Situation): readonly UnmatchedLimit[]
 }
 
 /**
- * Whether a broker that is not up may coordinate groups unnoticed. If ACLs hide `__consumer_offsets`, any broker may be
+ * Whether a broker that is not up, or has not listed its groups, may coordinate groups unnoticed. If ACLs hide `__consumer_offsets`, any broker may be
  * a coordinator.
  */
 function mayLackCoordinator({ view, judgement }: Situation): boolean {
+  if (view.groups?.value.isListPartial === true) return true
   if ([...judgement.brokers.values()].every(({ state }) => state === 'up')) return false
   return view.topology?.value.partitions.layout.topics.some(({ name }) => name === offsetsTopic) !== true
 }

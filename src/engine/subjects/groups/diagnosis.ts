@@ -1,5 +1,5 @@
 /** The diagnoses of consumer groups, and the facts that partition-rules.ts selects them by. */
-import type { Commits } from '../../../model/facts/groups.ts'
+import type { Commits, Group } from '../../../model/facts/groups.ts'
 import type { BlockedPartition } from '../../../model/facts/transactions.ts'
 import { lagTrendOf, type LagTrend } from './lag-trend.ts'
 import type { CommitHistory } from './commit-history.ts'
@@ -163,4 +163,9 @@ export function activityOf(usage: GroupUsage): GroupActivity {
     isBetweenRuns: isGone && usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= 1.5 * lastIdleMs,
     trend: lagTrendOf(usage.marks),
   }
+}
+
+/** The poll with the time at which the group was read. No time passes for a group that a poll only repeats. */
+export function asOfReading<Poll extends { readonly nowMs: number }>(poll: Poll, group: Group | undefined): Poll {
+  return group?.readAt === undefined ? poll : { ...poll, nowMs: group.readAt }
 }

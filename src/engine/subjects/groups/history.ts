@@ -17,7 +17,8 @@ import {
   limitsOfGroup,
   type LimitOf,
 } from '../../../model/settings/limit-matching.ts'
-import { measureTopics, type LimitFacts } from './over-limit.ts'
+import { mayHideBreach, measureTopics, type LimitFacts } from './over-limit.ts'
+import { asOfReading } from './diagnosis.ts'
 import { detached } from './commit-history.ts'
 import { noProgress, CommitTracker, type Movement } from './progress.ts'
 import { nextResets, type Reset } from './resets.ts'
@@ -121,10 +122,8 @@ function afterPoll(
     while (groupOf[endRow] === index) endRow++
     const usage = before.byId.get(id) ?? { ...first, stem: stemOf(id) }
     const limitOf = limitsOf[index] ?? limitsOfGroup(poll.limits, id)
-    byId.set(
-      id,
-      group.areOffsetsUnknown === true ? inGap(usage) : nextUsage(usage, { group, firstRow, endRow, limitOf }, poll),
-    )
+    const polled = { group, firstRow, endRow, limitOf }
+    byId.set(id, group.areOffsetsUnknown === true ? inGap(usage) : nextUsage(usage, polled, asOfReading(poll, group)))
   })
   let expiredGroups = 0
   before.byId.forEach((usage, id) => {
@@ -351,9 +350,9 @@ function followExpired(before: TopicUsage, movement: Movement, commits: number, 
  * recovered.
  */
 function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonly TopicUsage[] {
-  return measureTopics(topics, facts).map(({ usage, totals, isOverLimit }) => {
+  return measureTopics(topics, facts).map(({ usage, totals, limit, isOverLimit }) => {
     const wasOverLimit = usage.wasOverLimit
-      ? isOverLimit || totals.unknown + totals.undated > 0
+      ? isOverLimit || totals.unknown + totals.undated > 0 || mayHideBreach({ totals, limit }, facts.nowMs)
       : isOverLimit && usage.wasAssigned && !usage.isDropped
     return wasOverLimit === usage.wasOverLimit ? usage : { ...usage, wasOverLimit }
   })
@@ -390,7 +389,8 @@ function withMark(
   const mark = { at: nowMs, lag: 0, committed: 0, partitions: 0, passedAgeMs }
   for (const { isDropped, totals } of topics) {
     if (isDropped) continue
-    if (totals.unknown > 0) return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
+    if (totals.unknown > 0 || totals.earlierEndAt !== Infinity)
+      return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
     mark.lag += totals.records + totals.unstarted
     mark.committed += totals.committed + totals.unstartedFrom
     mark.partitions += totals.known + totals.uncommitted

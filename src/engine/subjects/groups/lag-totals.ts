@@ -37,6 +37,11 @@ export interface LagTotals {
   /** The records after the committed offsets that Kafka has deleted, and those of them that the group had not read. */
   deleted: number
   lost: number
+  /**
+   * When the oldest high watermark that predates its commit was read (`Commits.earlierEnds`), in `mono` ms. `records`
+   * is a lower bound unless this is Infinity.
+   */
+  earlierEndAt: number
 }
 
 export interface TopicTotals extends Readonly<LagTotals> {
@@ -73,6 +78,7 @@ function emptyTotals(
     trailing: 0,
     deleted: 0,
     lost: 0,
+    earlierEndAt: Infinity,
   }
 }
 
@@ -101,6 +107,7 @@ export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals
   for (const part of parts) {
     for (const key of summed) sum[key] += part[key]
     sum.oldestAt = Math.min(sum.oldestAt, part.oldestAt)
+    sum.earlierEndAt = Math.min(sum.earlierEndAt, part.earlierEndAt)
   }
   return sum
 }
@@ -148,6 +155,8 @@ function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: Com
     return
   }
   totals.known++
+  const endAt = commits.earlierEnds?.get(row)
+  if (endAt !== undefined && endAt < totals.earlierEndAt) totals.earlierEndAt = endAt
   if (lag < 0) totals.beyondEnd++
   if (lag <= 0) return
   totals.records += lag
@@ -179,7 +188,7 @@ export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
   return {
     records: known === 0 ? undefined : totals.records,
     seconds: isDated ? Math.max(0, Math.round((nowMs - oldestAt) / 1_000)) : undefined,
-    isPartial: unknown > 0,
+    isPartial: unknown > 0 || totals.earlierEndAt !== Infinity,
     isAgePartial: unknown + undated > 0,
   }
 }

@@ -57,6 +57,15 @@ export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts):
 }
 
 /**
+ * Whether the records that were written after a slow leader's high watermark was read could exceed the limit. Their
+ * number is unknown, but none of them is older than that high watermark.
+ */
+export function mayHideBreach({ totals, limit }: Pick<TopicMeasure, 'totals' | 'limit'>, nowMs: number): boolean {
+  const { earlierEndAt } = totals
+  return earlierEndAt !== Infinity && (limit.maxRecords !== undefined || nowMs - earlierEndAt > limit.maxLagMs)
+}
+
+/**
  * Whether a group whose lag cannot be read has been blocked for long enough to alert. That takes at least `settledMs`,
  * because a failover can outlast the strictest limit and must not alert every team.
  */

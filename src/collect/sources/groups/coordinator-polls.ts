@@ -1,0 +1,108 @@
+/**
+ * Decides which coordinators a poll waits for. While another coordinator is prompt, a slow one is read in the
+ * background. The end of that read triggers a poll, so that the high watermarks follow its commits without a delay. The
+ * polls in between repeat the slow coordinator's last report (repeated-groups.ts).
+ */
+import type { Coordinator, CoordinatorReport, GroupsSetup } from './coordinator.ts'
+
+export interface Reports {
+  /** The reports that no earlier poll has had. */
+  readonly fresh: readonly CoordinatorReport[]
+  /** The last reports of the slow coordinators that have no fresh one. */
+  readonly repeated: readonly CoordinatorReport[]
+}
+
+type Read = (coordinator: Coordinator) => Promise<CoordinatorReport>
+
+/** Times are in `mono` ms. */
+interface BackgroundRead {
+  readonly startedAt: number
+  finishedAt?: number
+  /** Undefined once a poll has taken the report. */
+  report: Promise<CoordinatorReport> | undefined
+}
+
+/** Background reads start at least this share of the normal poll interval apart. Polls can come a little early. */
+const minIntervalShare = 0.9
+
+export class CoordinatorPolls {
+  readonly #setup: GroupsSetup
+  readonly #reads = new WeakMap<Coordinator, BackgroundRead>()
+  /** The reports of the last poll. */
+  #last: ReadonlyMap<Coordinator, CoordinatorReport> = new Map()
+
+  constructor(setup: GroupsSetup) {
+    this.#setup = setup
+  }
+
+  async poll(coordinators: readonly Coordinator[], read: Read): Promise<Reports> {
+    const { counters } = this.#setup
+    // A read's time budget grows with the response time, which the counters would forget after two polls.
+    if (coordinators.some((each) => this.#isBeingRead(each))) counters.waitsFor?.(counters.responseMs ?? 0)
+    const isAnyPrompt = coordinators.some(({ isTooSlowToAwait }) => !isTooSlowToAwait)
+    const slow = coordinators.filter((each) => this.#isBeingRead(each) || (isAnyPrompt && each.isTooSlowToAwait))
+    const awaited = coordinators.filter((each) => !slow.includes(each))
+    for (const coordinator of awaited) this.#reads.delete(coordinator)
+    const pending = new Map([
+      ...slow.map((each) => [each, this.#readInBackground(each, read)] as const),
+      ...pollSlowFirst(awaited, read),
+    ])
+    const arrived = await Promise.all(coordinators.map(async (each) => pending.get(each)))
+    const reports = new Map<Coordinator, CoordinatorReport>()
+    for (const [i, coordinator] of coordinators.entries()) {
+      const report = arrived[i] ?? this.#last.get(coordinator)
+      if (report !== undefined) reports.set(coordinator, report)
+    }
+    this.#last = reports
+    const fresh = arrived.filter((report) => report !== undefined)
+    return { fresh, repeated: [...reports.values()].filter((report) => !fresh.includes(report)) }
+  }
+
+  #isBeingRead(coordinator: Coordinator): boolean {
+    const read = this.#reads.get(coordinator)
+    return read !== undefined && read.finishedAt === undefined
+  }
+
+  /**
+   * Returns the report that has just arrived, if any, and starts the next read if it is due. A report that has waited
+   * for a whole poll interval is dropped, because every record that was written meanwhile would count as lag.
+   */
+  #readInBackground(coordinator: Coordinator, read: Read): Promise<CoordinatorReport> | undefined {
+    if (this.#isBeingRead(coordinator)) return undefined
+    const { clock, pace, pollAgain } = this.#setup
+    const now = clock().mono
+    const last = this.#reads.get(coordinator)
+    const arrived = now - (last?.finishedAt ?? now) < pace.calmMs ? last?.report : undefined
+    if (last !== undefined && now - last.startedAt < minIntervalShare * pace.calmMs) {
+      last.report = undefined
+      return arrived
+    }
+    const report = read(coordinator).then(withReadingTime)
+    const next: BackgroundRead = { startedAt: now, report }
+    this.#reads.set(coordinator, next)
+    void Promise.allSettled([report]).then(() => {
+      next.finishedAt = clock().mono
+      return pollAgain?.()
+    })
+    return arrived
+  }
+}
+
+/** Dates the groups by their request, so that the wait for the response does not count as the age of their lag. */
+function withReadingTime(report: CoordinatorReport): CoordinatorReport {
+  const groups = report.groups.map((entry) => ({ ...entry, group: { ...entry.group, readAt: report.fetchedAt } }))
+  return { ...report, groups }
+}
+
+/**
+ * Polls the prompt coordinators after the slow ones have finished. The high watermarks are read after the last commit,
+ * so a commit that was read early would have every record that was written during the wait as its lag.
+ */
+function pollSlowFirst(
+  coordinators: readonly Coordinator[],
+  read: Read,
+): ReadonlyMap<Coordinator, Promise<CoordinatorReport>> {
+  const slow = new Map(coordinators.filter(({ isSlow }) => isSlow).map((each) => [each, read(each)]))
+  const slowFinished = Promise.allSettled(slow.values())
+  return new Map(coordinators.map((each) => [each, slow.get(each) ?? slowFinished.then(() => read(each))]))
+}
