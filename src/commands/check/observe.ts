@@ -17,6 +17,7 @@ import { headlineOf } from '../../answers/status/findings.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
+import { probeFailureIfRunning } from '../../engine/subjects/brokers/brokers.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
@@ -37,6 +38,11 @@ const stepMs = 100
 const retryGrowth = 1.1
 /** On a fast link, every verdict that needs several polls is decided within this time. */
 export const settleMs = 8_000
+/**
+ * How long a check waits at least for the polls that begin once all brokers are probed. A hung broker can delay that
+ * moment beyond `settleMs`, and every fact would then be reported as late.
+ */
+const promptPollMs = 200
 /** Without --timeout, a check on a fast link stops waiting for late facts if none has arrived for this long. */
 const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
@@ -74,6 +80,12 @@ const closeMs = 200
  */
 const unusedSources = { timestamps: false, canary: false, logs: false, epochs: false, groups: false } as const
 
+/**
+ * The sources whose facts add details to a verdict. The metadata also shows the replicas of an offline log directory,
+ * and a coordinator that is loading is only a warning.
+ */
+const secondarySources: ReadonlySet<string> = new Set<FactName>(['disks', 'coordinators'])
+
 export interface ObserveOptions {
   /** The end of --timeout, on the clock of `performance.now`. Without it, the check ends when facts stop arriving. */
   readonly until: number | undefined
@@ -103,7 +115,7 @@ export interface CheckObservation {
   readonly late: readonly FactName[]
   /** The facts whose requests the brokers keep refusing. See `isRefusing`. */
   readonly refused: readonly FactName[]
-  /** The time ran out while a verdict was still open. */
+  /** The time ran out while a verdict was still open. Late facts of `secondarySources` alone do not count. */
   readonly isCutShort: boolean
   /** See `NetworkLink.slowMs`. */
   readonly slowLinkMs?: number | undefined
@@ -166,12 +178,16 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const owed = { late: late.length, unreadTopics: unreadTopics(state) }
     const hasArrived = owed.late < arrival.late || owed.unreadTopics < arrival.unreadTopics
     if (baseline !== undefined && hasArrived) arrival = { at: unblockedNow(), ...owed }
-    if (!hasPassed(settleMs, startedAt) || mayTurnOutAlive(state)) return false
-    if (headlineOf(state).level === 'critical' || quorumSuspect(state).length > 0) return true
+    if (!hasPassed(settleMs, startedAt) || awaitsProofOfLife(state)) return false
+    if (baseline !== undefined && state.at.mono - baseline.at.mono < promptPollMs) return false
+    // Slow brokers report the quorum late, which does not suggest an outage as long as that poll is still under way.
+    const isQuorumOnlyLate = paces.link.slowMs !== undefined && late.includes('quorum')
+    if (headlineOf(state).level === 'critical' || (quorumSuspect(state).length > 0 && !isQuorumOnlyLate)) return true
     const mayGiveUp = options.until === undefined || late.every((name) => isRefusing(state, name))
     return late.length === 0 || (mayGiveUp && hasPassed(maxIdleMs, arrival.at))
   }
   let isDone = false
+  let lacksOnlyDetails = false
   let retryAfterMs = 0
 
   running.start()
@@ -197,8 +213,9 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       // If the first response of a bootstrap server was slow, an unanswered probe suggests an overload and not a hang.
       // So keep waiting for that probe until the check's timeout.
       const isOnlySlow = paces.link.slowMs !== undefined && seemsHung(state)
-      isDone =
-        !isOutdated && !isOnlySlow && !isNewlySlow(state) && (hasAllFacts(state, progress) || isWaitOver(state, late))
+      const mayEnd = !isOutdated && !isOnlySlow && !isNewlySlow(state)
+      isDone = mayEnd && (hasAllFacts(state, progress) || isWaitOver(state, late))
+      lacksOnlyDetails = mayEnd && hasAllFacts(withoutSecondarySources(state), progress)
       const isWatching = watchesReplicas && performance.now() < watchUntil && unexplainedFollowers(state).length > 0
       if (isDone && !isWatching) break
       onWait(late)
@@ -236,7 +253,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       isZookeeperMisleading,
       late: missing.filter((name) => !refused.includes(name)),
       refused,
-      isCutShort: !isDone,
+      isCutShort: !isDone && !lacksOnlyDetails,
       slowLinkMs: paces.link.slowMs,
     }
   } finally {
@@ -247,6 +264,19 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
 /** Whether no broker has answered a probe yet, and a bootstrap server accepts connections without responding in time. */
 export function seemsHung(state: State): boolean {
   return faultsOf(state, ['no_access']).some(({ detail }) => detail.worst?.cause === 'hung')
+}
+
+function withoutSecondarySources(state: State): State {
+  return { ...state, sources: new Map([...state.sources].filter(([name]) => !secondarySources.has(name))) }
+}
+
+/**
+ * Whether evidence that an unresponsive broker runs may still arrive, and would change the verdict. It changes nothing
+ * for a broker that already counts as running, such as one that accepts connections and still has its session.
+ */
+export function awaitsProofOfLife(state: State): boolean {
+  const brokers = [...state.judgement.brokers.values()]
+  return mayTurnOutAlive(state) && brokers.some((broker) => broker.state !== 'up' && !probeFailureIfRunning(broker))
 }
 
 function longestResponseMs({ sources }: State): number {

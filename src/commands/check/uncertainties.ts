@@ -12,15 +12,10 @@ import {
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'
-import {
-  areAllTopicsHidden,
-  mayTurnOutAlive,
-  possiblyIsolatedLeaders,
-  watchReplicasMs,
-} from '../../engine/questions/readiness.ts'
+import { areAllTopicsHidden, possiblyIsolatedLeaders, watchReplicasMs } from '../../engine/questions/readiness.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
-import { seemsHung, type CheckObservation } from './observe.ts'
+import { awaitsProofOfLife, seemsHung, type CheckObservation } from './observe.ts'
 import { providerAdvice } from '../../answers/advice/managed-steps.ts'
 import { idsOf } from '../../answers/advice/recovery.ts'
 import { slowClause } from '../../answers/advice/replication-clauses.ts'
@@ -120,7 +115,8 @@ export function finalFindings(
   const isStarting = ({ kind }: TypedFinding): boolean =>
     kind === 'starting' || (kind === 'writes_unproven' && observation.isCutShort)
   // Unless the time ran out, late facts do not replace a warning, so that a fault that was found stays visible.
-  const hasWarning = !observation.isCutShort && findings.some(({ severity }) => severity === 'warning')
+  const hasWarning =
+    !observation.isCutShort && withSlowBrokers(findings, observation).some(({ severity }) => severity === 'warning')
   const lacksFacts = findings.some(isStarting) || (isIncomplete(observation) && !hasWarning)
   const isOutage = findings.some(({ severity }) => severity === 'critical')
   const isExplained = findings.some(({ kind, severity }) => kind === 'request_unanswered' && severity === 'unknown')
@@ -143,7 +139,19 @@ export function finalFindings(
     ...unresponsiveServers(observation),
     ...unwatchedReplicas(observation, findings),
   ]
-  return worstFirst(withSlowBrokers(all, observation))
+  const isUnsaid = !lacksFacts && !isOutage && !all.some(({ kind }) => kind === 'request_unanswered')
+  return worstFirst([...withSlowBrokers(all, observation), ...(isUnsaid ? uncheckedFacts(observation) : [])])
+}
+
+/** Names the late facts beside a warning, which would otherwise read as the result of a complete check. */
+function uncheckedFacts(observation: CheckObservation): readonly TypedFinding[] {
+  if (observation.late.length === 0) return []
+  const text = `Not checked in time: ${factsText(observation.late)}.`
+  return [{ kind: 'doubt', severity: 'warning', text, advice: moreTimeAdvice(observation), runbook: undefined }]
+}
+
+function moreTimeAdvice(observation: CheckObservation): string {
+  return rerunCaution(observation) ?? `Run it again with ${longerTimeout}.`
 }
 
 /**
@@ -170,7 +178,7 @@ export function missingFacts(observation: CheckObservation): TypedFinding {
   return unknown(
     `${slow === undefined ? 'The' : `${slow}, and the`} check ran out of time before ${what}.`,
     undefined,
-    rerunCaution(observation) ?? `Run it again with ${longerTimeout}.`,
+    moreTimeAdvice(observation),
   )
 }
 
@@ -269,7 +277,7 @@ export function limitsOf(observation: CheckObservation): readonly string[] {
       'Partition sizes were not requested from brokers that are out of sync or slow to respond. On a hung disk, that request blocks a thread.',
     late.length > 0 && `Not read in time: ${factsText(late)}.`,
     refused.length > 0 && refusedText(refused),
-    mayTurnOutAlive(state) &&
+    awaitsProofOfLife(state) &&
       `A silent broker still has its session, so only the link from this host may have failed.${moreTime}`,
     isFailoverPending(state) &&
       'The time of the failure is not known. Countdowns may begin with this check, so a failover can come sooner.',

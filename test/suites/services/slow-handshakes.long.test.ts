@@ -1,6 +1,6 @@
 /** An overload also delays TLS handshakes and logins, so a new connection takes several slow round trips. */
 import { describe, expect, it } from 'vitest'
-import { plainServer, requireSasl } from '../../../testbed/fake-kafka/sasl.ts'
+import { plainServer, requireSasl, scramServer } from '../../../testbed/fake-kafka/sasl.ts'
 import { issue } from '../../support/certificates.ts'
 import { modes, slowCluster } from './slow-cluster.ts'
 
@@ -10,14 +10,21 @@ const flags = [
   '--tls.enabled',
   '--tls.insecure-skip-tls-verify',
   '--sasl.enabled',
-  '--sasl.mechanism=plain',
   '--sasl.username=exporter',
   '--sasl.password=secret',
 ]
 
-async function securedCluster(mode: keyof typeof modes) {
+const logins = {
+  plain: { name: 'PLAIN', server: () => plainServer('exporter', 'secret') },
+  'scram-sha256': {
+    name: 'SCRAM-SHA-256',
+    server: () => scramServer({ hash: 'sha256', username: 'exporter', password: 'secret' }),
+  },
+}
+
+async function securedCluster(mode: keyof typeof modes, mechanism: keyof typeof logins = 'plain') {
   let handshakeMs = 0
-  const cluster = await slowCluster(mode, flags, {
+  const cluster = await slowCluster(mode, [...flags, `--sasl.mechanism=${mechanism}`], {
     // A client sends a server name only for a host name, and the callback for that name can delay the handshake.
     host: (id) => `broker${id}.test`,
     versions: { ...modes[mode].versions, SaslHandshake: [0, 1], SaslAuthenticate: [0, 1] },
@@ -34,7 +41,7 @@ async function securedCluster(mode: keyof typeof modes) {
       },
     },
   })
-  for (const id of all) requireSasl(cluster.mock.broker(id), 'PLAIN', () => plainServer('exporter', 'secret'))
+  for (const id of all) requireSasl(cluster.mock.broker(id), logins[mechanism].name, logins[mechanism].server)
   return {
     ...cluster,
     delayAll: (ms: number): void => {
@@ -78,6 +85,14 @@ describe('check', () => {
     expect(level).toBe('unknown')
     expect(summary).toMatch(/^(Kafka|Brokers? [^.]+) responds? slowly \((up to )?[\d.]+ s for /)
     expect(advice).toContain('--timeout')
+  })
+
+  it('does not give up before its --timeout if slow logins delay the report of the quorum', async () => {
+    const cluster = await securedCluster('kraft', 'scram-sha256')
+    cluster.delayAll(3_000)
+    const { exitCode, summary } = await cluster.check('--timeout=2m')
+    expect(exitCode).toBe(1)
+    expect(summary).toMatch(/^Serving, but brokers 1, 2 and 3 respond slowly/)
   })
 
   it('reports brokers that never respond, and asks for no option that is set', async () => {
