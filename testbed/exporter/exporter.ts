@@ -29,7 +29,12 @@ export function commandOf(main = BUILT): readonly [string, string] {
 
 /** Runs a subcommand, such as `check`, to its end. */
 export function runSubcommand(args: readonly string[], deadlineMs = 60_000): Promise<Finished> {
-  return run(process.execPath, [BUILT, ...args], { deadlineMs })
+  return run(process.execPath, [BUILT, ...args], { deadlineMs, env: inheritedEnv() })
+}
+
+/** The environment without KAFKA_HA_* variables. The exporter reads those as settings, and exits on an unknown one. */
+function inheritedEnv(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_HA_')))
 }
 
 export interface LaunchOptions {
@@ -82,12 +87,10 @@ export class Exporter {
     const port = options.port ?? (await freePorts(1))[0] ?? 0
     const listen = hasListenFlag ? [`--web.listen-address=127.0.0.1:${port}`] : []
     const [program = '', ...args] = [...command, ...flags, ...listen]
-    // The exporter reads every KAFKA_HA_* variable as a setting, and exits on an unknown one.
-    const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_HA_'))
     const output = typeof options.output === 'string' ? openSync(options.output, 'a') : 'pipe'
     const child = spawn(program, args, {
       stdio: [stdin, output, output, ...(hasIpc ? ['ipc' as const] : [])],
-      env: { ...Object.fromEntries(inherited), ...options.env },
+      env: { ...inheritedEnv(), ...options.env },
       detached: options.ledger !== undefined,
       uid,
       gid,

@@ -12,12 +12,14 @@ export interface Finished {
 export interface RunOptions {
   readonly deadlineMs: number
   readonly cwd?: string
+  /** The whole environment. Default: that of this process. */
+  readonly env?: NodeJS.ProcessEnv
 }
 
 /** Runs a program to completion. Rejects if it cannot be started. Kills it and rejects at the deadline. */
 export function run(command: string, args: readonly string[], options: RunOptions): Promise<Finished> {
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(command, args, { cwd: options.cwd, env: options.env, stdio: ['ignore', 'pipe', 'pipe'] })
     const cancelCleanUp = atExit(() => child.kill('SIGKILL'))
     let stdout = ''
     let stderr = ''

@@ -59,6 +59,8 @@ export function checkAgrees(when: string, { knows, allows = 'same' }: CheckOptio
           90_000,
         )
         const [check, status] = [JSON.parse(stdout) as Verdict, (await json('/api/v1/status')) as Verdict]
+        // After an error, `check` prints only a level and a summary.
+        if (!stdout.includes('"nextSteps"')) return { ok: false, detail: `check failed: ${check.summary}` }
         const ok = ['same', allows].includes(agreementOf(status, check))
         if (ok || attempt === 2)
           return { ok, detail: `exporter: ${firstWordsOf(status)}\ncheck: ${firstWordsOf(check)}` }
