@@ -1,7 +1,7 @@
 /** A cluster with a canary, played one second at a time. Each broker leads one partition of the topic `canary`. */
 import type { Canary, CanaryAttempt, CanaryBroker } from '../../src/model/facts/canary.ts'
 import type { Instant } from '../../src/model/time/instant.ts'
-import type { TargetState } from '../../src/model/facts/liveness.ts'
+import type { Liveness, TargetState } from '../../src/model/facts/liveness.ts'
 import { liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 
@@ -17,6 +17,8 @@ export class CanaryScene {
   readonly probes: Record<number, TargetState> = {}
   /** Broker id -> what its gate reports. */
   readonly gates: Record<number, Pick<CanaryBroker, 'isConfirmed' | 'isWithheld'>> = {}
+  /** Address -> its slow response times. */
+  slow: Liveness['slow']
   fact: Partial<Canary> = {}
   /** Set to false to keep the last topology, as between two polls at calm pace. */
   pollsTopology = true
@@ -58,7 +60,7 @@ export class CanaryScene {
   #pollCluster(): void {
     const topics = this.partitions.length === 0 ? {} : { canary: this.partitions }
     if (this.pollsTopology) this.store.receives('topology', topology({ brokers: this.ids, topics }))
-    this.store.receives('liveness', liveness(this.probes))
+    this.store.receives('liveness', { ...liveness(this.probes), ...(this.slow && { slow: this.slow }) })
   }
 
   #write(id: number, sentAt: Instant, outcome: Outcome): void {

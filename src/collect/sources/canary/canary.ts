@@ -3,7 +3,7 @@
  * loop for each broker (writer.ts). A poll tells the loops which partitions their brokers lead, and collects
  * their attempts.
  */
-import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
+import { canaryResponseMs } from '../../../model/facts/canary-response-time.ts'
 import { addressText } from '../../../model/helpers/address.ts'
 import {
   maxPartitionsPerWrite,
@@ -121,7 +121,8 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
    * Broker id -> its task. A leaderless partition counts as a failure of its preferred leader, unless that broker leads
    * another partition of the topic.
    */
-  #tasks(view: View, { partitions }: Topology, topic: Topic): ReadonlyMap<number, Task> {
+  #tasks(view: View, topology: Topology, topic: Topic): ReadonlyMap<number, Task> {
+    const { partitions } = topology
     const all = Array.from({ length: topic.count }, (_, i) => topic.first + i).map((row) => ({
       row,
       partition: partitions.layout.partition[row] ?? 0,
@@ -146,7 +147,9 @@ export class CanarySource extends BrokerSource<CanarySetup> implements Source<Ca
       // fails.
       const broker = misrouted.has(id) ? undefined : (answering.get(id) ?? atSharedAddress(id, view))
       const chosen = led.slice(0, maxPartitionsPerWrite)
-      const task = broker ? writesTo(broker, chosen, view, topic) : unreachable(id, chosen[0]?.partition ?? 0, view)
+      const task = broker
+        ? writesTo(broker, chosen, view, topology, topic)
+        : unreachable(id, chosen[0]?.partition ?? 0, view)
       tasks.set(id, task)
     }
     return tasks
@@ -193,12 +196,13 @@ function writesTo(
   broker: AnsweringBroker,
   led: readonly { readonly partition: number; readonly epoch: number }[],
   view: View,
+  topology: Topology,
   { name }: Topic,
 ): Writes {
   const { id, returnedAt } = broker
   const partitions = new Map(led.map(({ partition, epoch }) => [partition, { broker: id, epoch, returnedAt }]))
   const highWatermarks = new Map<number, { offset: number; at: number }>()
-  const writes = { broker, partitions, highWatermarks, responseMs: slowestProbeMs(view) }
+  const writes = { broker, partitions, highWatermarks, responseMs: canaryResponseMs(view, topology, name, id) }
   const offsets = view.offsets?.value
   const topic = offsets && topicsByName(offsets.layout).get(name)
   if (offsets === undefined || topic === undefined) return writes

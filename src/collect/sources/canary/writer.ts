@@ -31,7 +31,7 @@ export interface WriteObstacle {
 export interface Writes {
   readonly broker: AnsweringBroker
   readonly partitions: ReadonlyMap<number, PartitionLeader>
-  /** The response time of the cluster's slowest broker, in ms. 0 if all are prompt. */
+  /** The response time of the slowest replica of the broker's partitions, in ms. 0 if all are prompt. */
   readonly responseMs: number
   /** Partition -> the high watermark that this broker last reported to the source `offsets`, and when (`mono` ms). */
   readonly highWatermarks: ReadonlyMap<number, { readonly offset: number; readonly at: number }>

@@ -2,7 +2,7 @@
  * Decides what the canary's writes prove about each broker, and why they fail. history.ts follows the writes
  * over time, causes.ts finds the cause of a failure, and latency.ts finds slow brokers.
  */
-import { slowestProbeMs } from '../../../model/facts/broker-response-times.ts'
+import { canaryResponseMs } from '../../../model/facts/canary-response-time.ts'
 import { stretchedDeadlineMs, stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Canary, CanaryAttempt } from '../../../model/facts/canary.ts'
 import { exemptCanary } from '../../../model/facts/canary-topic.ts'
@@ -144,11 +144,10 @@ function observedOutcomes(
   if (view.canary === undefined) return outcomes
   const { value: canary, at } = view.canary
   const tested = new Set(canaryPartitions(topology, canary.topic).map(({ broker }) => broker))
-  // Use the response time of the slowest broker. A write waits for its followers, so any slow broker can delay it.
-  const responseMs = slowestProbeMs(view)
-  const maxAgeMs = stretchedDeadlineMs(canary.intervalMs + maxOutcomeDelayMs, responseMs)
   for (const [id, { last, unansweredSince }] of writes) {
     if (!tested.has(id) || isSetupError(last?.error) || isRunningUnreachable(brokers.get(id))) continue
+    const responseMs = canaryResponseMs(view, topology, canary.topic, id)
+    const maxAgeMs = stretchedDeadlineMs(canary.intervalMs + maxOutcomeDelayMs, responseMs)
     const isOverdue =
       unansweredSince !== undefined && at.mono - unansweredSince.mono >= stretchedWaitMs(minFailureMs, responseMs)
     const isRecent = last !== undefined && now.mono - last.sentAt.mono <= maxAgeMs
@@ -167,8 +166,9 @@ function lastingFailure(
   now: Instant,
 ): CanaryFailure | undefined {
   const since = failures?.since ?? unansweredSince
-  if (since === undefined || now.mono - since.mono < stretchedWaitMs(minFailureMs, slowestProbeMs(view)))
-    return undefined
+  if (since === undefined || view.canary === undefined) return undefined
+  const responseMs = canaryResponseMs(view, cluster.topology, view.canary.value.topic, id)
+  if (now.mono - since.mono < stretchedWaitMs(minFailureMs, responseMs)) return undefined
   const error = last?.error ?? 'no_response'
   if (isSetupError(error)) return undefined
   const hasTimedOut = error === 'no_response' || error === 'not_replicated' || error === 'not_read_back'

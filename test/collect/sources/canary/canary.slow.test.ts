@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { addressText } from '../../../../src/model/helpers/address.ts'
 import { errorCodes } from '../../../../src/collect/kafka/api.ts'
 import type { Canary, CanaryAttempt } from '../../../../src/model/facts/canary.ts'
 import type { TargetState } from '../../../../src/model/facts/liveness.ts'
@@ -103,6 +104,23 @@ const writesAgain = (broker: number) =>
   pollUntil(({ byBroker }) => byBroker.get(broker)?.attempts.at(-1)?.consumeMs !== undefined)
 
 describe('a write', () => {
+  it('may wait longer for its followers only if a replica of its partition is slow', async () => {
+    const cluster = clusterWith([
+      { leader: 1, replicas: [1, 2] },
+      { leader: 2, replicas: [2, 3] },
+    ])
+    const slow = new Map([[addressText(three.broker.address), { probeMs: 2_000 }]])
+    view = { ...cluster, liveness: cluster.liveness && seen({ ...cluster.liveness.value, slow }) }
+    start()
+    await writesAgain(1)
+    await writesAgain(2)
+    // In a Produce request, timeout_ms follows a null transactional_id and acks.
+    const timeouts = [one, two].map(({ broker }) =>
+      broker.requests.find(({ api }) => api === 'Produce')?.body.readInt32BE(4),
+    )
+    expect(timeouts).toEqual([2_000, 10_000])
+  })
+
   it('goes through each leader on one connection, and is read back', async () => {
     start()
     const [attempt] = await nextAttempts(2, 3)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { CanaryError } from '../../../../src/model/facts/canary.ts'
 import { Store } from '../../../../src/engine/store.ts'
 import { CanaryScene, only } from '../../../support/canary-scene.ts'
-import { down, liveness, replicaEnds, topology, up } from '../../../../testbed/scenes/facts.ts'
+import { down, liveness, replicaEnds, textOf, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { startedAt, TestStore } from '../../../../testbed/scenes/state.ts'
 
 const healthy = (): CanaryScene => new CanaryScene().play(3)
@@ -96,6 +96,20 @@ describe('failing writes', () => {
     expect(causes(scene)).toEqual(['3 leader_unreachable'])
     expect(scene.state.judgement.degradation?.brokers.get(3)).toBeUndefined()
     expect(causes(scene.play(10, only(3, { error: 'no_response' })))).toEqual(['3 leader_not_writing'])
+  })
+
+  it.each([
+    ['the leader', textOf(1), 11],
+    ['a follower', textOf(3), 11],
+    ['a broker without a replica of the partition', textOf(4), 3],
+    ['a bootstrap server', 'bootstrap.test:9092', 3],
+  ])('if %s (%s) needs 2 s for a probe, a failure is reported after %i s', (_, address, seconds) => {
+    for (const outcome of ['hangs', { error: 'not_replicated' }] as const) {
+      const scene = new CanaryScene(6).play(3)
+      scene.slow = new Map([[address, { probeMs: 2_000 }]])
+      expect(scene.play(seconds - 1, only(1, outcome)).verdict?.failing.has(1)).toBe(false)
+      expect(scene.play(1, only(1, outcome)).verdict?.failing.has(1)).toBe(true)
+    }
   })
 
   it('a pause of two seconds is nothing', () => {
