@@ -145,9 +145,9 @@ export function unprovenQuorumText(
   const advice = [`Check that ${servers} are running. Until then, do not restart brokers.`, ...watch].join(' ')
   if (closedPorts === undefined) return { text: `${text}: ${why}.`, advice }
   const refusing = `nothing listens at ${closedPorts.closed} of ${closedPorts.of} controller addresses`
-  if (closedPorts.isDenied)
+  if (closedPorts.isOnlySymptom)
     return {
-      text: `${text}: ${refusing}, and the brokers deny DescribeQuorum.`,
+      text: `${text}: ${refusing}.`,
       advice: `Check the addresses in ${option('kafka.controller')}, and that the controllers are running. Until then, do not restart brokers.`,
     }
   return { text: `The controllers have probably lost their quorum: ${refusing}, and ${why}.`, advice }

@@ -28,7 +28,7 @@ it('claims no lost quorum if all controller ports are closed and the brokers den
   const denied: QuorumAnswer = { kind: 'refused', detail: 'CLUSTER_AUTHORIZATION_FAILED' }
   for (let i = 0; i < 12; i++) cluster.poll(2_000).receives('quorum', kraftQuorum([closed, closed, closed], denied))
   expect(findingsOf(cluster.state)[0]).toMatchObject({
-    text: 'Not known whether the controllers have a quorum: nothing listens at 3 of 3 controller addresses, and the brokers deny DescribeQuorum.',
+    text: 'Not known whether the controllers have a quorum: nothing listens at 3 of 3 controller addresses.',
     advice:
       'Check the addresses in --kafka.controller, and that the controllers are running. Until then, do not restart brokers.',
   })

@@ -36,10 +36,10 @@ export type QuorumProof =
       readonly flag: '--zookeeper.server' | '--kafka.controller' | undefined
       /**
        * Set if the quorum is suspect and most controller addresses refuse connections. That does not prove its loss,
-       * because an address that has never responded may be wrong. With `isDenied`, the brokers refuse DescribeQuorum
-       * instead of leaving it unanswered, so the closed ports are the only symptom.
+       * because an address that has never responded may be wrong. `isOnlySymptom` is set if a broker rejected the
+       * DescribeQuorum request or its connection, which says nothing about the quorum.
        */
-      readonly closedPorts?: { readonly closed: number; readonly of: number; readonly isDenied: boolean }
+      readonly closedPorts?: { readonly closed: number; readonly of: number; readonly isOnlySymptom: boolean }
       /**
        * True if there is a symptom of a fault. False if a healthy cluster would look the same, and the status then
        * stays OK.
@@ -128,7 +128,7 @@ function kraftProof({ at, view, judgement, history }: Situation, since: number):
   const isWatched = memory !== undefined && memory.answered.size > 0
   const probed = [...(view.quorum?.value.controllers.values() ?? [])]
   const closed = probed.filter((answer) => answer.kind === 'silent' && answer.reason === 'refused').length
-  const isDenied = view.quorum?.value.broker?.kind === 'refused'
+  const isOnlySymptom = view.quorum?.value.broker?.kind === 'refused'
   const unknown = (cause: UnprovenCause, isSuspect: boolean): QuorumProof => {
     const flag = isWatched || probed.length > 0 ? undefined : '--kafka.controller'
     const isMajority = isSuspect && probed.length > 0 && closed >= majorityOf(probed.length)
@@ -138,7 +138,7 @@ function kraftProof({ at, view, judgement, history }: Situation, since: number):
       cause,
       flag,
       isSuspect,
-      ...(isMajority && { closedPorts: { closed, of: probed.length, isDenied } }),
+      ...(isMajority && { closedPorts: { closed, of: probed.length, isOnlySymptom } }),
     }
   }
   if (view.quorum === undefined || (view.quorum.value.describedAt ?? view.quorum.at.mono) < since)
