@@ -2,6 +2,22 @@
 import type { Story } from './story.ts'
 
 export const reportStories: Readonly<Record<string, Story>> = {
+  /** The new exporter had not read the killed broker's timeout of 6 s, assumed 18 s, and reported a clean stop. */
+  'short-session-expires-after-a-restart-of-the-exporter': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 2,
+      topics: [{ name: 'orders', replicas: '12 21 12', minIsr: 1 }],
+      shortTimeouts: true,
+      singleVoter: true,
+      allowsOnlySrvr: true,
+    },
+    acts: [
+      { after: 6, do: 'kill', broker: 1 },
+      { after: 1, do: 'restart-exporter', downSeconds: 3, keepsState: true },
+      { after: 20, do: 'wait' },
+    ],
+  },
   /** The report blamed the disk, although a blocked link had stalled writes well before the disk failed. */
   'disk-fails-at-the-leader-of-a-blocked-link': {
     setup: {

@@ -5,7 +5,7 @@
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { unresponsiveMs, type ResponseTimes } from './responses.ts'
-import { defaultSessionTimeoutMs } from './session-timeout.ts'
+import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from './session-timeout.ts'
 import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
 /** `closed`: the client closed the session. `expired`: the session timed out. */
@@ -24,7 +24,7 @@ export interface EndEvidence {
   readonly endedAt: number
   /** The expiry time in the leader's last `dump`, and when that dump was requested. Both are Unix ms. */
   readonly announced: { readonly expiresAt: number; readonly errorMs: number; readonly askedAt: number } | undefined
-  /** The negotiated session timeout, or else the configured one. */
+  /** The session timeout: see `shortestZookeeperTimeoutMs`. */
   readonly timeoutMs: number | undefined
   /** How long the broker had not responded to the exporter. */
   readonly silentMs: number
@@ -86,7 +86,7 @@ export function withEnd(
     isAbandoned,
     endedAt: at.wall,
     announced: announced && { ...announced, askedAt: announced.at.wall },
-    timeoutMs: timeout,
+    timeoutMs: shortestZookeeperTimeoutMs(timeout, view.configs?.value, broker),
     silentMs: unresponsiveMs(responseTimes.get(broker), isDown, at.mono, timeout ?? 0),
   })
   const previous = counts.get(broker) ?? noEnds

@@ -32,3 +32,20 @@ export function zookeeperTimeoutMs(
 ): number {
   return negotiatedMs ?? configuredSessionTimeoutMs(configs, broker) ?? defaultSessionTimeoutMs.zookeeper
 }
+
+/**
+ * The timeout in ZooKeeper mode by which a stop is judged clean. If the broker's own is unknown, it is the shortest of
+ * the other brokers' timeouts and Kafka's default, because too long a timeout makes an expired session look closed.
+ */
+export function shortestZookeeperTimeoutMs(
+  negotiatedMs: number | undefined,
+  configs: Configs | undefined,
+  broker: number,
+): number {
+  const others = [...(configs?.brokers.keys() ?? [])].flatMap((id) => configuredSessionTimeoutMs(configs, id) ?? [])
+  return (
+    negotiatedMs ??
+    configuredSessionTimeoutMs(configs, broker) ??
+    Math.min(defaultSessionTimeoutMs.zookeeper, ...others)
+  )
+}

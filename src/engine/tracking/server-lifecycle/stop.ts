@@ -14,7 +14,7 @@ import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { isShuttingDown, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { hasJustHandedOver, sharingAnIsr } from '../../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
-import { defaultSessionTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
+import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
 import { minDowntimeMs, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 import { leavesWithinMs, sessionEndOf, wasStillNeeded, withDeregistration } from '../failovers/departure.ts'
@@ -165,7 +165,11 @@ function isPresumedClean(broker: UnresponsiveBroker): boolean {
   // A single broker hands over no leadership, and no other broker can report that it has left.
   if (judgement.brokers.size === 1) return hasExited(broker) || log.shutdown !== undefined
   const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
-  const mayHaveExpired = at.mono - answeredAt > minSessionShare * sessionTimeoutMs(id, situation)
+  const timeoutMs =
+    history.mode === 'kraft'
+      ? sessionTimeoutMs(id, situation)
+      : shortestZookeeperTimeoutMs(judgement.sessions.get(id)?.timeoutMs, situation.view.configs?.value, id)
+  const mayHaveExpired = at.mono - answeredAt > minSessionShare * timeoutMs
   return !mayHaveExpired && (isDeregistered(id, situation) || hasLeftIsrsToStop(broker, answeredAt))
 }
 

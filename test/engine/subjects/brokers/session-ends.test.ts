@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { endKind, type EndEvidence } from '../../../../src/engine/subjects/brokers/session-ends.ts'
+import { shortestZookeeperTimeoutMs } from '../../../../src/engine/subjects/brokers/session-timeout.ts'
+import { configs } from '../../../../testbed/scenes/facts.ts'
 
 const announced = (expiresAt: number, askedAt: number, errorMs = 500) => ({ expiresAt, askedAt, errorMs })
 const dead = 60_000
@@ -79,4 +81,17 @@ describe('how a session ended', () => {
     }
     expect(endKind(whole)).toBe(kind)
   })
+})
+
+it.each<[why: string, negotiatedMs: number | undefined, configured: Record<number, number>, expectedMs: number]>([
+  ['the negotiated one', 40_000, { 1: 60_000, 2: 6_000 }, 40_000],
+  ['its configured one', undefined, { 1: 30_000, 2: 6_000 }, 30_000],
+  ['the shortest of the other brokers', undefined, { 2: 6_000, 3: 10_000 }, 6_000],
+  ['the default, if the other brokers have a longer one', undefined, { 2: 60_000 }, 18_000],
+  ['the default, if no config was read', undefined, {}, 18_000],
+])('the timeout by which a stop of broker 1 is judged is %s', (_, negotiatedMs, configured, expectedMs) => {
+  const brokers = Object.entries(configured).map(
+    ([id, ms]) => [id, { 'zookeeper.session.timeout.ms': `${ms}` }] as const,
+  )
+  expect(shortestZookeeperTimeoutMs(negotiatedMs, configs({}, {}, Object.fromEntries(brokers)), 1)).toBe(expectedMs)
 })
