@@ -232,11 +232,13 @@ function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
 /**
  * Whether the lane's request probably waits for ZooKeeper's quorum. A repeat would only block a second request handler,
  * so not even the first repeat is sent. An ISR that fails to shrink is the only evidence of a lost quorum for an
- * exporter that cannot reach ZooKeeper.
+ * exporter that cannot reach ZooKeeper. That evidence never ends if only the exporter cannot reach the follower, so it
+ * does not count for a request that was lost in a restart of the broker.
  */
 function waitsForQuorum(gate: GateState, lane: LaneState): boolean {
   if (lane.name !== 'zookeeper') return waitsBehindIsrChange(gate, lane)
-  return gate.symptoms?.lacksQuorum === true || gate.symptoms?.mayWaitToShrinkIsr === true
+  const isLostInRestart = gate.restartedAt > Math.max(lane.unanswered?.since ?? Infinity, ...lane.repeatedAt)
+  return gate.symptoms?.lacksQuorum === true || (gate.symptoms?.mayWaitToShrinkIsr === true && !isLostInRestart)
 }
 
 /**

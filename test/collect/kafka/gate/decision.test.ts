@@ -78,6 +78,8 @@ const rows: readonly Row[] = [
   ['another lane beside it', [taken('groups'), taken('zookeeper')], noQuorum, 10, 'repeat first'],
   ['a lane with a repeat beside it', [taken('groups', { repeatedAt: [10_000] }), taken('zookeeper')], { ...noQuorum, lossEndedAt: 40_000 }, 42, 'repeat loss'],
   ['a request that needs ZooKeeper, while an ISR fails to shrink', [taken('zookeeper')], mayLackQuorum, 10, 'withhold symptom'],
+  ['the same after a restart of the broker', [taken('zookeeper')], { ...mayLackQuorum, restartedAt: 40_000 }, 42, 'repeat first'],
+  ['the same if that repeat is unanswered too', [taken('zookeeper', { repeatedAt: [42_000] })], { ...mayLackQuorum, restartedAt: 40_000 }, day, 'withhold symptom'],
   ['offsets without a quorum', [lost], noQuorum, 10, 'repeat first'],
   ['offsets without a quorum, before Kafka 2.7', [lost], { ...noQuorum, ...before27 }, day, 'withhold symptom'],
   ['a write without a quorum, before Kafka 2.7', [taken('canary')], { ...noQuorum, ...before27 }, 10, 'withhold symptom'],
