@@ -31,8 +31,8 @@ const lookAhead = 60
 
 /**
  * The first `length` characters of a longer text. If they include an instruction, the result ends before the sentence
- * with the first instruction. An instruction in the first sentence stays if the text mentions nothing drastic, because
- * "You must set node.id" is the error itself, and nothing would be left of it.
+ * with the first instruction. An instruction in the first sentence stays if no drastic word is near the kept part,
+ * because "You must set node.id" is the error itself, and nothing would be left of it.
  */
 function startOf(text: string, length: number): string {
   const searched = text.slice(0, length + lookAhead)

@@ -59,7 +59,10 @@ export function committingFollowers(proofs: CommitProofs): readonly number[] {
   return [...proofs].flatMap(([id, { holds }]) => (holds ? [id] : []))
 }
 
-/** The proof starts again whenever a stall is seen or could go unnoticed, and while Kafka has dropped the broker. */
+/**
+ * The proof starts again if one of the broker's ISRs has a stall, if the offsets or the metadata are stale, and while
+ * Kafka has dropped the broker.
+ */
 function nextProof(id: number, last: CommitProof, inputs: Inputs): CommitProof {
   const { view, partitions, stalls, followers, failsOver, now } = inputs
   const { offsets, topology } = view
