@@ -5,12 +5,12 @@
  */
 import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
 import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
-import type { GroupLayout } from '../../model/facts/groups.ts'
+import type { Commits, GroupLayout } from '../../model/facts/groups.ts'
 import { mapRows, type Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { isRecent, type Age } from '../subjects/held/age.ts'
-import type { HeldGroup } from '../subjects/held/commits.ts'
+import { rowRanges, type HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
 
 /** Values by index in a layout. Here and in `GroupOffsets`, NaN means unknown. */
@@ -24,8 +24,8 @@ export interface GroupOffsets {
   readonly committed: (row: number) => number
   readonly lag: (row: number) => number
   /**
-   * Whether a sum that includes this row is incomplete, because a lag or a commit is unknown. Undefined if all rows are
-   * complete.
+   * Whether a sum that includes this row is incomplete, because a lag or a commit is unknown, or the lag is only a lower
+   * bound. Undefined if all rows are complete.
    */
   readonly isIncomplete: ((row: number) => boolean) | undefined
 }
@@ -102,15 +102,32 @@ export function groupOffsets(situation: Situation): GroupOffsets | undefined {
   if (heldGroups === undefined || !isClusterWatched(situation)) return undefined
   const { layout, groups, committed, lag, endsReadAt } = heldGroups
   const lacksCommits = (group: HeldGroup | undefined): boolean => group?.areOffsetsUnknown === true
+  const lowerBounds = lowerBoundRows(situation.view.groups?.value.commits, layout)
   const isIncomplete = (row: number): boolean =>
-    Number.isNaN(lag[row]) || lacksCommits(groups[layout.groupOf[row] ?? -1])
+    Number.isNaN(lag[row]) || lowerBounds.has(row) || lacksCommits(groups[layout.groupOf[row] ?? -1])
+  const isAnyIncomplete = endsReadAt !== undefined || lowerBounds.size > 0 || groups.some(lacksCommits)
   return {
     layout,
     committed: (row) => committed[row] ?? Number.NaN,
     lag: (row) => lag[row] ?? Number.NaN,
     // Omit the test if nothing is missing, so that a scrape of a healthy cluster need not check each row.
-    isIncomplete: endsReadAt !== undefined || groups.some(lacksCommits) ? isIncomplete : undefined,
+    isIncomplete: isAnyIncomplete ? isIncomplete : undefined,
   }
+}
+
+/**
+ * The rows of `held` whose lag is only a lower bound (`Commits.earlierEnds`). They differ from the poll's rows while
+ * `held` also has the rows of a group that the poll lacks.
+ */
+function lowerBoundRows(polled: Commits | undefined, held: GroupLayout): ReadonlySet<number> {
+  const rows = new Set<number>()
+  if (!polled?.earlierEnds?.size) return rows
+  const heldRanges = rowRanges(held)
+  for (const [id, [first, end]] of rowRanges(polled.layout)) {
+    const [heldFirst = Number.NaN] = heldRanges.get(id) ?? []
+    for (let row = first; row < end; row++) if (polled.earlierEnds.has(row)) rows.add(heldFirst + row - first)
+  }
+  return rows
 }
 
 /** The groups with their member counts, which may be unknown. */
@@ -118,7 +135,10 @@ export function groupMembers(situation: Situation): readonly Pick<HeldGroup, 'id
   return isClusterWatched(situation) ? (situation.history.heldGroups?.groups ?? []) : []
 }
 
-/** Group id -> the seconds since its oldest held value was read. Only groups with a held value are listed. */
+/**
+ * Group id -> the seconds since its oldest held value was read. Only groups with a held value are listed. The values of
+ * a slow coordinator's group count as held, because the polls repeat them until its next reading (`Group.readAt`).
+ */
 export function groupHeldSeconds(situation: Situation): ReadonlyMap<string, number> {
   const { view, history, at } = situation
   const seconds = new Map<string, number>()
@@ -126,8 +146,11 @@ export function groupHeldSeconds(situation: Situation): ReadonlyMap<string, numb
   const { groups, oldestEnds, polledAt } = history.heldGroups
   const outdated = outdatedGroups(situation)
   const readAt = (age: Age | undefined): number => age?.readAt ?? Infinity
+  const readEarlier = new Map<string, number>()
+  for (const group of view.groups?.value.groups ?? [])
+    if (group.readAt !== undefined) readEarlier.set(group.id, group.readAt)
   for (const { id, commitsAge, membersAge } of groups) {
-    const ofPoll = view.groups === undefined || outdated.has(id) ? polledAt : Infinity
+    const ofPoll = readEarlier.get(id) ?? (view.groups === undefined || outdated.has(id) ? polledAt : Infinity)
     const oldest = Math.min(ofPoll, readAt(commitsAge), readAt(membersAge), oldestEnds?.get(id) ?? Infinity)
     if (oldest < Infinity) seconds.set(id, (at.mono - oldest) / 1_000)
   }

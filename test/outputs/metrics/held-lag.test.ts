@@ -51,6 +51,7 @@ function unlisted(cluster = healthy): Groups {
 const first: Row = [10, 100]
 const calm = poll([first, [20, 200]])
 const withoutLeader = (committed: number): Groups => poll([first, [committed, unknown]])
+const withEarlierEnd: Groups = { ...calm, commits: { ...calm.commits, earlierEnds: new Map([[1, 0]]) } }
 const loading: Groups = {
   ...poll([], { members: undefined, areOffsetsUnknown: true }),
   unloaded: new Map([['g', 0]]),
@@ -127,6 +128,20 @@ describe('the series of a group', () => {
       () => polled(started(withoutLeader(20)), 600, offline, withoutLeader(20)),
       { lag: [90], lagSum: 90, incomplete: 1, commitSum: 30, members: 3 },
     ],
+    [
+      'have the age of their reading while a slow coordinator is read again',
+      () => {
+        const store = started()
+        return polled(store, 30, healthy, poll([first, [20, 200]], { readAt: store.now.mono }))
+      },
+      { ...last, ageS: 30 },
+    ],
+    [
+      'have a marked sum if the high watermark of a slow leader predates the commit',
+      () => polled(started(), 10, healthy, withEarlierEnd),
+      { ...last, incomplete: 1 },
+    ],
+    ['lose that mark once the leader is prompt', () => polled(started(withEarlierEnd), 10, healthy, calm), last],
     [
       'have no sum of 0 if no lag is known',
       () => started(poll([[10, unknown]])),
@@ -239,6 +254,16 @@ describe('the series of a group', () => {
     const text = exposition(polled(started(), 10, noCoordinator, unlisted(), [500, 600]).state)
     expect(text).not.toMatch(/^kafka_ha_consumergroup_(lag_seconds|state|retention_used_ratio)\{/m)
   })
+})
+
+it('marks the right sum as a lower bound while the rows of another group are held', () => {
+  const ofA = poll([first, [20, 200]], { id: 'a' })
+  const before = { ...ofA, knownIds: ['a'], commits: { ...ofA.commits, layout: { ...ofA.commits.layout, ids: ['a'] } } }
+  const text = exposition(polled(started(before), 10, healthy, { ...withEarlierEnd, knownIds: ['a', 'g'] }).state)
+  expect(Object.keys(series(text, 'kafka_consumergroup_lag_sum') ?? {})).toHaveLength(2)
+  expect(Object.keys(series(text, 'kafka_ha_consumergroup_lag_sum_incomplete') ?? {})).toEqual([
+    expect.stringContaining('consumergroup=g'),
+  ])
 })
 
 it('holds no copy of a healthy cluster’s columns', () => {
