@@ -37,10 +37,13 @@ export class CoordinatorPolls {
 
   async poll(coordinators: readonly Coordinator[], read: Read): Promise<Reports> {
     const { counters } = this.#setup
-    // A read's time budget grows with the response time, which the counters would forget after two polls.
+    // A background read's time budget depends on the longest response time in the counters. They forget that time after
+    // two polls, so renew it while a read is under way.
     if (coordinators.some((each) => this.#isBeingRead(each))) counters.waitsFor?.(counters.responseMs ?? 0)
     const isAnyPrompt = coordinators.some(({ isTooSlowToAwait }) => !isTooSlowToAwait)
-    const slow = coordinators.filter((each) => this.#isBeingRead(each) || (isAnyPrompt && each.isTooSlowToAwait))
+    const slow = coordinators.filter(
+      (each) => this.#isBeingRead(each) || (isAnyPrompt && each.isTooSlowToAwait && !this.#hasOutdatedReport(each)),
+    )
     const awaited = coordinators.filter((each) => !slow.includes(each))
     for (const coordinator of awaited) this.#reads.delete(coordinator)
     const pending = new Map([
@@ -64,15 +67,24 @@ export class CoordinatorPolls {
   }
 
   /**
-   * Returns the report that has just arrived, if any, and starts the next read if it is due. A report that has waited
-   * for a whole poll interval is dropped, because every record that was written meanwhile would count as lag.
+   * Whether a report has waited too long for a poll: for longer than its read took, or for a whole poll interval. Every
+   * record that was written meanwhile would count as lag, so the poll reads the coordinator again, and waits for it.
+   * Another background read would not help, because the polls of a very large cluster are always that far apart.
    */
+  #hasOutdatedReport(coordinator: Coordinator): boolean {
+    const { clock, pace } = this.#setup
+    const read = this.#reads.get(coordinator)
+    if (read?.report === undefined || read.finishedAt === undefined) return false
+    return clock().mono - read.finishedAt > Math.min(read.finishedAt - read.startedAt, pace.calmMs)
+  }
+
+  /** Returns the report that has just arrived, if any, and starts the next read if it is due. */
   #readInBackground(coordinator: Coordinator, read: Read): Promise<CoordinatorReport> | undefined {
     if (this.#isBeingRead(coordinator)) return undefined
     const { clock, pace, pollAgain } = this.#setup
     const now = clock().mono
     const last = this.#reads.get(coordinator)
-    const arrived = now - (last?.finishedAt ?? now) < pace.calmMs ? last?.report : undefined
+    const arrived = last?.report
     if (last !== undefined && now - last.startedAt < minIntervalShare * pace.calmMs) {
       last.report = undefined
       return arrived
