@@ -139,8 +139,8 @@ export function finalFindings(
     ...unresponsiveServers(observation),
     ...unwatchedReplicas(observation, findings),
   ]
-  const isUnsaid = !lacksFacts && !isOutage && !all.some(({ kind }) => kind === 'request_unanswered')
-  return worstFirst([...withSlowBrokers(all, observation), ...(isUnsaid ? uncheckedFacts(observation) : [])])
+  const areLateFactsCovered = lacksFacts || isOutage || all.some(({ kind }) => kind === 'request_unanswered')
+  return worstFirst([...withSlowBrokers(all, observation), ...(areLateFactsCovered ? [] : uncheckedFacts(observation))])
 }
 
 /** Names the late facts beside a warning, which would otherwise read as the result of a complete check. */

@@ -80,3 +80,53 @@ it('the earlier high watermark of a slow leader resolves no alert', async () => 
     expect.objectContaining({ status: 'resolved' }),
   )
 })
+
+it.each([
+  ['unknown', `max-records: ${5 * lag}`],
+  ['keeping_up', 'max-lag: 10m'],
+])('a lag that is only a lower bound is diagnosed as %s under the limit %s', async (diagnosis, limit) => {
+  const cluster = await slowedDown(leader, 7, limit)
+  await cluster.pass(60)
+  expect(/diagnosis="(\w+)"/.exec(await cluster.run(15))?.[1]).toBe(diagnosis)
+})
+
+it('an alert on records resolves although the leader stays a little slow', async () => {
+  const cluster = await slowedDown(leader, 0, `max-records: ${5 * lag}, wait: 0s`)
+  shiftEnd(cluster, 10 * lag)
+  await cluster.pass(60)
+  expect(cluster.hasLagAlert()).toBe(true)
+  cluster.delay([leader], () => 2_500)
+  await cluster.pass(60)
+  shiftEnd(cluster, 0)
+  await cluster.pass(900)
+  expect(cluster.alerts.filter(({ labels }) => labels.alertname.includes('Consumer'))).toContainEqual(
+    expect.objectContaining({ status: 'resolved' }),
+  )
+})
+
+it.each([
+  ['before', 0],
+  ['after', 2.5],
+])('a commit beyond the log end keeps its negative lag if it is made %s the leader slows down', async (_, seconds) => {
+  const cluster = await slowedDown(leader, seconds)
+  cluster.mock.stopConsumers()
+  await cluster.pass(30)
+  shiftEnd(cluster, -10_000)
+  await cluster.pass(30)
+  cluster.delay([leader], () => 2_500)
+  if (seconds > 0) await cluster.pass(330)
+  for (let i = 0; i < 6; i++) expect((await cluster.after(15)).lags[2]).toBeLessThan(0)
+  shiftEnd(cluster, 0)
+  expect((await cluster.after(60)).lags[2]).toBeGreaterThan(0)
+})
+
+/** Puts the end of the slow leader's partition of `orders` that many records after the ends of the others. */
+function shiftEnd({ mock }: Awaited<ReturnType<typeof slowedDown>>, records: number): void {
+  const broker = mock.broker(leader)
+  const { offsetOf } = broker
+  broker.offsetOf = (asked) => {
+    const answer = offsetOf(asked)
+    const isEnd = asked.topic === 'orders' && asked.timestamp === -1
+    return isEnd ? { ...answer, offset: BigInt(mock.end + records) } : answer
+  }
+}

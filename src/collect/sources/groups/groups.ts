@@ -3,7 +3,7 @@
  * a few batched requests. The high watermarks are requested after the committed offsets, because an older high
  * watermark could give a negative lag.
  *
- * While other brokers are prompt, a poll does not wait for a slow one. A slow coordinator is read in the background
+ * While other brokers are prompt, a poll rarely waits for a slow one. A slow coordinator is read in the background
  * (coordinator-polls.ts), and a slow leader's high watermarks come from the source `offsets` (slow-leaders.ts).
  */
 import { latest } from '../../kafka/list-offsets.ts'
@@ -25,7 +25,7 @@ import { BrokerSource } from '../broker-source.ts'
 import { Coordinator, type CoordinatorReport, type GroupsSetup } from './coordinator.ts'
 import { CoordinatorPolls } from './coordinator-polls.ts'
 import { repeatedGroups, withRepeatedRows } from './repeated-groups.ts'
-import { addEarlierEnds, slowLeaders, type HighWatermarks } from './slow-leaders.ts'
+import { addEarlierEnds, rowsStillBeyondEnd, SlowLeaders, type HighWatermarks } from './slow-leaders.ts'
 import {
   commitCount,
   committedColumns,
@@ -62,6 +62,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   ]
   readonly #coordinators = new Map<number, Coordinator>()
   readonly #polls = new CoordinatorPolls(this.setup)
+  readonly #slowLeaders = new SlowLeaders()
   /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
   readonly #listedPartitions = new Set<number>()
   readonly #oldest = new OldestRecords(this.setup)
@@ -110,11 +111,13 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     }
     const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
     const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
-    const slow = slowLeaders(view, brokers)
+    const slow = this.#slowLeaders.next(view, brokers, this.setup.clock().mono)
     const prompt = brokers.filter(({ id }) => !slow.has(id))
     const read = await this.#readHighWatermarks(columns, partitions, known, prompt)
     const ends = timed(counters, () => addEarlierEnds(read, known, partitions, slow, this.setup.clock().mono))
-    const commits = await commitsOf(counters, columns, groups, ends, known.latest)
+    const previous = view.groups?.value.commits
+    const beyondEnd = timed(counters, () => rowsStillBeyondEnd(slow.size > 0 ? previous : undefined, columns))
+    const commits = await commitsOf(counters, columns, groups, ends, known.latest, beyondEnd)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const withWriteTimes = { ...commits, ...(await this.#oldest.find(commits, ends, partitions, offsets, prompt)) }
     await this.#oldest.dateByTime(withWriteTimes, partitions, prompt, view)
@@ -154,7 +157,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const isShareStateServed = servesShareState(view, partitions, brokers)
     return {
       groups: groups.map((group) => withCaveats(group, isShareStateServed)),
-      commits: timed(counters, () => withRepeatedRows(withWriteTimes, groups, view.groups?.value.commits)),
+      commits: timed(counters, () => withRepeatedRows(withWriteTimes, groups, previous)),
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,
@@ -328,6 +331,7 @@ async function commitsOf(
   groups: readonly GroupCommits[],
   { latest, earliest, answeredBy, readEarlierAt }: HighWatermarks,
   lastEnds: Float64Array,
+  beyondEnd: ReadonlySet<number>,
 ): Promise<Omit<Commits, 'writtenAt' | 'lost'>> {
   const { partitionOf, groupOf } = layout
   const earlierEnds = new Map<number, number>()
@@ -349,7 +353,7 @@ async function commitsOf(
     if (readAt !== undefined) {
       earlierEnds.set(i, readAt)
       // The group may have committed past the earlier high watermark, which is no negative lag.
-      if (next > end) end = next
+      if (next > end && !beyondEnd.has(i)) end = next
     }
     const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN
     columns.end[i] = end

@@ -1,15 +1,17 @@
 /**
- * The high watermarks of slow leaders. While another broker is prompt, the source `groups` asks a slow leader nothing
- * about its partitions, and uses what the source `offsets` has read in the background. Those high watermarks predate
- * the commits, so they can make a lag too low, but never too high.
+ * The high watermarks of slow leaders. While another broker is prompt, most polls of the source `groups` ask a slow
+ * leader nothing about its partitions, and use what the source `offsets` has read in the background. Those high
+ * watermarks predate the commits, so they can make a lag too low, but never too high.
  */
 import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
 import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
+import type { Commits } from '../../../model/facts/groups.ts'
 import type { Offsets, Partitions } from '../../../model/facts/topology.ts'
 import { sources } from '../../../model/sources.ts'
 import type { View } from '../../../model/view.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import { maxAwaitedMs } from './coordinator.ts'
+import { earlierRows, type PolledCommits } from './earlier-commits.ts'
 
 export interface HighWatermarks extends Offsets {
   /** A slow leader's partition (its row in the topology) -> when its high watermark was read, in `mono` ms. */
@@ -17,14 +19,35 @@ export interface HighWatermarks extends Offsets {
 }
 
 /**
- * The leaders that a poll does not wait for: broker id -> its response time in ms. Empty if all brokers are slow, or
- * if the source `offsets` has no current result.
+ * How often a poll waits for the leaders that are only a little slow. Only such a poll can fetch the age of an old
+ * record from them, or find a commit beyond the log end. No poll waits for slower leaders, which would take minutes.
  */
-export function slowLeaders(view: View, brokers: readonly AnsweringBroker[]): ReadonlyMap<number, number> {
-  const slow = new Map<number, number>()
-  for (const [id, { probeMs = 0, offsetsMs = 0 }] of slowBrokerTimes(view))
-    if (probeMs > 0 || offsetsMs > maxAwaitedMs) slow.set(id, Math.max(probeMs, offsetsMs))
-  return view.offsets === undefined || brokers.every(({ id }) => slow.has(id)) ? new Map() : slow
+const patientPollEveryMs = 300_000
+
+/**
+ * Selects the leaders that a poll does not wait for. A leader is "a little slow" if its probes take over a second, but
+ * no more than `maxAwaitedMs`. A distant broker may always be that slow.
+ */
+export class SlowLeaders {
+  /** Since when the polls have left out a leader without a patient poll in between, in `mono` ms. */
+  #leftOutSince: number | undefined
+
+  /**
+   * Returns broker id -> its response time in ms. Empty if all brokers are slow, or if the source `offsets` has no
+   * current result. Call it once in each poll.
+   */
+  next(view: View, brokers: readonly AnsweringBroker[], now: number): ReadonlyMap<number, number> {
+    // With a limit in records every poll is patient, because a lower bound can never resolve an alert on that limit.
+    const hasRecordLimit = view.groupLimits?.entries.some(({ maxRecords }) => maxRecords !== undefined) === true
+    const isPatient = hasRecordLimit || now - (this.#leftOutSince ?? now) >= patientPollEveryMs
+    const slow = new Map<number, number>()
+    for (const [id, { probeMs = 0, offsetsMs = 0 }] of slowBrokerTimes(view))
+      if (probeMs > (isPatient ? maxAwaitedMs : 0) || offsetsMs > maxAwaitedMs)
+        slow.set(id, Math.max(probeMs, offsetsMs))
+    if (view.offsets === undefined || brokers.every(({ id }) => slow.has(id))) slow.clear()
+    this.#leftOutSince = isPatient || slow.size === 0 ? undefined : (this.#leftOutSince ?? now)
+    return slow
+  }
 }
 
 /** Writes the `known` high watermarks of the slow leaders into the arrays of `read`, unless they are stale. */
@@ -47,4 +70,17 @@ export function addEarlierEnds(
     readEarlierAt.set(row, readAt)
   }
   return { ...read, readEarlierAt }
+}
+
+/**
+ * The rows whose commit was beyond the log end in the previous poll, and has not changed. Such a commit is not newer
+ * than a slow leader's high watermark, so its negative lag is real.
+ */
+export function rowsStillBeyondEnd(previous: Commits | undefined, now: PolledCommits): ReadonlySet<number> {
+  const rows = new Set<number>()
+  if (previous?.lag.some((lag) => lag < 0) !== true) return rows
+  earlierRows(previous.layout, now.layout).forEach((from, row) => {
+    if ((previous.lag[from] ?? 0) < 0 && previous.committed[from] === now.committed[row]) rows.add(row)
+  })
+  return rows
 }

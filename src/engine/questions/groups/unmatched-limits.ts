@@ -28,8 +28,8 @@ export function unmatchedLimits(situation: Situation): readonly UnmatchedLimit[]
 }
 
 /**
- * Whether a broker that is not up, or has not listed its groups, may coordinate groups unnoticed. If ACLs hide `__consumer_offsets`, any broker may be
- * a coordinator.
+ * Whether a broker that is not up, or has not listed its groups, may coordinate groups unnoticed. If ACLs hide
+ * `__consumer_offsets`, any broker may be a coordinator.
  */
 function mayLackCoordinator({ view, judgement }: Situation): boolean {
   if (view.groups?.value.isListPartial === true) return true
