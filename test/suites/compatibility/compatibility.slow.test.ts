@@ -23,6 +23,7 @@ const releases: Readonly<Record<string, string>> = {
   '1.5.0.txt': '342f3d03da109bf885a458413c8cc43d43f444a4b2341fa41fde59ca0c5b61c0',
   '1.6.0.txt': '664d528ab45de24d5413c048f1a579d20791334e0816cc32e70a0382a12b2f47',
   '1.7.0.txt': 'fa1cb3d664f7b808716866361f648c6d61e55bbc90d9952fd01d72e778eb98de',
+  '1.8.0.txt': '2db9a19928b2981f324268520d8e1166c400b00b8ff6f3c3148ff6cbbd14c394',
 }
 
 describe('the product', () => {
