@@ -156,7 +156,8 @@ export interface Commits {
   readonly awaitsFetch?: ReadonlySet<number>
   /**
    * Row -> when its `end` was read, in `mono` ms. Only for the rows of a slow leader, whose `end` was read before the
-   * commit and is raised to the commit if it is lower. Their lag is a lower bound.
+   * commit. Their lag is a lower bound. An `end` below the commit is raised to the commit, unless the previous poll
+   * found that same commit beyond the log end.
    */
   readonly earlierEnds?: ReadonlyMap<number, number>
   /** The leader that reported `end`, or -1 if no leader did. */

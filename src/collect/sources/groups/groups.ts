@@ -352,7 +352,8 @@ async function commitsOf(
     const readAt = readEarlierAt.get(row)
     if (readAt !== undefined) {
       earlierEnds.set(i, readAt)
-      // The group may have committed past the earlier high watermark, which is no negative lag.
+      // The group may have committed past the earlier high watermark. So keep a negative lag only if the commit is
+      // already known to be beyond the log end.
       if (next > end && !beyondEnd.has(i)) end = next
     }
     const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN

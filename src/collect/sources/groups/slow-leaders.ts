@@ -19,8 +19,9 @@ export interface HighWatermarks extends Offsets {
 }
 
 /**
- * How often a poll waits for the leaders that are only a little slow. Only such a poll can fetch the age of an old
- * record from them, or find a commit beyond the log end. No poll waits for slower leaders, which would take minutes.
+ * The interval between patient polls, which also wait for the leaders that are only a little slow. Only such a poll can
+ * fetch the age of an old record from them, or find a commit beyond the log end. Even a patient poll leaves out the
+ * slower leaders, because waiting for them could take minutes.
  */
 const patientPollEveryMs = 300_000
 
@@ -73,8 +74,8 @@ export function addEarlierEnds(
 }
 
 /**
- * The rows whose commit was beyond the log end in the previous poll, and has not changed. Such a commit is not newer
- * than a slow leader's high watermark, so its negative lag is real.
+ * The rows whose commit was beyond the log end in the previous poll, and has not changed. Their negative lag is kept,
+ * because it was first found with a high watermark that was read after the commit.
  */
 export function rowsStillBeyondEnd(previous: Commits | undefined, now: PolledCommits): ReadonlySet<number> {
   const rows = new Set<number>()

@@ -36,8 +36,9 @@ export type QuorumProof =
       readonly flag: '--zookeeper.server' | '--kafka.controller' | undefined
       /**
        * Set if the quorum is suspect and most controller addresses refuse connections. That does not prove its loss,
-       * because an address that has never responded may be wrong. `isOnlySymptom` is set if a broker rejected the
-       * DescribeQuorum request or its connection, which says nothing about the quorum.
+       * because an address that has never responded may be wrong. `isOnlySymptom` means that nothing but the closed
+       * ports points to a lost quorum: a broker rejected the DescribeQuorum request or its connection, and a rejection
+       * says nothing about the quorum.
        */
       readonly closedPorts?: { readonly closed: number; readonly of: number; readonly isOnlySymptom: boolean }
       /**

@@ -71,7 +71,16 @@ export interface OfPartition {
 }
 
 export type UnknownReason =
-  'unreported' | 'lag' | 'age' | 'uncommitted' | 'rebalance' | 'deleted' | 'trailing' | 'timestamps' | 'gap'
+  | 'unreported'
+  | 'lag'
+  | 'age'
+  | 'lower_bound'
+  | 'uncommitted'
+  | 'rebalance'
+  | 'deleted'
+  | 'trailing'
+  | 'timestamps'
+  | 'gap'
 
 export type Diagnosis =
   | OfPartition

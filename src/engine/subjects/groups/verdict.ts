@@ -143,7 +143,7 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   // A lag that is only a lower bound does not show that the group keeps up, if the real lag could be over the limit.
   const isUnproven =
     byRules.kind === 'keeping_up' && counted.some((topic) => !topic.limit.isIgnored && mayHideBreach(topic, nowMs))
-  const ofGroup = isUnproven ? unknown('age') : byRules
+  const ofGroup = isUnproven ? unknown('lower_bound') : byRules
   const hasNotStarted = !activity.hasOffsets && ['not_ready', 'rebalancing'].includes(ofGroup.kind)
   const isAbsent = facts.isAbsent || (isReported && !activity.hasOffsets && readsNothing(group))
   const isMissing = expectedBy !== undefined && (isAbsent || hasNotStarted)
