@@ -65,9 +65,15 @@ class Site {
     return incidents.map(({ id, from, until }) => ({ id, from, until }))
   }
 
-  /** Each metric name about Kafka, with its label names. A process has a counter of errors only after an error. */
+  /**
+   * Each metric name about Kafka, with its label names. Two metrics are left out, because any release has them only by
+   * chance: the counter of errors, and ZooKeeper's leader id. With the default whitelist, an exporter learns that id
+   * only if its own session happens to be on the leader.
+   */
   metrics = async () => {
-    const lines = (await this.exporter.text('/metrics')).match(/^kafka_(?!ha_source_errors_total).*(?= )/gm) ?? []
+    const lines =
+      (await this.exporter.text('/metrics')).match(/^kafka_(?!ha_source_errors_total|ha_quorum_leader_id).*(?= )/gm) ??
+      []
     return [...new Set(lines.map((line) => line.replaceAll(/="(?:[^"\\]|\\.)*"/g, '')))]
   }
 
