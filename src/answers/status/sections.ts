@@ -4,7 +4,8 @@
  */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { timeOfDay, count, capitalize, durationText } from '../../model/text/text.ts'
-import { failoverLine, type FailoverStatus } from './failovers.ts'
+import { failoverLine } from './failover-line.ts'
+import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { NodeStatus, ServerStatus } from './servers.ts'
 import type { GroupAlertsStatus, GroupProblemStatus, Status } from './status-json.ts'

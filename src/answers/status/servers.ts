@@ -20,6 +20,7 @@ import { currentAttempt, lifecycleOf } from '../../engine/questions/servers/exit
 import { isOutsideQuorum, quorumServers, type QuorumRole } from '../../engine/questions/servers/quorum-servers.ts'
 import { symptoms } from '../advice/replication-clauses.ts'
 import { failureClause } from '../advice/lifecycle-text.ts'
+import { processesOf } from './process-roles.ts'
 import { slowStartMs } from '../../engine/subjects/server-lifecycle/attempt.ts'
 
 /** A broker, a ZooKeeper server or a KRaft controller. Part of the public JSON. */
@@ -60,18 +61,6 @@ function serversOf(state: State): readonly ServerStatus[] {
 
 export function quorumStatuses(state: State): readonly ServerStatus[] {
   return [...zookeeperServers(state), ...controllerServers(state)]
-}
-
-/** The roles of one process: a single server, or the broker and the controller of a combined node. */
-export type ProcessRoles = readonly [ServerStatus, ...ServerStatus[]]
-
-export function processesOf(servers: readonly ServerStatus[]): readonly ProcessRoles[] {
-  const brokerIds = new Set(servers.flatMap(({ kind, id }) => (kind === 'broker' ? (id ?? []) : [])))
-  const isSecondRole = ({ kind, id }: ServerStatus): boolean => kind === 'controller' && brokerIds.has(id ?? -1)
-  const secondRoles = servers.filter(isSecondRole)
-  return servers
-    .filter((server) => !isSecondRole(server))
-    .map((server) => [server, ...secondRoles.filter(({ id }) => server.kind === 'broker' && id === server.id)])
 }
 
 /** The nodes to show. If there are too many, nodes with a problem come first and `more` counts those left out. */

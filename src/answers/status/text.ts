@@ -2,7 +2,7 @@
  * Renders the status as plain text, for `kafka-ha-exporter status` and Nagios.
  */
 import { sectionsOf, type Piece, type StatusSection } from './sections.ts'
-import { processesOf } from './servers.ts'
+import { processesOf } from './process-roles.ts'
 import { maxVerdictWords, type Status } from './status-json.ts'
 import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../../model/text/text.ts'
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { failoverLine, failoversOf } from '../../../src/answers/status/failovers.ts'
+import { failoverLine } from '../../../src/answers/status/failover-line.ts'
+import { failoversOf } from '../../../src/answers/status/failovers.ts'
 import type { FailedServer, Failover, FailoverCost } from '../../../src/engine/records/failovers.ts'
 import { wordingOf } from '../../support/wording.ts'
 

@@ -168,7 +168,7 @@ function runAndListScripts(args: readonly string[]) {
 it.each([
   { command: '--version', maxKilobytes: 600, exitCode: 0 },
   { command: '--help', maxKilobytes: 600, exitCode: 0 },
-  { command: 'status http://127.0.0.1:1', maxKilobytes: 750, exitCode: 3 },
+  { command: 'status http://127.0.0.1:1', maxKilobytes: 100, exitCode: 3 },
   { command: 'may-stop --help', maxKilobytes: 100, exitCode: 0 },
 ])('loads less than $maxKilobytes kB of the bundle for $command', ({ command, maxKilobytes, exitCode }) => {
   const { status, scripts } = runAndListScripts(command.split(' '))
