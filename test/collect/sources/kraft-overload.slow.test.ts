@@ -1,6 +1,6 @@
 /** The source `quorum` at its real pace, and the engine's verdict, with servers that answer every request late. */
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { Gates } from '../../../src/collect/kafka/gate/gates.ts'
+import type { Gates } from '../../../src/collect/kafka/gate/gates.ts'
 import { KraftSource } from '../../../src/collect/sources/kraft.ts'
 import { Runner } from '../../../src/collect/sources/runner.ts'
 import { SourceCounters } from '../../../src/collect/sources/source-status.ts'
@@ -12,6 +12,7 @@ import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { knownBrokersOf, livenessOf } from '../../support/clusters.ts'
 import { plain } from '../../support/connections.ts'
+import { probedGates } from '../../support/probed-gates.ts'
 import { useFastClock } from '../../support/stepped-clock.ts'
 import { seen, upWith, viewOf } from '../../support/views.ts'
 
@@ -29,7 +30,7 @@ const lateBy =
     void setTimeout(() => socket.destroyed || socket.write(correctResponse), ms)
 
 class Cluster {
-  readonly gates = new Gates({ clock })
+  readonly gates: Gates
   readonly counters = new SourceCounters('quorum', pace.maxAgeMs)
   readonly brokers: readonly FakeBroker[]
   readonly controllers: readonly FakeBroker[]
@@ -41,6 +42,7 @@ class Cluster {
   }
 
   constructor(brokers: readonly FakeBroker[], controllers: readonly FakeBroker[]) {
+    this.gates = probedGates(brokers, clock)
     this.brokers = brokers
     this.controllers = controllers
     for (const server of [...brokers, ...controllers]) server.quorum = led(3)
@@ -77,7 +79,7 @@ class Cluster {
       onUnexpectedError: (error) => expect.unreachable(String(error)),
     })
     runner.start()
-    onTestFinished(() => runner.stop().then(() => gates.close()))
+    onTestFinished(() => runner.stop())
   }
 
   get available(): boolean | undefined {
