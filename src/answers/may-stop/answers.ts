@@ -4,7 +4,6 @@
  * restart lock. Turns are taken in turn-requests.ts.
  */
 import { missingWordsOf } from '../../engine/questions/quorum/whitelist.ts'
-import { brokersWithUnknownRack } from '../../engine/questions/servers/names.ts'
 import { judgeStop, type Premise, type StopRequest, type StopVerdict } from './may-stop.ts'
 import { planRestarts } from './restart-plan.ts'
 import { isEmptyStop, noServers } from '../../engine/questions/what-if/processes.ts'
@@ -17,7 +16,7 @@ import {
 import type { Stop } from '../../model/records/turns.ts'
 import { brokers as brokersText, list, truncate, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { mayLearnNames, namedServers } from './server-names.ts'
+import { mayLearnNames, namedServers, possiblyNamedBrokers } from './server-names.ts'
 import {
   acceptFlags,
   answerText,
@@ -113,7 +112,7 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
   if (isEmptyStop(named)) return undefined
   const request = { accepted, takenAt, isByRack: query.has('rack') }
   const ofNamed = judgeStop(state, named, request)
-  const unsafe = ofNamed.answer === 'yes' && request.isByRack ? unsafeIfInRack(state, named, request) : undefined
+  const unsafe = ofNamed.answer === 'yes' ? unsafeWithPossibleBrokers(state, query, named, request) : undefined
   const verdict = unsafe?.verdict ?? ofNamed
   const isForced = verdict.answer !== 'yes' && hasForce(query)
   const answer = isForced ? forcedAnswer(state, verdict) : plainAnswer(state, verdict, takenAt === undefined)
@@ -122,18 +121,20 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
 }
 
 /**
- * Judges the stop of a rack together with the brokers whose rack is not known, because one of them may be in that rack
- * and have the only complete copy of a partition. Returns undefined if that stop is safe too.
+ * Judges the stop of a rack or a host together with the brokers that may be there, because one of them may have the only
+ * complete copy of a partition. Returns undefined if that stop is safe too.
  */
-function unsafeIfInRack(
+function unsafeWithPossibleBrokers(
   state: State,
+  query: URLSearchParams,
   named: Stop,
   request: StopRequest,
 ): { readonly verdict: StopVerdict; readonly note: string } | undefined {
-  const ids = brokersWithUnknownRack(state).filter((id) => !named.brokers.has(id))
+  const ids = possiblyNamedBrokers(state, query).filter((id) => !named.brokers.has(id))
   if (ids.length === 0) return undefined
   const verdict = judgeStop(state, { ...named, brokers: new Set([...named.brokers, ...ids]) }, request)
-  const note = `This answer includes ${brokersText(ids)}, whose rack is not known. To leave out a broker of another rack, name the brokers by id.`
+  const place = request.isByRack ? 'rack' : 'host'
+  const note = `This answer includes ${brokersText(ids)}, whose ${place} is not known. To leave out a broker of another ${place}, name the servers by id.`
   return verdict.answer === 'yes' ? undefined : { verdict, note }
 }
 

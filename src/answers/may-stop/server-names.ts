@@ -9,6 +9,8 @@ import type { State } from '../../engine/store.ts'
 import {
   areAllHostsKnown,
   areNamesFinal,
+  brokersPossiblyColocated,
+  brokersWithUnknownRack,
   lacksQuorumAddresses,
   serverHosts,
   serverNames,
@@ -59,6 +61,17 @@ export function namedServers(
     stop: stopOf(found.flatMap(({ matches }) => matches)),
     missing: found.filter(({ matches }) => matches.length === 0).map(({ name }) => name),
   }
+}
+
+/**
+ * The brokers that may be in a rack or on a host that the query names, although `namedServers` does not find them there.
+ * A host with a known broker is assumed to have no second one.
+ */
+export function possiblyNamedBrokers(state: State, query: URLSearchParams): readonly number[] {
+  const brokers = serverNames(state).filter(({ kind }) => kind === 'broker')
+  const hasHostWithoutBroker = query.getAll('host').some((host) => !brokers.some((broker) => isAt(broker, host)))
+  const inRack = query.has('rack') ? brokersWithUnknownRack(state) : []
+  return [...new Set([...inRack, ...(hasHostWithoutBroker ? brokersPossiblyColocated(state) : [])])]
 }
 
 /** The cluster's hosts that belong to a pod. A host name without a namespace matches the pod in any namespace. */

@@ -203,6 +203,33 @@ describe('the answer for brokers', () => {
       expect(outcome(store, 'rack=a')).toBe('yes')
     })
   })
+
+  describe('a host, while broker 3 has been down since the start', () => {
+    const orders = [everywhere(1, [1, 2])]
+    const onlyOnThird = { orders, logs: [{ leader: -1, replicas: [3], offline: [3] }] }
+    const withZooKeeperOn = (prefix: string, topics: Parameters<typeof cluster>[0]): TestStore => {
+      const servers = new Map([follows(), leads(2), follows()].map((server, i) => [`${prefix}${i + 1}:2181`, server]))
+      return cluster(topics, { ...withoutThird, minIsr: 1 })
+        .receives('zookeeper', { ...ensemble(), addresses: [...servers.keys()], servers })
+        .tick(10)
+    }
+
+    it('includes that broker if the other brokers share their hosts with ZooKeeper', () => {
+      const store = withZooKeeperOn('kafka', onlyOnThird)
+      expect(outcome(store, 'host=kafka3')).toBe('no only-copy')
+      expect(answerTo(store, 'host=kafka3')?.text).toContain('This answer includes broker 3, whose host is not known.')
+    })
+
+    it.each([
+      ['its ZooKeeper server alone', 'kafka', onlyOnThird, 'zookeeper=kafka3'],
+      ['an accepted risk', 'kafka', onlyOnThird, 'host=kafka3&accept=only-copy'],
+      ['the host of another broker', 'kafka', onlyOnThird, 'host=kafka2'],
+      ['a stop that is safe with that broker', 'kafka', { orders }, 'host=kafka3'],
+      ['ZooKeeper on hosts or in pods of its own', 'zk', onlyOnThird, 'host=zk3'],
+    ])('allows %s', (_, prefix, topics, query) => {
+      expect(outcome(withZooKeeperOn(prefix, topics), query)).toBe('yes')
+    })
+  })
 })
 
 describe('the only complete copy', () => {

@@ -115,6 +115,18 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
 }
 
 /**
+ * The brokers that may share a host with any ZooKeeper server or separate controller. Their own hosts are not known, and
+ * another broker of this cluster shares its host in that way.
+ */
+export function brokersPossiblyColocated(situation: Situation): readonly number[] {
+  const servers = serverNames(situation)
+  const brokers = servers.filter(({ kind }) => kind === 'broker')
+  const separate = servers.filter(({ kind, id }) => kind !== 'broker' && !brokers.some((broker) => broker.id === id))
+  const areHostsShared = separate.some(({ host }) => host !== '' && brokers.some((broker) => broker.host === host))
+  return areHostsShared ? brokers.flatMap(({ id, host }) => (host === '' ? [Number(id)] : [])) : []
+}
+
+/**
  * Whether the servers' names are complete. They may not be while a server is down, because it may report its host, rack
  * or id when it returns.
  */
