@@ -5,9 +5,10 @@ import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { judgeStop } from '../../../src/answers/may-stop/may-stop.ts'
 import { invalidIn, type Certificate, type Chain } from '../../../src/model/facts/certificates.ts'
-import { failed, success, type FailureReason } from '../../../src/model/helpers/result.ts'
+import { failed, success, type FailureReason, type Result } from '../../../src/model/helpers/result.ts'
 import { sources } from '../../../src/model/sources.ts'
 import { riskReportOf } from '../../../src/answers/risks/report.ts'
+import type { PresentedChain } from '../../../src/collect/net/certificate-chain.ts'
 import { CertificatesSource } from '../../../src/collect/sources/certificates.ts'
 import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
 import { risksOf } from '../../../src/engine/questions/risks/risks.ts'
@@ -244,13 +245,11 @@ describe('a slow handshake', () => {
 describe('controllers that may log each handshake', () => {
   const address = { host: 'c1', port: 9093 }
   const rejecting = { kind: 'refused', detail: '', rejectsHandshakes: true } as const
+  const rejectingView = viewOf({ quorum: seen({ controllers: new Map([['c1:9093', rejecting]]) }) })
 
-  it.each([
-    ['have a plain listener of their own', { controllerConnection: { tls: undefined } }, emptyView, []],
-    ['reject the probes', {}, viewOf({ quorum: seen({ controllers: new Map([['c1:9093', rejecting]]) }) }), []],
-    ['are not probed, and fail the handshake', {}, emptyView, [0, 300]],
-  ])('%s', async (_, own, view, expected) => {
-    let seconds = 0
+  /** A source whose clock is `time.seconds`. `handshakes` has the second of each handshake. */
+  function watchController(read: (seconds: number) => Result<PresentedChain>, own = {}) {
+    const time = { seconds: 0 }
     const handshakes: number[] = []
     const source = new CertificatesSource({
       ...own,
@@ -259,39 +258,34 @@ describe('controllers that may log each handshake', () => {
       bootstrapServers: [],
       controllers: [address],
       zookeeperServers: [],
-      clock: () => ({ mono: seconds * 1_000, wall: startedAt.wall }),
+      clock: () => ({ mono: time.seconds * 1_000, wall: startedAt.wall }),
       counters: new TestCounters(),
       pace: sources.certificates.pace,
       read: () => {
-        handshakes.push(seconds)
-        return Promise.resolve(failed('closed', 'closed during the TLS handshake'))
+        handshakes.push(time.seconds)
+        return Promise.resolve(read(time.seconds))
       },
     })
-    for (; seconds < 400; seconds += 5) await source.observe(pollOf(view))
+    return { source, time, handshakes }
+  }
+
+  it.each([
+    ['have a plain listener of their own', { controllerConnection: { tls: undefined } }, emptyView, []],
+    ['reject the probes', {}, rejectingView, []],
+    ['are not probed, and fail the handshake', {}, emptyView, [0, 300]],
+  ])('%s', async (_, own, view, expected) => {
+    const { source, time, handshakes } = watchController(() => failed('closed', 'closed during the TLS handshake'), own)
+    for (; time.seconds < 400; time.seconds += 5) await source.observe(pollOf(view))
     expect(handshakes).toEqual(expected)
   })
 
   it('reject the probes after their chain was read, and have their renewal seen within 5 minutes', async () => {
-    let seconds = 0
-    const handshakes: number[] = []
-    const source = new CertificatesSource({
-      connection: { tls: {} },
-      zookeeperTls: undefined,
-      bootstrapServers: [],
-      controllers: [address],
-      zookeeperServers: [],
-      clock: () => ({ mono: seconds * 1_000, wall: startedAt.wall }),
-      counters: new TestCounters(),
-      pace: sources.certificates.pace,
-      read: () => {
-        handshakes.push(seconds)
-        return Promise.resolve(success({ chain: [seconds === 0 ? certificate(365, 2) : fresh], isRejected: false }))
-      },
-    })
+    const { source, time, handshakes } = watchController((seconds) =>
+      success({ chain: [seconds === 0 ? certificate(365, 2) : fresh], isRejected: false }),
+    )
     await source.observe(pollOf(emptyView))
-    const view = viewOf({ quorum: seen({ controllers: new Map([['c1:9093', rejecting]]) }) })
-    for (seconds = 5; seconds < 700; seconds += 5) await source.observe(pollOf(view))
-    expect(await source.observe(pollOf(view))).toMatchObject([{ chain: [fresh] }])
+    for (time.seconds = 5; time.seconds < 700; time.seconds += 5) await source.observe(pollOf(rejectingView))
+    expect(await source.observe(pollOf(rejectingView))).toMatchObject([{ chain: [fresh] }])
     expect(handshakes).toEqual([0, 305, 605])
   })
 })
