@@ -134,7 +134,7 @@ function unsafeWithPossibleBrokers(
   if (ids.length === 0) return undefined
   const verdict = judgeStop(state, { ...named, brokers: new Set([...named.brokers, ...ids]) }, request)
   const place = request.isByRack ? 'rack' : 'host'
-  const note = `This answer includes ${brokersText(ids)}, whose ${place} is not known. To leave out a broker of another ${place}, name the servers by id.`
+  const note = `This answer includes ${brokersText(ids)}, whose ${place} is not known. To leave out a broker that runs elsewhere, name each server with broker=, zookeeper= or controller=.`
   return verdict.answer === 'yes' ? undefined : { verdict, note }
 }
 

@@ -9,8 +9,9 @@ import type { State } from '../../engine/store.ts'
 import {
   areAllHostsKnown,
   areNamesFinal,
-  brokersPossiblyColocated,
+  brokersPossiblyOn,
   brokersWithUnknownRack,
+  isAt,
   lacksQuorumAddresses,
   serverHosts,
   serverNames,
@@ -29,11 +30,6 @@ export function runsServer(state: State, host: string): boolean | undefined {
 /** Whether a name that matches no server now may match one later. */
 export function mayLearnNames(state: State): boolean {
   return !areNamesFinal(state)
-}
-
-/** Matches a host name: `kafka-2` also matches `kafka-2.kafka.svc`, and `[fd00::2]` matches `fd00::2`. */
-function isAt({ host }: NamedServer, value: string): boolean {
-  return host !== '' && (host === value || `[${host}]` === value || host.startsWith(`${value}.`))
 }
 
 /** Resolves the names in a query. `missing` has the names that match no server. */
@@ -63,15 +59,11 @@ export function namedServers(
   }
 }
 
-/**
- * The brokers that may be in a rack or on a host that the query names, although `namedServers` does not find them there.
- * A host with a known broker is assumed to have no second one.
- */
+/** The brokers that may be in a rack or on a host that the query names, although `namedServers` does not find them. */
 export function possiblyNamedBrokers(state: State, query: URLSearchParams): readonly number[] {
-  const brokers = serverNames(state).filter(({ kind }) => kind === 'broker')
-  const hasHostWithoutBroker = query.getAll('host').some((host) => !brokers.some((broker) => isAt(broker, host)))
   const inRack = query.has('rack') ? brokersWithUnknownRack(state) : []
-  return [...new Set([...inRack, ...(hasHostWithoutBroker ? brokersPossiblyColocated(state) : [])])]
+  const onHost = query.getAll('host').flatMap((host) => brokersPossiblyOn(state, host))
+  return [...new Set([...inRack, ...onHost])]
 }
 
 /** The cluster's hosts that belong to a pod. A host name without a namespace matches the pod in any namespace. */

@@ -207,15 +207,17 @@ describe('the answer for brokers', () => {
   describe('a host, while broker 3 has been down since the start', () => {
     const orders = [everywhere(1, [1, 2])]
     const onlyOnThird = { orders, logs: [{ leader: -1, replicas: [3], offline: [3] }] }
-    const withZooKeeperOn = (prefix: string, topics: Parameters<typeof cluster>[0]): TestStore => {
-      const servers = new Map([follows(), leads(2), follows()].map((server, i) => [`${prefix}${i + 1}:2181`, server]))
+    const withZooKeeperOn = (prefix: string, topics: Parameters<typeof cluster>[0], domain = ''): TestStore => {
+      const servers = new Map(
+        [follows(), leads(2), follows()].map((server, i) => [`${prefix}${i + 1}${domain}:2181`, server]),
+      )
       return cluster(topics, { ...withoutThird, minIsr: 1 })
         .receives('zookeeper', { ...ensemble(), addresses: [...servers.keys()], servers })
         .tick(10)
     }
 
-    it('includes that broker if the other brokers share their hosts with ZooKeeper', () => {
-      const store = withZooKeeperOn('kafka', onlyOnThird)
+    it.each(['', '.example.com'])('includes that broker if ZooKeeper runs on kafka1%s beside a broker', (domain) => {
+      const store = withZooKeeperOn('kafka', onlyOnThird, domain)
       expect(outcome(store, 'host=kafka3')).toBe('no only-copy')
       expect(answerTo(store, 'host=kafka3')?.text).toContain('This answer includes broker 3, whose host is not known.')
     })
@@ -228,6 +230,20 @@ describe('the answer for brokers', () => {
       ['ZooKeeper on hosts or in pods of its own', 'zk', onlyOnThird, 'host=zk3'],
     ])('allows %s', (_, prefix, topics, query) => {
       expect(outcome(withZooKeeperOn(prefix, topics), query)).toBe('yes')
+    })
+
+    it.each([
+      ['c', 'kafka', 'yes'],
+      ['kafka', 'zk', 'no only-copy'],
+    ])('in a migration, with controllers on %s1 to 3 and ZooKeeper on %s1 to 3: %s', (prefix, zookeeper, expected) => {
+      const ids = [101, 102, 103]
+      const addresses = new Map(ids.map((id) => [id, { host: `${prefix}${id - 100}`, port: 9093 }]))
+      const leader = described(ids.map((id) => replica(id, 5_000, 0)))
+      const answers = [{ ...leader, quorum: { ...leader.quorum, addresses } }, notLeader, notLeader]
+      const controllers = new Map(answers.map((answer, i) => [`${prefix}${i + 1}:9093`, answer]))
+      const store = withZooKeeperOn(zookeeper, onlyOnThird)
+      store.receives('quorum', { ...kraftQuorum([]), controllers }).tick(10)
+      expect(outcome(store, `host=${prefix}3`)).toBe(expected)
     })
   })
 })

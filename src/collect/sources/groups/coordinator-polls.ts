@@ -1,8 +1,8 @@
 /**
  * Decides which coordinators a poll waits for. While another coordinator is prompt, a slow one is read in the
  * background. The end of that read triggers a poll, so that the high watermarks follow its commits without a delay. The
- * polls in between repeat the slow coordinator's last report (repeated-groups.ts). If the triggered poll comes too late
- * for the new report, it reads the slow coordinator again and waits for it.
+ * polls in between repeat the slow coordinator's last report (repeated-groups.ts). If the new report is already outdated
+ * when the triggered poll starts, that poll reads the slow coordinator again and waits for the response.
  */
 import type { Coordinator, CoordinatorReport, GroupsSetup } from './coordinator.ts'
 

@@ -19,9 +19,9 @@ export interface HighWatermarks extends Offsets {
 }
 
 /**
- * The interval between patient polls, which also wait for the leaders that are only a little slow. Only such a poll can
- * fetch the age of an old record from them, or find a commit beyond the log end. Even a patient poll leaves out the
- * slower leaders, because waiting for them could take minutes.
+ * The interval between patient polls. A patient poll also waits for the leaders that are only a little slow. Only such a
+ * poll can fetch the age of an old record from them, or find a commit beyond the log end. Even a patient poll leaves out
+ * the slower leaders, because waiting for them could take minutes.
  */
 const patientPollEveryMs = 300_000
 

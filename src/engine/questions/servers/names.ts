@@ -50,6 +50,11 @@ function controllerNames(situation: Situation): readonly NamedServer[] {
   return separate === voters.length || given.length <= separate ? [...byId, ...given] : byId
 }
 
+/** Matches a host name: `kafka-2` also matches `kafka-2.kafka.svc`, and `[fd00::2]` matches `fd00::2`. */
+export function isAt({ host }: NamedServer, value: string): boolean {
+  return host !== '' && (host === value || `[${host}]` === value || host.startsWith(`${value}.`))
+}
+
 /** The known hosts of the servers, including those at which the exporter queries controllers. */
 export function serverHosts(situation: Situation): readonly string[] {
   const servers = [...serverNames(situation), ...quorumServers(situation, 'kraft')]
@@ -115,15 +120,19 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
 }
 
 /**
- * The brokers that may share a host with any ZooKeeper server or separate controller. Their own hosts are not known, and
- * another broker of this cluster shares its host in that way.
+ * The brokers whose host is not known, and may be this one. That is assumed only if the host has no known broker, and
+ * runs a kind of server that shares another host with a broker. So dedicated hosts and pods have no such brokers.
  */
-export function brokersPossiblyColocated(situation: Situation): readonly number[] {
+export function brokersPossiblyOn(situation: Situation, host: string): readonly number[] {
   const servers = serverNames(situation)
   const brokers = servers.filter(({ kind }) => kind === 'broker')
-  const separate = servers.filter(({ kind, id }) => kind !== 'broker' && !brokers.some((broker) => broker.id === id))
-  const areHostsShared = separate.some(({ host }) => host !== '' && brokers.some((broker) => broker.host === host))
-  return areHostsShared ? brokers.flatMap(({ id, host }) => (host === '' ? [Number(id)] : [])) : []
+  const isBroker = ({ id }: NamedServer): boolean => brokers.some((broker) => broker.id === id)
+  const sharesHost = (server: NamedServer): boolean =>
+    !isBroker(server) && brokers.some((broker) => isAt(broker, server.host) || isAt(server, broker.host))
+  const sharingKinds = new Set(servers.filter(sharesHost).map(({ kind }) => kind))
+  const onHost = servers.filter((server) => isAt(server, host))
+  if (onHost.some(isBroker) || !onHost.some(({ kind }) => sharingKinds.has(kind))) return []
+  return brokers.filter((broker) => broker.host === '').map(({ id }) => Number(id))
 }
 
 /**
