@@ -82,7 +82,7 @@ function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObse
 
 /**
  * A finding for out-of-sync replicas, which says that the check cannot distinguish whether they are catching up or
- * stuck. The exporter decides that after about 20 s, and a check has usually ended by then.
+ * stuck. The exporter decides that after 20 to 30 s, and a check has usually ended by then.
  */
 function unwatchedReplicas(observation: CheckObservation, findings: readonly TypedFinding[]): readonly TypedFinding[] {
   const { at, judgement } = observation.state

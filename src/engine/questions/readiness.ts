@@ -10,6 +10,7 @@ import { downReasonOf, probeFailureIfRunning } from '../subjects/brokers/brokers
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { rowsLedBy } from '../subjects/partitions/leader-rows.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
+import { firstMetadataMs } from '../subjects/brokers/without-metadata.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
 import { migrationOf } from './migration/phase.ts'
@@ -289,10 +290,10 @@ function isSessionOpen({ view, history: { coordinator }, judgement }: Watched, i
 }
 
 /**
- * How long `check` watches out-of-sync replicas. This is longer than the time without progress after which a replica
- * counts as stuck.
+ * How long `check` watches out-of-sync replicas. It has to outlast the slowest verdict on them, which is that the
+ * controller does not reach their broker. A stuck replica shows sooner.
  */
-export const watchReplicasMs = 25_000
+export const watchReplicasMs = firstMetadataMs + 5_000
 
 /** The running brokers that are out of sync, and whose lag is not known to shrink. */
 export function unexplainedFollowers({ judgement: { replication, brokers, degradation } }: Watched): readonly number[] {

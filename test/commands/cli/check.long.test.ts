@@ -14,6 +14,7 @@ import { requestedConfigs } from '../../../testbed/fake-kafka/protocol/requests.
 import { useFastClock } from '../../support/stepped-clock.ts'
 
 const topicResource = 2
+const unknownTopicOrPartition = 3
 const serves = (mode: string): Behaviour =>
   sends(`Zookeeper version: 3.8.4\nZxid: 0x100000005\nMode: ${mode}\nNode count: 30\n`)
 const oldPlan = '{"version":1,"partitions":[]}\n'
@@ -126,6 +127,19 @@ describe('the verdict', () => {
     const { summary, advice } = await json(`--kafka.server=${broker.text}`, '--assume-quorum')
     expect(summary).toContain('the advertised addresses are unreachable from this host')
     expect(advice).toMatch(/^Check advertised\.listeners/)
+  })
+
+  it.each([
+    ['says that it has not watched', [], 'Not known whether the replicas on broker 3 catch up or are stuck.'],
+    ['with --timeout=40s, names', ['--timeout=40s'], 'broker 3 is degraded'],
+  ])('%s a broker that the controller does not reach', async (_, flags, expected) => {
+    const partitions = [{ partition: 0, leader: 1, replicas: [1, 2, 3], isr: [1, 2] }]
+    const { server, brokers } = await fakeCluster({ topics: [{ name: 'orders', internal: false, partitions }] })
+    for (const broker of brokers.slice(2)) {
+      broker.metadata = { ...broker.metadata, brokers: [], topics: [] }
+      broker.offsetOf = () => ({ error: unknownTopicOrPartition, offset: -1n })
+    }
+    expect((await run(server, ...flags)).text.replaceAll(/\s+/g, ' ')).toContain(expected)
   })
 
   it('is OK for a healthy cluster, well before the time limit, and only reads', async () => {
