@@ -202,14 +202,25 @@ function inZookeeperMode({ liveness }: View): readonly string[] {
 }
 
 /**
- * The brokers to ask for topic configs. While no ZooKeeper server is known to be serving, brokers in ZooKeeper mode are
- * preferred: in a migration to KRaft, only those brokers read topic configs from ZooKeeper, so only their responses
- * show that ZooKeeper has a quorum.
+ * The brokers to ask for topic configs. Two kinds are preferred:
+ * - Brokers that have metadata. One that the controller has not reached reports every topic as unknown.
+ * - Brokers in ZooKeeper mode, while no ZooKeeper server is known to be serving. In a migration to KRaft, only those
+ *   brokers read topic configs from ZooKeeper, so only their responses show that ZooKeeper has a quorum.
  */
 export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
-  const addresses = new Set(isAnyServing(view) ? [] : inZookeeperMode(view))
-  const proving = brokers.filter(({ text }) => addresses.has(text))
-  return proving.length > 0 ? proving : brokers
+  const probes = probeResponsesOf(view.liveness?.value)
+  const informed = preferring(brokers, ({ text }) => probes.get(text)?.brokerIds.length !== 0)
+  const proving = new Set(isAnyServing(view) ? [] : inZookeeperMode(view))
+  return preferring(informed, ({ text }) => proving.has(text))
+}
+
+/** The brokers that pass the test, or all of them if none does. */
+function preferring(
+  brokers: readonly AnsweringBroker[],
+  test: (broker: AnsweringBroker) => boolean,
+): readonly AnsweringBroker[] {
+  const passing = brokers.filter(test)
+  return passing.length > 0 ? passing : brokers
 }
 
 /**

@@ -37,6 +37,7 @@ class Setup {
   quorumLost = false
   topics: Record<string, PartitionFacts[]> = { t: [healthy] }
   down: readonly FakeBroker[] = []
+  withoutMetadata: readonly FakeBroker[] = []
   returnedAt: number | undefined
   readonly gates: Gates
   known: Configs | undefined
@@ -69,7 +70,8 @@ class Setup {
   async poll(afterMs = 0, isRefresh = false): Promise<Configs | undefined> {
     this.now += afterMs
     const states = this.#brokers.map((item) => {
-      return [item, this.down.includes(item) ? refused : upWith({}, this.returnedAt)] as const
+      const brokerIds = this.withoutMetadata.includes(item) ? [] : this.#brokers.map((_, i) => i + 1)
+      return [item, this.down.includes(item) ? refused : upWith({ brokerIds }, this.returnedAt)] as const
     })
     const knownBrokers: KnownBrokers = new Map(
       this.#brokers.map((item, i) => [i + 1, { address: item.address, lastListedAt: 0 }]),
@@ -474,6 +476,18 @@ describe('when a request for topic configs blocks a broker thread while it waits
     expect(setup.topicsAsked()).toEqual([['t'], []])
     setup.down = []
     await setup.poll(15_000)
+    expect(setup.topicsAsked()).toEqual([[], ['t']])
+  })
+
+  it('a broker without metadata is asked only if no other has any', async () => {
+    const [informed, uninformed] = await Promise.all([startBroker(), startBroker()])
+    const setup = new Setup([informed, uninformed])
+    setup.random = 0.99
+    setup.withoutMetadata = [uninformed]
+    await setup.poll()
+    expect(setup.topicsAsked()).toEqual([['t'], []])
+    setup.down = [informed]
+    await setup.poll(300_000)
     expect(setup.topicsAsked()).toEqual([[], ['t']])
   })
 
