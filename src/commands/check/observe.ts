@@ -143,6 +143,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     judgesAlways: true,
   })
   const errors: unknown[] = []
+  let isDone = false
   const mayBlock = (state: State): boolean => mayBlockBroker(state, assumesQuorum)
   const running = new RunningSources(initial, store, {
     clock,
@@ -151,7 +152,8 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     paceOf: (name) => paces.of(name),
     isOneShot: true,
     onOtherCluster: () => undefined,
-    mayBlockBroker: (state) => mayBlock(state) || isZookeeperNew(state),
+    // While the check only watches replicas, it reads no topic configs again: each read could block a thread.
+    mayBlockBroker: (state) => isDone || mayBlock(state) || isZookeeperNew(state),
   })
   store.subscribe((after, before) => running.pollOnChanges(before, after))
   let found: FoundZookeeper | undefined
@@ -186,7 +188,6 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const mayGiveUp = options.until === undefined || late.every((name) => isRefusing(state, name))
     return late.length === 0 || (mayGiveUp && hasPassed(maxIdleMs, arrival.at))
   }
-  let isDone = false
   let lacksOnlyDetails = false
   let retryAfterMs = 0
 

@@ -53,7 +53,7 @@ function lateRequests({ state }: CheckObservation): readonly TypedFinding[] {
 }
 
 /**
- * Adds the slow brokers that the status lacks: it shows one only after 30 s, which a check cannot wait for. If any is
+ * Adds the slow brokers that the status lacks: it shows one only after 30 s, when a check has usually ended. If any is
  * missing, one finding about all slow brokers replaces the status's own warnings about them.
  */
 function withSlowBrokers(findings: readonly TypedFinding[], { state }: CheckObservation): readonly TypedFinding[] {
@@ -88,9 +88,12 @@ function unwatchedReplicas(observation: CheckObservation, findings: readonly Typ
   const { at, judgement } = observation.state
   const waits = findings.flatMap(({ steps = [] }) => steps.filter(({ reason }) => reason === 'out_of_sync'))
   const ids = [...new Set(waits.flatMap(idsOf))]
-  if (ids.length === 0 || at.mono - judgement.startedAt >= watchReplicasMs) return []
+  if (ids.length === 0) return []
   const text = `Not known whether the replicas on ${brokers(ids)} catch up or are stuck.`
-  const advice = rerunCaution(observation) ?? 'With --timeout=1m, check watches them long enough.'
+  const hasWatched = at.mono - judgement.startedAt >= watchReplicasMs
+  const advice =
+    rerunCaution(observation) ??
+    (hasWatched ? `Look at the log of ${brokers(ids)}.` : 'With --timeout=1m, check watches them long enough.')
   return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaPartitionsUnderReplicated' }]
 }
 

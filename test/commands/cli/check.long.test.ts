@@ -142,6 +142,18 @@ describe('the verdict', () => {
     expect((await run(server, ...flags)).text.replaceAll(/\s+/g, ' ')).toContain(expected)
   })
 
+  it('reads the topic configs once while it watches a replica, and keeps its doubt without a verdict', async () => {
+    const partitions = [{ partition: 0, leader: 1, replicas: [1, 2, 3], isr: [1, 2] }]
+    const topics = [{ name: 'orders', internal: false, partitions }]
+    const { server, brokers, topicRequests } = await fakeCluster({ topics })
+    for (const broker of brokers.slice(2)) broker.offsetOf = () => ({ error: unknownTopicOrPartition, offset: -1n })
+    const startedAt = performance.now()
+    const { code, text } = await run(server, '--timeout=1m')
+    expect(performance.now() - startedAt).toBeGreaterThan(35_000)
+    expect([code, topicRequests()]).toEqual([1, 1])
+    expect(text.replaceAll(/\s+/g, ' ')).toContain('catch up or are stuck. Look at the log of broker 3.')
+  })
+
   it('is OK for a healthy cluster, well before the time limit, and only reads', async () => {
     const { server, brokers } = await fakeCluster()
     const stateFile = join(directory, 'state.json')
