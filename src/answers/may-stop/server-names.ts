@@ -15,6 +15,7 @@ import {
   lacksQuorumAddresses,
   serverHosts,
   serverNames,
+  serversOn,
   type NamedServer,
 } from '../../engine/questions/servers/names.ts'
 
@@ -40,18 +41,18 @@ export function namedServers(
   const servers = serverNames(state)
   const isNamed = (server: NamedServer, kind: string, value: string): boolean => {
     const { id, myid, rack, address } = server
-    const isHost = isAt(server, value)
-    if (kind === 'host') return isHost
     if (kind === 'rack') return rack === value
     if (server.kind !== kind) return false
-    return id === value || (kind !== 'broker' && (isHost || address === value || myid?.toString() === value))
+    return (
+      id === value || (kind !== 'broker' && (isAt(server, value) || address === value || myid?.toString() === value))
+    )
   }
   // Report an unknown query key as missing. If it were ignored, a typo could silently leave a server out of the check.
   const found = [...query]
     .filter(([key]) => !optionKeys.has(key))
     .map(([kind, value]) => ({
       name: `${kind} ${value}`,
-      matches: servers.filter((server) => isNamed(server, kind, value)),
+      matches: kind === 'host' ? serversOn(servers, value) : servers.filter((server) => isNamed(server, kind, value)),
     }))
   return {
     stop: stopOf(found.flatMap(({ matches }) => matches)),

@@ -222,6 +222,13 @@ describe('the answer for brokers', () => {
       expect(answerTo(store, 'host=kafka3')?.text).toContain('This answer includes broker 3, whose host is not known.')
     })
 
+    it('finds a broker with a short name by the full name of the ZooKeeper server beside it', () => {
+      const onlyOnSecond = withZooKeeperOn('kafka', { orders, logs: [on(2)] }, '.example.com')
+      expect(outcome(onlyOnSecond, 'host=kafka2.example.com')).toBe('no single-replica')
+      expect(outcome(onlyOnSecond, 'host=kafka2.other.example.com')).toBe('unknown')
+      expect(outcome(withZooKeeperOn('kafka', onlyOnThird, '.example.com'), 'host=kafka2.example.com')).toBe('yes')
+    })
+
     it.each([
       ['its ZooKeeper server alone', 'kafka', onlyOnThird, 'zookeeper=kafka3'],
       ['an accepted risk', 'kafka', onlyOnThird, 'host=kafka3&accept=only-copy'],

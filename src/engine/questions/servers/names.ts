@@ -55,6 +55,12 @@ export function isAt({ host }: NamedServer, value: string): boolean {
   return host !== '' && (host === value || `[${host}]` === value || host.startsWith(`${value}.`))
 }
 
+/** The servers at this host. If one of them has the name `kafka2.example.com`, those at `kafka2` are included. */
+export function serversOn(servers: readonly NamedServer[], host: string): readonly NamedServer[] {
+  const named = servers.filter((server) => isAt(server, host))
+  return servers.filter((server) => named.some((other) => isAt(other, server.host)))
+}
+
 /** The known hosts of the servers, including those at which the exporter queries controllers. */
 export function serverHosts(situation: Situation): readonly string[] {
   const servers = [...serverNames(situation), ...quorumServers(situation, 'kraft')]
@@ -120,7 +126,7 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
 }
 
 /**
- * The brokers whose host is not known, and may be this one. That is assumed only if the host has no known broker, and
+ * The brokers whose host is not known, and that may run on `host`. That is assumed only if it has no known broker, and
  * runs a kind of server that shares another host with a broker. So dedicated hosts and pods have no such brokers.
  */
 export function brokersPossiblyOn(situation: Situation, host: string): readonly number[] {
@@ -130,7 +136,7 @@ export function brokersPossiblyOn(situation: Situation, host: string): readonly 
   const sharesHost = (server: NamedServer): boolean =>
     !isBroker(server) && brokers.some((broker) => isAt(broker, server.host) || isAt(server, broker.host))
   const sharingKinds = new Set(servers.filter(sharesHost).map(({ kind }) => kind))
-  const onHost = servers.filter((server) => isAt(server, host))
+  const onHost = serversOn(servers, host)
   if (onHost.some(isBroker) || !onHost.some(({ kind }) => sharingKinds.has(kind))) return []
   return brokers.filter((broker) => broker.host === '').map(({ id }) => Number(id))
 }
