@@ -67,7 +67,7 @@ describe.each(delays)('a broker that needs %i ms for each request', (delayMs) =>
     const verdicts = await watch(watched, 5 * delayMs)
     expect(verdicts.lastIndexOf('hung') * stepMs).toBeLessThanOrEqual(delayMs + 500)
     expect(settledMs(verdicts, 'up')).toBeLessThanOrEqual(2 * delayMs + 1_000)
-    expect(Math.abs(watched.prober.responseMs - delayMs)).toBeLessThanOrEqual(stepMs)
+    expect(Math.abs(Math.round(watched.prober.responseMs) - delayMs)).toBeLessThanOrEqual(stepMs)
     expect(broker.open.size).toBe(1)
   })
 

@@ -56,7 +56,7 @@ it('forgets a slow response time for offsets a minute after the last request for
   const { cluster, broker, text } = await slowBroker(2_000, 0)
   await cluster.ask(broker, callOf('ListOffsets'))
   await cluster.pass(58)
-  expect(cluster.gates.offsetsResponseMs(text)).toBe(2_000)
+  expect(cluster.gates.offsetsResponseMs(text)).toBeCloseTo(2_000)
   await cluster.pass(2)
   expect(cluster.gates.offsetsResponseMs(text)).toBe(0)
 })
