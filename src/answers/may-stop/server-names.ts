@@ -60,7 +60,7 @@ export function namedServers(
   }
 }
 
-/** The brokers that may be in a rack or on a host that the query names, although `namedServers` does not find them. */
+/** The brokers whose rack or host is not known, and that may therefore be in a rack or on a host of the query. */
 export function possiblyNamedBrokers(state: State, query: URLSearchParams): readonly number[] {
   const inRack = query.has('rack') ? brokersWithUnknownRack(state) : []
   const onHost = query.getAll('host').flatMap((host) => brokersPossiblyOn(state, host))

@@ -126,8 +126,9 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
 }
 
 /**
- * The brokers whose host is not known, and that may run on `host`. That is assumed only if it has no known broker, and
- * runs a kind of server that shares another host with a broker. So dedicated hosts and pods have no such brokers.
+ * The brokers whose host is not known, and that may run on `host`. Empty if `host` has a known broker. Also empty unless
+ * its kind of server (ZooKeeper or controller) runs beside a broker elsewhere, so a cluster with a host or pod for each
+ * server is not affected.
  */
 export function brokersPossiblyOn(situation: Situation, host: string): readonly number[] {
   const servers = serverNames(situation)
