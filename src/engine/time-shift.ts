@@ -26,7 +26,7 @@ const dataLoss = someFieldsOf<DataLoss>({
 const sessions = someFieldsOf<History['sessions']>({
   brokers: valuesOf(someFieldsOf({ announced: someFieldsOf({ expiresAt: time, at: instant }), missingSince: instant })),
   ends: someFieldsOf({ newest: eachOf(someFieldsOf({ at: instant })) }),
-  responseTimes: valuesOf(someFieldsOf({ answeredWall: time })),
+  responses: valuesOf(someFieldsOf({ answeredWall: time })),
 })
 
 const groups = someFieldsOf<NonNullable<History['groups']>>({ unloaded: valuesOf(time), askedAt: time })

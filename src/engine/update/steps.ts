@@ -164,7 +164,7 @@ export function updateDeregistrations(
   return nextDeregistrations(before.deregistrations, {
     listed: observed && { ids: observed.value.brokers.map(({ id }) => id), at: observed.at.mono },
     brokers: brokerStates,
-    responseTimes: before.sessions.responseTimes,
+    responses: before.sessions.responses,
     configs: view.configs?.value,
     elr: view.elr?.value,
   })

@@ -244,7 +244,7 @@ function withBrokers(history: History, brokers: readonly SavedBroker[], now: Ins
     brokerStates: verdicts,
     sessions: {
       ...history.sessions,
-      responseTimes: byId(brokers, ({ answeredAt }) => {
+      responses: byId(brokers, ({ answeredAt }) => {
         if (answeredAt === undefined) return undefined
         return { answeredAt, answeredWall: now.wall - now.mono + answeredAt, lastUnresponsive: undefined }
       }),

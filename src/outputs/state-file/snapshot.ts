@@ -78,7 +78,7 @@ function outageOf(state: State) {
         home: history.liveness?.lastAddresses?.get(id),
         isListed: history.topology?.brokers.some((broker) => broker.id === id) === true,
         unlistedAt: unix(history.deregistrations.unlistedAt.get(id)),
-        answeredAt: unix(history.sessions.responseTimes.get(id)?.answeredAt),
+        answeredAt: unix(history.sessions.responses.get(id)?.answeredAt),
         isDown: verdict?.state === 'down',
         reason,
         startingSince: unix(startingSince),

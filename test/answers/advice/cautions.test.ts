@@ -72,7 +72,7 @@ describe('what is known about the cluster', () => {
         knownFrom,
         brokers: new Map(),
         ends: { counts: new Map(), newest: sawEnd ? [end] : [] },
-        responseTimes: new Map([[3, { answeredAt, answeredWall: 0, lastUnresponsive: undefined }]]),
+        responses: new Map([[3, { answeredAt, answeredWall: 0, lastUnresponsive: undefined }]]),
       }
       return recoverBrokers({ ...lost, history: { ...state.history, sessions } }, [3], 'down')[0]?.notBefore
     }

@@ -10,7 +10,7 @@ export const maxControllerDelayMs = 60_000
 
 /** Whether the controller has had time to bring a broker's replicas online, since the broker or the quorum returned. */
 export function hasSettled({ at, history }: Situation, id: number): boolean {
-  const returnedAt = history.sessions.responseTimes.get(id)?.lastUnresponsive?.to ?? -Infinity
+  const returnedAt = history.sessions.responses.get(id)?.lastUnresponsive?.to ?? -Infinity
   return at.mono - Math.max(returnedAt, history.changedAt.quorum) >= maxControllerDelayMs
 }
 

@@ -27,7 +27,7 @@ export function topicsWithLostCopies({ history, at }: Situation, broker: number)
   // When the broker left the cluster. Its last response is the fallback, because without a quorum Kafka goes on listing
   // a broker that has died.
   const leftAt = unlistedAt.has(broker)
-    ? (unlistedAt.get(broker) ?? lastResponseAt(history.sessions.responseTimes, broker))
+    ? (unlistedAt.get(broker) ?? lastResponseAt(history.sessions.responses, broker))
     : undefined
   const hasRejoined = (loss: LossEvent): boolean =>
     leftAt !== undefined && at.wall - (at.mono - leftAt) > loss.at + rejoinedAfterMs

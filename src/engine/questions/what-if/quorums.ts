@@ -290,7 +290,7 @@ function votersShuttingDown({ history, judgement, at }: Situation): readonly num
     const broker = judgement.brokers.get(id)
     if (broker?.state !== 'up') return broker?.session.isStopping === true
     const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
-    const returnedAt = history.sessions.responseTimes.get(id)?.lastUnresponsive?.to ?? -Infinity
+    const returnedAt = history.sessions.responses.get(id)?.lastUnresponsive?.to ?? -Infinity
     return returnedAt < leftAt && at.mono - leftAt < maxHandoverMs
   })
 }

@@ -58,7 +58,7 @@ function isrsAsOf(situation: JudgedFacts): number | undefined {
   if (judgement.reachable === true && view.topology !== undefined) return undefined
   // After an exporter restart, use the last time that any broker answered, which the state file preserves. A broker
   // that has responded since then says nothing about the age of the saved ISRs.
-  const answers = [...history.sessions.responseTimes].flatMap(([id, { answeredAt }]) =>
+  const answers = [...history.sessions.responses].flatMap(([id, { answeredAt }]) =>
     judgement.brokers.get(id)?.state === 'up' ? [] : answeredAt,
   )
   const readAt = history.topologyAt?.last ?? Math.max(...answers)
@@ -226,7 +226,7 @@ export function firstToStart(situation: Situation, all: readonly number[]): read
 
 function lastToAnswer({ history }: JudgedFacts, ids: readonly number[]): readonly number[] {
   const answers = ids.flatMap((id) => {
-    const answeredAt = history.sessions.responseTimes.get(id)?.answeredAt
+    const answeredAt = history.sessions.responses.get(id)?.answeredAt
     return answeredAt !== undefined && Number.isFinite(answeredAt) ? [{ id, answeredAt }] : []
   })
   if (answers.length === 0) return ids

@@ -65,7 +65,7 @@ function expiryOf(
   const leader = view.zookeeper && leadingServer(view.zookeeper.value)
   if (leader === undefined) return undefined
   const timeoutMs = known.timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, broker)
-  const answeredAt = history.responseTimes.get(broker)?.answeredWall ?? Number.NaN
+  const answeredAt = history.responses.get(broker)?.answeredWall ?? Number.NaN
   const canEstimate = brokers.get(broker)?.state === 'down' && timeoutMs !== undefined && !Number.isNaN(answeredAt)
   const { announced } = known
   if (announced !== undefined && now.mono - announced.at.mono <= sessionMaxAgeMs(view.sessions?.value.dump)) {
@@ -75,6 +75,6 @@ function expiryOf(
     if (!isOutdated || announced.expiresAt >= answeredAt + timeoutMs) return { at: announced.expiresAt, basis: 'dump' }
   }
   if (!canEstimate) return undefined
-  const isElectedSince = history.leaderChangedAt > (history.responseTimes.get(broker)?.answeredAt ?? -Infinity)
+  const isElectedSince = history.leaderChangedAt > (history.responses.get(broker)?.answeredAt ?? -Infinity)
   return { at: (isElectedSince ? wallOf(history.leaderChangedAt, now) : answeredAt) + timeoutMs, basis: 'estimate' }
 }

@@ -14,14 +14,15 @@ interface BrokerResponses {
 
 const never: BrokerResponses = { answeredAt: -Infinity, answeredWall: Number.NaN, lastUnresponsive: undefined }
 
-export type ResponseTimes = ReadonlyMap<number, BrokerResponses>
+/** When each broker responded, by broker id. */
+export type ResponseHistory = ReadonlyMap<number, BrokerResponses>
 
-export function nextResponseTimes(
-  before: ResponseTimes,
+export function nextResponseHistory(
+  before: ResponseHistory,
   brokers: BrokerVerdicts,
   brokersBefore: BrokerVerdicts,
   at: Instant,
-): ResponseTimes {
+): ResponseHistory {
   const next = new Map<number, BrokerResponses>()
   for (const [id, { state }] of brokers) {
     const known = before.get(id) ?? never
@@ -55,7 +56,7 @@ export function unresponsiveMs(
 }
 
 /** `mono` ms of the broker's last response. undefined: it has never responded. */
-export function lastResponseAt(responseTimes: ResponseTimes, broker: number): number | undefined {
-  const at = responseTimes.get(broker)?.answeredAt
+export function lastResponseAt(responses: ResponseHistory, broker: number): number | undefined {
+  const at = responses.get(broker)?.answeredAt
   return at === never.answeredAt ? undefined : at
 }

@@ -174,7 +174,7 @@ function lastPartitionsOf(
 
 /** Unlike `hasEverResponded`, this also counts a response from before a restart of the exporter. */
 function wasEverReached({ sessions }: EarlierVerdicts, id: number): boolean {
-  return lastResponseAt(sessions.responseTimes, id) !== undefined
+  return lastResponseAt(sessions.responses, id) !== undefined
 }
 
 /** The brokers that fail their probes, while the cluster shows that they run and replicate. */
@@ -441,7 +441,7 @@ function byCommits(
   id: number,
   last: ProbeFailurePeriod,
 ): Partial<ProbeFailurePeriod> {
-  const answeredAt = lastResponseAt(before.sessions.responseTimes, id) ?? -Infinity
+  const answeredAt = lastResponseAt(before.sessions.responses, id) ?? -Infinity
   if (offsets === undefined || topology === undefined || now.mono - answeredAt > isrHoldsForMs) return {}
   const firstOffsets = last.firstOffsets ?? (offsets.at.mono > answeredAt + minFetchingMs ? offsets.value : undefined)
   // Wait for metadata that is newer than the offsets, because older metadata may list a follower that a failover has

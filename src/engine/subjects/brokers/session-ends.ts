@@ -4,7 +4,7 @@
  */
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import type { Instant } from '../../../model/time/instant.ts'
-import { unresponsiveMs, type ResponseTimes } from './responses.ts'
+import { unresponsiveMs, type ResponseHistory } from './responses.ts'
 import { defaultSessionTimeoutMs, shortestZookeeperTimeoutMs } from './session-timeout.ts'
 import type { AnnouncedExpiry, BrokerSession, SessionContext } from './sessions.ts'
 
@@ -74,7 +74,7 @@ export function withEnd(
   { session, announced, timeoutMs }: BrokerSession,
   at: Instant,
   isAbandoned: boolean,
-  responseTimes: ResponseTimes,
+  responses: ResponseHistory,
   { brokers, view }: SessionContext,
 ): Ends {
   const { counts, newest } = ends
@@ -87,7 +87,7 @@ export function withEnd(
     endedAt: at.wall,
     announced: announced && { ...announced, askedAt: announced.at.wall },
     timeoutMs: shortestZookeeperTimeoutMs(timeout, view.configs?.value, broker),
-    silentMs: unresponsiveMs(responseTimes.get(broker), isDown, at.mono, timeout ?? 0),
+    silentMs: unresponsiveMs(responses.get(broker), isDown, at.mono, timeout ?? 0),
   })
   const previous = counts.get(broker) ?? noEnds
   return {

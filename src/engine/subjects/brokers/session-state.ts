@@ -118,7 +118,7 @@ function unrenewedForMs(evidence: SessionEvidence, id: number): number {
   const renewals = [
     electedAt,
     quorumLostAt,
-    lastResponseAt(sessionHistory.responseTimes, id),
+    lastResponseAt(sessionHistory.responses, id),
     runningUnreachable.aliveAt.get(id),
   ].filter((time) => time !== undefined)
   return at.mono - Math.max(watchedSince, ...renewals)
@@ -167,7 +167,7 @@ function hasStoppedFetching({ view, elections: { alive, isQuorumOfCluster } }: S
  * unresponsive when the exporter started may have been so for hours, while it kept its session.
  */
 function wasFailureSeen({ at, sessionHistory, watchedSince = at.mono }: SessionEvidence, id: number): boolean {
-  const answeredAt = lastResponseAt(sessionHistory.responseTimes, id) ?? -Infinity
+  const answeredAt = lastResponseAt(sessionHistory.responses, id) ?? -Infinity
   return watchedSince - answeredAt < restartMs
 }
 
@@ -243,7 +243,7 @@ function mayBeRegistered({ at, view, sessionHistory }: SessionEvidence, id: numb
 }
 
 function isShuttingDown(evidence: SessionEvidence, id: number): boolean {
-  const answeredAt = lastResponseAt(evidence.sessionHistory.responseTimes, id)
+  const answeredAt = lastResponseAt(evidence.sessionHistory.responses, id)
   return isPortClosed(downReasonOf(evidence, id)) && hasJustHandedOver(evidence.handovers, id, answeredAt)
 }
 
@@ -254,7 +254,7 @@ function isShuttingDown(evidence: SessionEvidence, id: number): boolean {
 function isNewProcess({ sessionHistory: sessions }: SessionEvidence, id: number): boolean {
   const foundAt = sessions.brokers.get(id)?.foundAt
   if (foundAt === undefined || sessions.firstAt === undefined || foundAt <= sessions.firstAt) return false
-  const answeredAt = lastResponseAt(sessions.responseTimes, id)
+  const answeredAt = lastResponseAt(sessions.responses, id)
   return answeredAt === undefined || foundAt - answeredAt > restartMs
 }
 

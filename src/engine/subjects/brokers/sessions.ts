@@ -12,7 +12,7 @@ import { leadingServer } from '../../../model/facts/zookeeper.ts'
 import type { BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { isLeaderDump, type AcceptedDump } from './leader-dump.ts'
-import { lastResponseAt, nextResponseTimes, type ResponseTimes } from './responses.ts'
+import { lastResponseAt, nextResponseHistory, type ResponseHistory } from './responses.ts'
 import { withEnd, type Ends } from './session-ends.ts'
 
 export interface SessionHistory {
@@ -28,7 +28,7 @@ export interface SessionHistory {
    * so no election has happened since that read.
    */
   readonly connected?: { readonly id: Znodes['connection']; readonly since: number }
-  readonly responseTimes: ResponseTimes
+  readonly responses: ResponseHistory
   /**
    * KRaft: brokers that have stopped responding to the exporter, but have kept fetching the metadata log ever since.
    */
@@ -48,7 +48,7 @@ export function noSessions(now: number): SessionHistory {
     knownFrom: undefined,
     firstAt: undefined,
     lastDump: undefined,
-    responseTimes: new Map(),
+    responses: new Map(),
     stillFetching: new Set(),
     leader: '',
     leaderChangedAt: now,
@@ -67,8 +67,8 @@ export function nextSessions(before: SessionHistory, arrived: FactName, context:
   const { view, now } = context
   if (arrived === 'liveness' && view.liveness !== undefined) {
     const { brokers, brokersBefore } = context
-    const responseTimes = nextResponseTimes(before.responseTimes, brokers, brokersBefore, view.liveness.at)
-    return { ...before, responseTimes, stillFetching: nextStillFetching(before.stillFetching, context) }
+    const responses = nextResponseHistory(before.responses, brokers, brokersBefore, view.liveness.at)
+    return { ...before, responses, stillFetching: nextStillFetching(before.stillFetching, context) }
   }
   if (arrived === 'quorum') return { ...before, stillFetching: nextStillFetching(before.stillFetching, context) }
   if (arrived === 'zookeeper' && view.zookeeper !== undefined) {
@@ -132,7 +132,7 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
     if (known !== undefined && isSuperseded({ session, czxid }, known, ends)) continue
     if (known !== undefined && known.session !== session) {
       const isAbandoned = wasReplacedWithoutGap(known, value) || hasAnsweredSince(known.seenAt, broker, before, context)
-      ends = withEnd(ends, broker, known, known.missingSince ?? at, isAbandoned, before.responseTimes, context)
+      ends = withEnd(ends, broker, known, known.missingSince ?? at, isAbandoned, before.responses, context)
     }
     const found = { czxid, exporterSession: exporterSession.id, connection }
     brokers.set(broker, { ...seenSession(known, session, at), ...found })
@@ -142,7 +142,7 @@ function takeZnodes(before: SessionHistory, znodes: Observed<Znodes>, context: S
     const since = missingSinceOf(known, view, at)
     const isAlive = hasAnsweredSince(known.seenAt, broker, before, context)
     if (isEndCertain(known, at.mono - since.mono, isAlive, value) && hasCurrentData(server, view)) {
-      ends = withEnd(ends, broker, known, since, isAlive, before.responseTimes, context)
+      ends = withEnd(ends, broker, known, since, isAlive, before.responses, context)
       brokers.delete(broker)
     } else brokers.set(broker, { ...known, missingSince: since })
   }
@@ -210,7 +210,7 @@ function withChangeTime(before: SessionHistory, after: SessionHistory, now: Inst
 export function hasNoSession(sessions: SessionHistory, id: number, at: Instant): boolean {
   if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
   const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
-  const answeredAt = lastResponseAt(sessions.responseTimes, id) ?? -Infinity
+  const answeredAt = lastResponseAt(sessions.responses, id) ?? -Infinity
   // The first list of sessions also counts, if it is newer than the broker's last response. This is needed after a
   // restart of the exporter, because the state file has the last response, but not the end of a session.
   const firstListAt = at.mono - (at.wall - sessions.knownFrom)
@@ -252,7 +252,7 @@ function takeDump(before: SessionHistory, dump: SessionDump, context: SessionCon
     if (known !== undefined && at.mono < known.seenAt.mono) continue
     if (known !== undefined && known.session !== session) {
       const isAbandoned = dump.sessions.has(known.session) || hasAnsweredSince(known.seenAt, broker, before, context)
-      ends = withEnd(ends, broker, known, known.missingSince ?? at, isAbandoned, before.responseTimes, context)
+      ends = withEnd(ends, broker, known, known.missingSince ?? at, isAbandoned, before.responses, context)
     }
     brokers.set(broker, seenSession(known, session, at))
   }
@@ -266,7 +266,7 @@ function takeDump(before: SessionHistory, dump: SessionDump, context: SessionCon
       brokers.set(broker, { ...known, missingSince: since, unlisted: { epoch, at: at.mono } })
     } else if (confirmsEnd(dump, known.unlisted, context.view)) {
       const isAlive = hasAnsweredSince(known.seenAt, broker, before, context)
-      ends = withEnd(ends, broker, known, since, isAlive, before.responseTimes, context)
+      ends = withEnd(ends, broker, known, since, isAlive, before.responses, context)
       brokers.delete(broker)
     }
   }
@@ -316,10 +316,10 @@ function hasCurrentData(server: string, { zookeeper }: View): boolean {
 function hasAnsweredSince(
   since: Instant,
   broker: number,
-  { responseTimes }: SessionHistory,
+  { responses }: SessionHistory,
   { brokers }: SessionContext,
 ): boolean {
-  const answering = responseTimes.get(broker)
+  const answering = responses.get(broker)
   if (answering === undefined || brokers.get(broker)?.state !== 'up') return false
   return answering.lastUnresponsive === undefined || answering.lastUnresponsive.to < since.mono
 }

@@ -8,7 +8,7 @@ import { listLength } from '../../../model/helpers/int-lists.ts'
 import { noLeader, type EligibleReplicas, type Elr } from '../../../model/facts/topology.ts'
 import type { FactName, Observed } from '../../../model/view.ts'
 import type { BrokerVerdicts } from '../brokers/brokers.ts'
-import { lastResponseAt, type ResponseTimes } from '../brokers/responses.ts'
+import { lastResponseAt, type ResponseHistory } from '../brokers/responses.ts'
 import { kraftTimeoutMs } from '../brokers/session-timeout.ts'
 import { derive, type Memo } from '../memo.ts'
 import { minIsrPending, minIsrUnknown, neededInSync } from './min-isr.ts'
@@ -114,7 +114,7 @@ interface DeregistrationInputs {
   /** The brokers of a newly arrived topology, and when that topology was requested. */
   readonly listed: { readonly ids: readonly number[]; readonly at: number } | undefined
   readonly brokers: BrokerVerdicts
-  readonly responseTimes: ResponseTimes
+  readonly responses: ResponseHistory
   readonly configs: Configs | undefined
   readonly elr: Elr | undefined
 }
@@ -125,7 +125,7 @@ interface DeregistrationInputs {
  */
 export function nextDeregistrations(
   before: Deregistrations,
-  { listed, brokers, responseTimes, configs, elr }: DeregistrationInputs,
+  { listed, brokers, responses, configs, elr }: DeregistrationInputs,
 ): Deregistrations {
   const unlistedAt = listed === undefined ? before.unlistedAt : nextUnlisted(before.unlistedAt, listed.ids, listed.at)
   const relistedAt = [...brokers].flatMap(([id, { state }]): readonly (readonly [number, number])[] => {
@@ -136,7 +136,7 @@ export function nextDeregistrations(
   })
   const maxDelayMs = kraftTimeoutMs(configs) / 2
   const clean = [...brokers].flatMap(([id, { state }]) => {
-    const [leftAt, answeredAt] = [unlistedAt.get(id), lastResponseAt(responseTimes, id)]
+    const [leftAt, answeredAt] = [unlistedAt.get(id), lastResponseAt(responses, id)]
     if (state !== 'down' || leftAt === undefined || answeredAt === undefined) return []
     const delayMs = leftAt - answeredAt
     return delayMs > -closingMs && delayMs < maxDelayMs ? [id] : []

@@ -43,7 +43,7 @@ export function sessionEndOf(
   { id, lostAt, givenUpAt = Infinity }: FailedServer,
   { history, at }: Situation,
 ): SessionEnd | undefined {
-  const { lastUnresponsive } = history.sessions.responseTimes.get(Number(id)) ?? {}
+  const { lastUnresponsive } = history.sessions.responses.get(Number(id)) ?? {}
   const returnedAt = lastUnresponsive === undefined ? -Infinity : wallOf(lastUnresponsive.to, at)
   const from = Math.max(lostAt - leavesWithinMs, returnedAt <= lostAt ? returnedAt : -Infinity)
   const ends = history.sessions.ends.newest.filter((end) => end.broker === Number(id) && end.at.wall >= from)
@@ -98,7 +98,7 @@ function isTreatedAsAlive(
  */
 function hasAnyBrokerStayedUp(lostAt: number, { judgement, history, at }: Situation): boolean {
   return [...judgement.brokers].some(([id, { state }]) => {
-    const { lastUnresponsive } = history.sessions.responseTimes.get(id) ?? {}
+    const { lastUnresponsive } = history.sessions.responses.get(id) ?? {}
     return state === 'up' && (lastUnresponsive === undefined || wallOf(lastUnresponsive.to, at) < lostAt)
   })
 }

@@ -275,7 +275,7 @@ function isNewlyDown(server: Server, { records, seen }: FailoverHistory, { judge
  */
 function wasFoundDown({ kind, id, since }: Server, { seen }: FailoverHistory, { history, at }: Situation): boolean {
   if (kind !== 'broker') return !seen.has(serverKey({ kind, id }))
-  const answeredAt = history.sessions.responseTimes.get(Number(id))?.answeredAt
+  const answeredAt = history.sessions.responses.get(Number(id))?.answeredAt
   if (answeredAt === undefined || answeredAt < history.startedAt) return true
   return (since ?? at.mono) - answeredAt > maxJudgementGapMs
 }

@@ -47,7 +47,7 @@ export function unresponsiveSinceOf(
 function hasLostRegistration({ history, at }: Situation, id: number): boolean {
   const unlistedAt = history.registrations.unlistedSince.get(id)
   if (unlistedAt === undefined) return false
-  const startedAt = history.sessions.responseTimes.get(id)?.lastUnresponsive?.to
+  const startedAt = history.sessions.responses.get(id)?.lastUnresponsive?.to
   const isRegisteringLate = startedAt !== undefined && unlistedAt - startedAt < leavesWithinMs
   return at.mono - unlistedAt >= leavesWithinMs && !isRegisteringLate
 }

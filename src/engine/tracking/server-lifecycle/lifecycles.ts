@@ -102,7 +102,7 @@ function follow(process: Process, situation: Situation): Followed {
 }
 
 function lastResponseOf({ kind, id }: Process, { history }: Situation): number | undefined {
-  return kind === 'broker' ? lastResponseAt(history.sessions.responseTimes, Number(id)) : undefined
+  return kind === 'broker' ? lastResponseAt(history.sessions.responses, Number(id)) : undefined
 }
 
 /** After a restart of the exporter, the outage continues from what the state file has of it. */

@@ -116,7 +116,7 @@ const promptDeregistration: CleanStopProof = (
   // report. ZooKeeper may shorten a long timeout, so no more than the default is assumed.
   if (history.mode === 'kraft' || sessionMs === undefined) return false
   const timeoutMs = Math.min(sessionMs, defaultSessionTimeoutMs.zookeeper)
-  const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
+  const answeredAt = lastResponseAt(history.sessions.responses, id) ?? -Infinity
   // Measure from the last response or the recorded failure, whichever is earlier. A broker counts as responding until
   // its probe times out, which is later than the failure time that the probe gives.
   return givenUpAt - Math.min(lostAt, wallOf(answeredAt, at)) <= minSessionShare * timeoutMs
@@ -164,7 +164,7 @@ function isPresumedClean(broker: UnresponsiveBroker): boolean {
   if (log.shutdown?.until !== undefined) return true
   // A single broker hands over no leadership, and no other broker can report that it has left.
   if (judgement.brokers.size === 1) return hasExited(broker) || log.shutdown !== undefined
-  const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
+  const answeredAt = lastResponseAt(history.sessions.responses, id) ?? -Infinity
   const timeoutMs =
     history.mode === 'kraft'
       ? sessionTimeoutMs(id, situation)
