@@ -22,7 +22,6 @@ const updateSnapshots = (files: readonly string[]): readonly Command[] => [
 const steps: Readonly<Record<string, { readonly about: string; readonly commands: readonly Command[] }>> = {
   docs: { about: "the rule files, the schemas and the manual's tables", commands: [script('scripts/docs/main.ts')] },
   dashboards: { about: "the dashboards' JSON", commands: [script('dashboards/build.ts')] },
-  api: { about: 'the list of promised API', commands: [script('test/suites/compatibility/add.ts')] },
   snapshots: {
     about: 'the golden files and snapshots of the unit tests',
     commands: updateSnapshots(withSnapshots.filter((file) => !isSlow(file))),

@@ -1,5 +1,5 @@
 /**
- * The JSON documents that the exporter serves, under their names in the promise lists. Only the compiler reads this
+ * The JSON documents that the exporter serves, under their names in released.txt. Only the compiler reads this
  * file.
  */
 import type { CheckResult, FleetCheckResult } from '../../../src/commands/check/check-json.ts'

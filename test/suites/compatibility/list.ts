@@ -1,36 +1,34 @@
-/** Reads the promise lists and appends to them. Never removes an entry. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+/** Reads the snapshot of the last release's public API, and the list of deliberate removals from it. */
+import { readFileSync } from 'node:fs'
 
-const folder = new URL('./', import.meta.url)
+export const releasedFile = new URL('released.txt', import.meta.url)
+export const removedFile = new URL('removed.txt', import.meta.url)
 
-/** The additions since the last release. Every other list is frozen. */
-export const unreleased = 'unreleased.txt'
-
-export const addCommand = 'npm run regenerate -- api'
-
-export function listNames(): readonly string[] {
-  return readdirSync(folder).filter((name) => name.endsWith('.txt'))
+export interface Removal {
+  /** An entry of the snapshot, in which `*` stands for any text. */
+  readonly pattern: string
+  /** The words by which the changelog names what was removed. */
+  readonly name: string
 }
 
-export function entriesOf(list: string): readonly string[] {
-  const lines = readFileSync(new URL(list, folder), 'utf8').split(/\r?\n/)
-  return lines.filter((line) => line !== '')
+function linesOf(file: URL): readonly string[] {
+  const lines = readFileSync(file, 'utf8').split(/\r?\n/)
+  return lines.filter((line) => line !== '' && !line.startsWith('#'))
 }
 
-export function promised(): ReadonlySet<string> {
-  return new Set(listNames().flatMap(entriesOf))
+export function released(): readonly string[] {
+  return linesOf(releasedFile)
 }
 
-/** By code unit, so that the order does not depend on the locale. */
-export function sorted(entries: Iterable<string>): readonly string[] {
-  return [...new Set(entries)].sort()
+export function removals(): readonly Removal[] {
+  return linesOf(removedFile).map((line) => {
+    const [pattern, name] = line.split(' | ')
+    if (!pattern || !name) throw new Error(`removed.txt: expected "PATTERN | NAME", but found "${line}"`)
+    return { pattern, name }
+  })
 }
 
-export function missingFrom(set: ReadonlySet<string>, entries: Iterable<string>): readonly string[] {
-  return sorted(entries).filter((entry) => !set.has(entry))
-}
-
-export function addUnreleased(entries: readonly string[]): void {
-  const all = sorted([...entriesOf(unreleased), ...entries])
-  writeFileSync(new URL(unreleased, folder), all.map((entry) => `${entry}\n`).join(''))
+export function matches({ pattern }: Removal, entry: string): boolean {
+  const literals = pattern.split('*').map((text) => text.replaceAll(/\W/g, '\\$&'))
+  return new RegExp(`^${literals.join('.*')}$`).test(entry)
 }

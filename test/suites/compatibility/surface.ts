@@ -1,6 +1,6 @@
 /**
- * Enumerates the product's current public API in the format of the promise lists, from its tables, types and behaviour.
- * The lists only supply candidates, which are then tested against the product.
+ * Enumerates the product's current public API in the format of released.txt, from its tables, types and behaviour.
+ * The released entries only supply candidates, which are then tested against the product.
  */
 import { readFileSync } from 'node:fs'
 import { Readable, Writable } from 'node:stream'
@@ -38,6 +38,7 @@ import { catalogueOptions } from '../../../testbed/scenes/exposition.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
 import { fleetOf, member } from '../../../testbed/scenes/fleet-scenes.ts'
 import { depsWith } from '../../../testbed/scenes/web-deps.ts'
+import { isDead, printedLinks } from '../docs/links.ts'
 import { Compiled } from './compiled.ts'
 import { exitCodes } from './exit-codes.ts'
 import { analyzeRuns, keyPaths } from './json-output.ts'
@@ -48,9 +49,9 @@ type Entries = readonly string[]
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
 const tagged = (tag: string, entries: Entries): Entries => entries.map((entry) => `${tag} ${entry}`)
 
-export async function surface(promised: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+export async function surface(released: Entries): Promise<ReadonlySet<string>> {
   const candidates = (tag: string): Entries =>
-    [...promised].filter((entry) => entry.startsWith(`${tag} `)).map((entry) => entry.slice(tag.length + 1))
+    released.filter((entry) => entry.startsWith(`${tag} `)).map((entry) => entry.slice(tag.length + 1))
   const compiled = new Compiled(pathOf('../../../src/main.ts'), pathOf('json-types.ts'))
   const entries = [
     ...tagged('flag', flags(candidates('flag'))),
@@ -65,6 +66,10 @@ export async function surface(promised: ReadonlySet<string>): Promise<ReadonlySe
     ...tagged('http-status', await httpStatuses()),
     ...tagged('exit-code', await exitCodes(run)),
     ...tagged('anchor', runbookAnchors()),
+    ...tagged(
+      'link',
+      [...printedLinks(), ...candidates('link')].filter((link) => !isDead(link)),
+    ),
     ...tagged('json', [...compiled.jsonKeys(), ...(await analyzeKeys()), ...messageKeys()]),
   ]
   for (const name of compiled.subcommands()) {
@@ -222,7 +227,7 @@ async function evictionRoutes(): Promise<Entries> {
   return served
 }
 
-/** Alerts link to these. test/suites/docs/links.test.ts checks the other links that a release prints. */
+/** The sections of the runbook as the exporter serves it. Alerts link to them. */
 function runbookAnchors(): Entries {
   const file = 'docs/runbooks.md'
   const html = runbookView(readFileSync(pathOf(`../../../${file}`), 'utf8')).body.toString()
