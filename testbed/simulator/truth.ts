@@ -109,7 +109,7 @@ export class Truth {
   /** The blocked links (`3<1`) and hung disks (`3`) that have made writes fail visibly for the stated bound. */
   readonly #exposed = new Set<string>()
   /**
-   * Topic -> the outdated min ISR that the exporter last read. docs/reference/verdicts.md: "the topic configs may be
+   * Topic -> the outdated min ISR that the exporter last read. Decision 0023: "the topic configs may be
    * five minutes old".
    */
   #staleMinIsr: ReadonlyMap<string, number> = new Map()

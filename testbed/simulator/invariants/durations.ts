@@ -80,7 +80,7 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
   const from = storyTimeOf(Date.parse(failover.from))
   const until = failover.until === undefined ? Infinity : storyTimeOf(Date.parse(failover.until))
   if (![...truth.outages.values()].flat().every((outage) => outage.from <= until && outage.until >= from)) return
-  // docs/reference/verdicts.md, "Failovers": time counts only if the record's server has a replica of the partition.
+  // Decision 0031: time counts only if the record's server has a replica of the partition.
   const isUnrelated = ({ topic, replicas }: Partition): boolean =>
     !failover.members.some(({ kind, id }) => kind === 'broker' && replicas.includes(Number(id))) &&
     truth.outages.has(topic)
