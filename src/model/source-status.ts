@@ -8,8 +8,6 @@ export interface SourceStatus {
    * server.
    */
   readonly maxAgeMs: number
-  /** For a source of probes: `host:port` -> the longest of its last three probes, in ms. */
-  readonly responseTimes?: ReadonlyMap<string, number>
   /** Whether the last poll produced a fact. Undefined until the first poll has finished. */
   readonly up?: boolean | undefined
   /**

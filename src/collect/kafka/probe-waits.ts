@@ -34,10 +34,10 @@ export interface WaitsSetup {
   /** The response time in ms to expect until the address has responded once, such as that of the other brokers. */
   readonly expectedMs?: () => number
   /**
-   * Called as soon as a response has been measured, with the new response time and the time that deadlines should
-   * allow for, both in ms. The second is 0 once a single pause has ended.
+   * Called as soon as a response has been measured, with the response time that deadlines should allow for, in ms. It
+   * is 0 once a single pause has ended.
    */
-  readonly measured?: (responseMs: number, nextResponseMs: number) => void
+  readonly measured?: (nextResponseMs: number) => void
 }
 
 export class ProbeWaits {
@@ -71,7 +71,7 @@ export class ProbeWaits {
   forget(): void {
     this.#responseTime.forget()
     this.#lastSlow = { at: -Infinity, isRepeated: false }
-    this.#setup.measured?.(0, 0)
+    this.#setup.measured?.(0)
   }
 
   /** The deadline for one round trip. */
@@ -131,7 +131,7 @@ export class ProbeWaits {
     if (tookMs > slowResponseMs) this.#noteSlow(sentAt, now)
     else if (probeApis.has(call.api))
       this.#hasPauseEnded = this.responseMs > slowResponseMs && !this.#lastSlow.isRepeated
-    this.#setup.measured?.(this.responseMs, this.#nextResponseMs)
+    this.#setup.measured?.(this.#nextResponseMs)
   }
 
   #noteSlow(sentAt: number, now: number): void {

@@ -15,8 +15,6 @@ export interface RequestCounters {
    * and the maximum age of the poll's result.
    */
   waitsFor?(responseMs: number): void
-  /** Records a probed address's response time. Undefined removes the address. */
-  probed?(target: string, responseMs: number | undefined): void
   /** Records that the responses are larger than the exporter accepts. This is reported until a poll succeeds. */
   overLimit?(excess: OverLimit): void
 }

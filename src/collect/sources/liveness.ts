@@ -45,6 +45,12 @@ const pollsPerRound = 2
  */
 const firstPollTimeoutMs = 1_000
 
+/**
+ * How often the result is renewed if only the response times have changed. They differ in every probe, and the engine
+ * judges the cluster again for each new result.
+ */
+const responseTimesIntervalMs = 10_000
+
 export class LivenessSource implements Source<Liveness> {
   readonly apis = ['ApiVersions', 'Metadata', 'DescribeConfigs']
   readonly pace: Pace
@@ -65,7 +71,8 @@ export class LivenessSource implements Source<Liveness> {
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
   #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'slow'> = {}
-  #lastResult: Liveness | undefined
+  /** The last new result, and when it was built (`mono` ms). */
+  #last: { readonly result: Liveness; readonly at: number } | undefined
   /** Called when a target's state changes during a poll. */
   #onChange: (() => void) | undefined
 
@@ -107,7 +114,7 @@ export class LivenessSource implements Source<Liveness> {
       ...(throttled.length > 0 && { throttled }),
       ...(slow.size > 0 && { slow }),
     }
-    if (!isDeepStrictEqual(fromGates, this.#fromGates)) this.#cachedResult = undefined
+    if (!isDeepStrictEqual(fromGates, this.#fromGates) || this.#areResponseTimesDue) this.#cachedResult = undefined
     this.#fromGates = fromGates
     return (this.#cachedResult ??= this.#result())
   }
@@ -130,6 +137,14 @@ export class LivenessSource implements Source<Liveness> {
     return slow
   }
 
+  get #areResponseTimesDue(): boolean {
+    return this.#options.clock().mono - (this.#last?.at ?? -Infinity) >= responseTimesIntervalMs
+  }
+
+  #responseTimes(): ReadonlyMap<string, number> {
+    return new Map(Array.from(this.#probers, ([text, { responseMs }]) => [text, responseMs]))
+  }
+
   #targets(): Liveness['targets'] {
     const targets = new Map<string, TargetState>()
     for (const [address, { state }] of this.#probers) if (state !== undefined) targets.set(address, state)
@@ -147,8 +162,13 @@ export class LivenessSource implements Source<Liveness> {
     const result = { targets, cluster, lastAddresses: this.#lastAddresses, ...this.#fromGates, ...own }
     // Return the previous object if the result is unchanged. Each topology brings a new list of known brokers, which
     // rarely changes the result.
-    const isSame = [...targets.values()].every(({ up }) => up) && isDeepStrictEqual(result, this.#lastResult)
-    return (this.#lastResult = isSame ? (this.#lastResult ?? result) : result)
+    const last = this.#areResponseTimesDue ? undefined : this.#last?.result
+    const isSame =
+      [...targets.values()].every(({ up }) => up) &&
+      isDeepStrictEqual({ ...result, responseTimes: last?.responseTimes }, last)
+    if (last !== undefined && isSame) return last
+    this.#last = { result: { ...result, responseTimes: this.#responseTimes() }, at: this.#options.clock().mono }
+    return this.#last.result
   }
 
   close(): void {
@@ -194,7 +214,6 @@ export class LivenessSource implements Source<Liveness> {
       prober.close()
       this.#probers.delete(text)
       this.#onOwnHost.delete(text)
-      this.#options.counters.probed?.(text, undefined)
     }
     this.#options.gates?.retainOnly(wanted)
     for (const text of wanted) if (!this.#probers.has(text)) this.#probers.set(text, this.#prober(text))
@@ -227,9 +246,8 @@ export class LivenessSource implements Source<Liveness> {
         notify()
       },
       expectedMs: () => Math.max(0, ...Array.from(this.#probers.values(), ({ responseMs }) => responseMs)),
-      measured: (responseMs, nextResponseMs) => {
+      measured: (nextResponseMs) => {
         if (gate !== undefined) gate.probeMs = nextResponseMs
-        counters.probed?.(text, responseMs)
       },
       sent: (api) => counters.sent(api),
       failed: (failure) => {

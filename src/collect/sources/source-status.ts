@@ -23,7 +23,6 @@ export class SourceCounters implements Counters {
   #busyMs = 0
   /** The longest response time that the running poll, and the poll before it, have waited for. */
   #waitedFor = { running: 0, last: 0 }
-  readonly #responseTimes = new Map<string, number>()
   #refusal: string | undefined
   #overLimit: OverLimit | undefined
   readonly #sent = new Map<string, number>()
@@ -43,7 +42,6 @@ export class SourceCounters implements Counters {
       maxAgeMs: this.maxAgeMs,
       sent: new Map(this.#sent),
       errors: errors(),
-      ...(this.#responseTimes.size > 0 && { responseTimes: new Map(this.#responseTimes) }),
     })
   }
 
@@ -59,12 +57,6 @@ export class SourceCounters implements Counters {
   waitsFor(responseMs: number): void {
     if (responseMs <= this.#waitedFor.running) return
     this.#waitedFor.running = responseMs
-    this.#cachedStatus = undefined
-  }
-
-  probed(target: string, responseMs: number | undefined): void {
-    if (responseMs === undefined) this.#responseTimes.delete(target)
-    else this.#responseTimes.set(target, responseMs)
     this.#cachedStatus = undefined
   }
 

@@ -16,6 +16,7 @@ import { Store, type State } from '../../engine/store.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
+import { longestResponseMs } from '../../engine/questions/brokers/response-times.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { probeFailureIfRunning } from '../../engine/subjects/brokers/brokers.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
@@ -278,10 +279,6 @@ function withoutSecondarySources(state: State): State {
 export function awaitsProofOfLife(state: State): boolean {
   const brokers = [...state.judgement.brokers.values()]
   return mayTurnOutAlive(state) && brokers.some((broker) => broker.state !== 'up' && !probeFailureIfRunning(broker))
-}
-
-function longestResponseMs({ sources }: State): number {
-  return Math.max(0, ...(sources.get('liveness')?.responseTimes?.values() ?? []))
 }
 
 function isNewlySlow({ judgement, at }: State): boolean {

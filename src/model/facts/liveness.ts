@@ -105,6 +105,11 @@ export interface Liveness {
    * Absent if there are none.
    */
   readonly unanswered?: UnansweredByAddress | undefined
+  /**
+   * `host:port` -> the longest of its last three probes, in ms. While nothing else in this fact changes, the times can
+   * be 10 s old. A time that is slow, or has just been, changes `slow` and is therefore current.
+   */
+  readonly responseTimes?: ReadonlyMap<string, number> | undefined
   /** `host:port` -> its response times, for each address that responds slowly. Absent if there are none. */
   readonly slow?: ReadonlyMap<string, SlowResponses> | undefined
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */

@@ -278,6 +278,17 @@ describe('a poll', () => {
     expect((await source.observe(poll)).targets.get(broker.text)).toMatchObject({ view: { controllerId: 7 } })
   })
 
+  it('renews the response times every 10 s', async () => {
+    const broker = await startBroker()
+    const setup = new Setup([broker])
+    const earlier = await setup.poll()
+    expect([...(earlier.responseTimes?.keys() ?? [])]).toEqual([broker.text])
+    setup.now = 9_999
+    expect(await setup.poll()).toBe(earlier)
+    setup.now = 10_000
+    expect((await setup.poll()).responseTimes).not.toBe(earlier.responseTimes)
+  })
+
   it('reports the newest detail of a failure whose reason is unchanged', async () => {
     let reply = Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')
     const server = createServer((socket) => socket.on('error', () => undefined).once('data', () => socket.write(reply)))

@@ -189,8 +189,10 @@ describe('no broker is slow', () => {
 
 it('has the response time of each broker that is up and has been measured', () => {
   const cluster = slowOn([])
-  cluster.store.counters.liveness.probed(textOf(1), 3)
-  cluster.store.counters.liveness.probed(textOf(2), 2_500)
-  cluster.probes.set(2, down('hung'))
-  expect([...responseTimes(cluster.run(2).store.state)]).toEqual([[1, 3]])
+  const measured = new Map([
+    [textOf(1), 3],
+    [textOf(2), 2_500],
+  ])
+  cluster.store.receives('liveness', { ...liveness({ 1: up(), 2: down('hung'), 3: up() }), responseTimes: measured })
+  expect([...responseTimes(cluster.store.state)]).toEqual([[1, 3]])
 })
