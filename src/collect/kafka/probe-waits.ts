@@ -118,15 +118,18 @@ export class ProbeWaits {
     return waitedMs
   }
 
+  /** When the broker can begin to read a request. A quota delays that by the throttle time of the previous response. */
+  #readFrom(connection: Connection, sentAt: number): number {
+    return Math.max(sentAt, this.#mutedUntil.get(connection) ?? sentAt)
+  }
+
   #measure(connection: Connection, call: Call<unknown>, frame: Buffer, sentAt: number): void {
     const now = unblockedNow()
     this.#hasResponded = true
-    // Subtract the time that is due to a quota. A quota delays the next request, or before Kafka 2.0 the response
-    // itself.
     const throttleMs = throttleTimeMs(call, frame)
-    const mutedMs = (this.#mutedUntil.get(connection) ?? sentAt) - sentAt
-    this.#mutedUntil.set(connection, now + throttleMs)
-    const tookMs = Math.max(0, now - sentAt - Math.max(throttleMs, mutedMs))
+    const heldMs = holdsThrottledResponse(call) ? throttleMs : 0
+    const tookMs = Math.max(0, now - this.#readFrom(connection, sentAt) - heldMs)
+    this.#mutedUntil.set(connection, now + throttleMs - heldMs)
     if (probeApis.has(call.api) || tookMs > this.responseMs) this.#responseTime.note(tookMs)
     if (tookMs > slowResponseMs) this.#noteSlow(sentAt, now)
     else if (probeApis.has(call.api))
@@ -140,4 +143,12 @@ export class ProbeWaits {
     this.#lastSlow = { at: now, isRepeated: sentAt < at ? isRepeated : sentAt - at < overloadGapMs }
     this.#hasPauseEnded = false
   }
+}
+
+/**
+ * Whether a quota delays the very response that reports the throttle time, instead of the next request. Brokers did that
+ * before Kafka 2.0, which added Metadata v6 (KIP-219).
+ */
+function holdsThrottledResponse({ api, version }: Call<unknown>): boolean {
+  return api === 'Metadata' && version < 6
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import net from 'node:net'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { apiKeys } from '../../../src/collect/kafka/api.ts'
 import { Connection, type ConnectionOptions } from '../../../src/collect/kafka/connection.ts'
 import { Logins } from '../../../src/collect/kafka/logins.ts'
 import { saslAuthenticator } from '../../../src/collect/kafka/sasl.ts'
@@ -158,6 +159,23 @@ it('a broker that never responds has at most five connections', async () => {
   await watch(watched, 200_000, () => (most = Math.max(most, broker.open.size)))
   expect([watched.verdict, most]).toEqual(['hung', 5])
 })
+
+it.each([
+  { version: 12, throttleAt: 9, measuredMs: 1_200 },
+  { version: 5, throttleAt: 8, measuredMs: 0 },
+])(
+  'a Metadata v$version response that takes 1200 ms and reports that throttle time counts as $measuredMs ms',
+  async ({ version, throttleAt, measuredMs }) => {
+    const broker = await startBroker({ versions: { [apiKeys.Metadata]: [0, version], [apiKeys.ApiVersions]: [0, 3] } })
+    const watched = new TestProber(broker.address, deadlineMs)
+    broker.behaviours.Metadata = ({ socket, correctResponse }) => {
+      correctResponse.writeInt32BE(1_200, throttleAt)
+      setTimeout(() => socket.write(correctResponse), 1_200)
+    }
+    expect(await finished(watched.probed())).toBe('up')
+    expect(Math.abs(watched.prober.responseMs - measuredMs)).toBeLessThan(100)
+  },
+)
 
 describe('the response time leaves out', () => {
   it('a throttle time that the previous response announced', async () => {
