@@ -1,5 +1,4 @@
 /** Turns individually valid settings into `Config`, and validates the options that depend on each other. */
-import { exportedKeysOf } from './values/topic-config.ts'
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import { clusterLabels } from '../model/settings/alerts.ts'
 import { alertNames, alertRules, isAboutGroup, type AlertName } from '../engine/tracking/faults/alerts.ts'
@@ -112,13 +111,9 @@ function controllerSecurityOf(
   }
 }
 
-function exportedTopicKeys({ settings, warn, warnIfSet }: Validator): readonly string[] {
-  const { keys, ignored } = exportedKeysOf(settings['topic.config'])
+function exportedTopicKeys({ settings, warnIfSet }: Validator): readonly string[] {
+  const keys = settings['topic.config']
   if (keys.length > 0 && !settings['source.configs']) warnIfSet(['topic.config'], 'the source configs is disabled')
-  else if (ignored.length > 0 && keys.length === 0)
-    warnIfSet(['topic.config'], 'it names no topic config, such as retention.ms')
-  else if (ignored.length > 0)
-    warn('topic.config', `only topic configs are exported, and not ${ignored.slice(0, 5).join(', ')}`)
   return keys
 }
 

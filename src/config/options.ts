@@ -37,7 +37,7 @@ import {
 } from './values/values.ts'
 import { lagLimit, limitEntries } from './values/group-limits.ts'
 import { saslExtensions } from './values/sasl-extensions.ts'
-import { topicConfigWords } from './values/topic-config.ts'
+import { topicConfigKeys } from './values/topic-config.ts'
 
 /** The same as kafka_exporter's. */
 export const defaultBootstrapServer = 'kafka:9092'
@@ -152,8 +152,6 @@ export const OPTIONS = {
   'logs.pod-namespace': logs(
     words('NAME', checkNamespace),
     "Kubernetes namespace in which to read the logs and the states of the servers' pods.",
-    '',
-    { alias: 'EXPORTER_LOGS_POD_NAMESPACE' },
   ),
 
   'canary.topic': canary(
@@ -224,7 +222,7 @@ export const OPTIONS = {
   'topic.filter': names(pattern(), 'Topics to export (Go regex, unanchored).', '.*'),
   'topic.exclude': names(pattern(), 'Topics to exclude. Unhealthy topics are still reported.', '^$'),
   'topic.config': names(
-    topicConfigWords,
+    topicConfigKeys,
     'Configs of each topic to export, such as retention.ms or cleanup.policy. Without a value, or with all: the twelve numeric ones in docs/reference/metrics.md.',
   ),
   'topic.record-times': names(toggle(), "Export the time of each topic's oldest and newest record."),
@@ -265,19 +263,13 @@ export const OPTIONS = {
   'server.tls.cert-file': web(text('FILE'), 'Server certificate (PEM).'),
   'server.tls.key-file': web(text('FILE'), 'Private key (PEM, unencrypted).'),
 
-  // The Helm chart sets these options through their aliases, because an older image exits on an unknown key or
-  // KAFKA_HA_ variable.
   'kubernetes.lease': kubernetes(
     text('NAME', checkLeaseName),
     "Name of the Lease, in the pod's namespace, through which replicas share their turns. A fleet adds a suffix for each cluster.",
-    '',
-    { alias: 'EXPORTER_KUBERNETES_LEASE' },
   ),
   'kubernetes.pod-namespace': kubernetes(
     words('NAME', checkNamespace),
     'Namespace whose pods run Kafka or ZooKeeper servers. A server in a terminating pod counts as down for may-stop.',
-    '',
-    { alias: 'EXPORTER_KUBERNETES_POD_NAMESPACE' },
   ),
 
   'evictions.cert-file': evictions(
@@ -293,8 +285,6 @@ export const OPTIONS = {
   'evictions.service': evictions(
     optionalAddress(443),
     "The webhook's Service. After its own eviction, the exporter keeps running until a successor answers there.",
-    '',
-    { alias: 'EXPORTER_EVICTIONS_SERVICE' },
   ),
 
   'alertmanager.url': alerts(urls(), 'Alertmanager to send alerts to. List every instance, not a load balancer.'),

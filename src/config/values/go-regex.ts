@@ -1,15 +1,14 @@
 /** Compiles the topic and group filters, which use Go's regex syntax (RE2) as in kafka_exporter. */
 import { RE2JS } from 're2js'
-import { parseMixedRegex } from './javascript-regex.ts'
 import { show, type Invalid } from './invalid.ts'
 
 export type Pattern = Pick<RegExp, 'test'>
 
 /**
  * A pattern that uses only these characters means the same in Go and JavaScript. Such a pattern runs on JavaScript's
- * regex engine, which is much faster than RE2JS.
+ * regex engine, which is much faster than RE2JS. `(?` and a repeated anchor, such as `^*`, are left to RE2JS.
  */
-const isSimple = /^(?!.*\(\?)[\w.*+?^$()|-]*$/
+const isSimple = /^(?!.*(?:\(\?|[$^][*+?]))[\w.*+?^$()|-]*$/
 /** Bounds the cache of match results. A cluster has fewer topics or groups than this. */
 const maxCachedMatches = 100_000
 
@@ -38,15 +37,14 @@ const missingInGo: readonly (readonly [message: RegExp, cause: string])[] = [
   [/^invalid escape sequence: `\\[1-9]/, 'Go regexes have no backreferences'],
 ]
 
-/** A pattern that is invalid in Go is retried as a mix of Go and JavaScript syntax. */
 export function parseGoRegex(text: string): Pattern | Invalid {
   // The defaults need no validation, and the first use of RE2JS delays the start.
   if (text === '.*' || text === '^$') return new RegExp(text, 'u')
   try {
     const pattern = new GoPattern(text)
-    return isSimple.test(text) ? (parseMixedRegex(text) ?? pattern) : pattern
+    return isSimple.test(text) ? new RegExp(text, 'u') : pattern
   } catch (error) {
-    return parseMixedRegex(text) ?? { problem: `${show(text)} is not a valid regex: ${reasonOf(error)}` }
+    return { problem: `${show(text)} is not a valid regex: ${reasonOf(error)}` }
   }
 }
 

@@ -8,31 +8,20 @@ const meansAll = ['all', 'true']
 const keyPattern = /^(?:preallocate|[a-z][\w-]{0,60}\.[\w.-]{1,200})$/
 const meansNone = ['', 'false']
 
-/** The type of `--topic.config`. It accepts every value, because earlier releases accepted and ignored any. */
-export const topicConfigWords: ValueType<readonly string[]> = {
+/** Parses the keys to export. In YAML, `true` and `false` stand for all and none. */
+export const topicConfigKeys: ValueType<readonly string[]> = {
   placeholder: 'KEY',
   shape: 'any',
   repeatable: true,
   ifBare: 'all',
-  parse: (given) =>
-    [given ?? []]
+  parse(given) {
+    const words = [given ?? []]
       .flat()
       .flatMap((item) => (typeof item === 'string' ? item : JSON.stringify(item)).split(/[\s,]+/))
-      .filter((word) => !meansNone.includes(word)),
-}
-
-export interface ExportedKeys {
-  readonly keys: readonly string[]
-  /** The words that name nothing which can be exported, quoted. */
-  readonly ignored: readonly string[]
-}
-
-export function exportedKeysOf(words: readonly string[]): ExportedKeys {
-  const isAll = words.some((word) => meansAll.includes(word))
-  return {
-    keys: [
-      ...new Set([...(isAll ? exportableTopicKeys : []), ...words.filter((word) => keyPattern.test(word)).sort()]),
-    ],
-    ignored: words.filter((word) => !meansAll.includes(word) && !keyPattern.test(word)).map((word) => show(word)),
-  }
+      .filter((word) => !meansNone.includes(word))
+    const named = words.filter((word) => !meansAll.includes(word))
+    const wrong = named.find((word) => !keyPattern.test(word))
+    if (wrong !== undefined) return { problem: `${show(wrong)} is not a topic config, such as retention.ms` }
+    return [...new Set([...(named.length < words.length ? exportableTopicKeys : []), ...named.sort()])]
+  },
 }

@@ -31,22 +31,12 @@ const MEANINGS: [string, string[], string[]][] = [
   [String.raw`^\pL+$`, ['é'], ['1']],
   ['^é+$', ['éé'], ['e']],
   ['^(?i:A)b$', ['ab'], ['aB']],
+  ['a$?', ['ab'], ['b']],
   ['^*a', ['ba'], ['b']],
   ['a(?i)b', ['aB'], ['AB']],
 ]
 
-/** Go rejects these patterns, but existing configurations contain them. */
-const MIXED: [string, string[], string[]][] = [
-  [String.raw`^\u0041\x{e9}$`, ['Aé'], ['u0041']],
-  [String.raw`(?i)\A[[:digit:]\u0041]\z`, ['1', 'a'], ['b', 'A1z']],
-  [String.raw`^\Qa.\E\u002d(?P<n>b)$`, ['a.-b'], ['ax-b']],
-  [String.raw`^(?<twice>a|b)\k<twice>$`, ['aa', 'bb'], ['ab']],
-  [String.raw`^\cI[\b]$`, ['\t\b'], ['cIb']],
-  [String.raw`^\é$`, ['é'], ['e']],
-  ['^a{1,2000}$', ['aaa'], ['']],
-]
-
-it.each([...MEANINGS, ...MIXED])('%j matches the right names', (text, found, notFound) => {
+it.each(MEANINGS)('%j matches the right names', (text, found, notFound) => {
   const pattern = parseGoRegex(text)
   if (!('test' in pattern)) throw new Error(pattern.problem)
   expect(found.filter((name) => !pattern.test(name))).toEqual([])
@@ -65,6 +55,8 @@ const REJECTED: [string, string][] = [
   ['(?!b)', 'Go regexes have no lookahead or lookbehind (use --topic.exclude or --group.exclude)'],
   ['(?<=b)a', 'Go regexes have no lookahead or lookbehind (use --topic.exclude or --group.exclude)'],
   [String.raw`(a)\1`, 'Go regexes have no backreferences'],
+  [String.raw`\u0041`, 'invalid escape sequence: `\\u`'],
+  ['a{1,2000}', 'invalid repeat count: `{1,2000}`'],
   [String.raw`\y`, 'invalid escape sequence: `\\y`'],
 ]
 

@@ -25,8 +25,6 @@ it.each<[argv: string[], keys: readonly string[], warning?: string]>([
     ['--topic.config=retention.ms', '--topic.config=cleanup.policy'],
     ['cleanup.policy', 'retention.ms'],
   ],
-  [['--topic.config=flush.ms,size'], ['flush.ms'], 'and not "size"'],
-  [['--topic.config=1'], [], '--topic.config has no effect: it names no topic config'],
   [['--topic.config', '--no-source.configs'], all, 'the source configs is disabled'],
 ])('%j exports %j', (argv, keys, warning) => {
   expect(load(argv)).toEqual({ keys, warnings: warning === undefined ? [] : [expect.stringContaining(warning)] })
@@ -35,8 +33,11 @@ it.each<[argv: string[], keys: readonly string[], warning?: string]>([
 it.each<[value: string, keys: readonly string[]]>([
   ['true', all],
   ['[retention.ms]', ['retention.ms']],
-  ['{ a: 1 }', []],
-  ['5', []],
-])('the YAML value %s is accepted, as in every release', (value, keys) => {
+  ['false', []],
+])('the YAML value %s is accepted', (value, keys) => {
   expect(load([], `topic:\n  config: ${value}\n`).keys).toEqual(keys)
+})
+
+it.each(['flush.ms,size', '1'])('--topic.config=%s is rejected', (value) => {
+  expect(() => load([`--topic.config=${value}`])).toThrow('is not a topic config, such as retention.ms')
 })

@@ -540,25 +540,17 @@ describe('drain protection', () => {
   ])('has no permissions and no token %s', (_, values) => {
     const resources = render(values)
     expect(resources.filter(({ kind }) => /Role|ServiceAccount/.test(kind))).toEqual([])
-    expect(stringify(resources)).not.toMatch(/automountServiceAccountToken: true|EXPORTER_/)
+    expect(stringify(resources)).not.toMatch(/automountServiceAccountToken: true|KAFKA_HA_KUBERNETES/)
   })
 
   it('passes variables that the exporter reads', () => {
     const { env } = containerOf(render({ config: { kafka }, evictions: { enabled: true, namespaces: ['a', 'b'] } }))
     const variables = env
-      .filter(({ name }) => name.startsWith('EXPORTER_KUBERNETES'))
+      .filter(({ name }) => name.startsWith('KAFKA_HA_KUBERNETES'))
       .map(({ name, value }) => [name, value] as const)
     expect(loadConfig(['--kafka.server=broker1:9092'], Object.fromEntries(variables))).toMatchObject({
       config: { kubernetes: { lease: name, podNamespaces: ['a', 'b'] } },
     })
-  })
-
-  it.each(Object.entries(valueSets))('gives an earlier image no setting that it would refuse, with %s', (_, values) => {
-    const [before, after] = ['test/fixtures/earlier-chart', chart].map((from) => {
-      const resources = render({ ...values, rules: {}, dashboards: {} }, template('1.37.0'), from)
-      return [resources.flatMap(({ data }) => data?.['config.yaml'] ?? []), stringify(resources).match(/KAFKA_HA_\w+/g)]
-    })
-    expect(after).toEqual(before)
   })
 
   it("spreads replicas beside a user's node affinity, but not against the user's own anti-affinity", () => {

@@ -142,18 +142,17 @@ httpGet: { path: {{ .path }}, port: metrics }
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   env:
     - { name: KAFKA_HA_CONFIG_FILE, value: /etc/kafka-ha-exporter/config.yaml }
-    {{- /* An earlier image ignores these variables. It would refuse to start with an unknown key or KAFKA_HA_ variable. */}}
     {{- if .usesApi }}
-    - { name: EXPORTER_KUBERNETES_LEASE, value: {{ quote .job }} }
+    - { name: KAFKA_HA_KUBERNETES_LEASE, value: {{ quote .job }} }
     {{- with include "exporter.watchedNamespaces" . | fromJsonArray }}
-    - { name: EXPORTER_KUBERNETES_POD_NAMESPACE, value: {{ join "," . | quote }} }
+    - { name: KAFKA_HA_KUBERNETES_POD_NAMESPACE, value: {{ join "," . | quote }} }
     {{- end }}
     {{- end }}
     {{- with .logNamespaces }}
-    - { name: EXPORTER_LOGS_POD_NAMESPACE, value: {{ join "," . | quote }} }
+    - { name: KAFKA_HA_LOGS_POD_NAMESPACE, value: {{ join "," . | quote }} }
     {{- end }}
     {{- if include "exporter.handsOver" . }}
-    - { name: EXPORTER_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
+    - { name: KAFKA_HA_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
     {{- end }}
     {{- with .Values.env }}
     {{- toYaml . | nindent 4 }}

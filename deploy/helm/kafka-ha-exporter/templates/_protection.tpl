@@ -56,7 +56,7 @@ release, so this reads only Deployments by name, as Helm itself does. A tool tha
 {{- range lookup "apps/v1" "Deployment" .Release.Namespace .job | dig "spec" "template" "spec" "containers" list }}
   {{- $names := list }}
   {{- range concat (.env | default list) (.ports | default list) }}{{ $names = append $names .name }}{{ end }}
-  {{- if and (eq .name "kafka-ha-exporter") (not (has "EXPORTER_KUBERNETES_LEASE" $names)) }}
+  {{- if and (eq .name "kafka-ha-exporter") (not (regexMatch "_KUBERNETES_LEASE" (join " " $names))) }}
     {{- if has "evictions" $names }}true
     {{- else if lookup "apps/v1" "Deployment" $.Release.Namespace (print $.job "-2") }}true{{ end }}
   {{- end }}
