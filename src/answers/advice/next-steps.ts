@@ -38,6 +38,7 @@ import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-s
 import { withinEvidence } from './evidence.ts'
 import { withHosts, withLookFromOutside } from './host-steps.ts'
 import { forService } from './managed-steps.ts'
+import { downBeforeSlow } from './problem-order.ts'
 import { overdueWait } from './overdue-waits.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
 import {
@@ -262,7 +263,7 @@ export const cautionsOfProblem: Cautions = (situation, problem) =>
     // The user of a managed service neither starts nor stops servers.
     .filter(({ against }) => against === 'change' || !situation.judgement.service.isManaged)
 
-/** All current problems, in the order of `planners`. */
+/** All current problems, in the order of `planners`, except that slow brokers follow whatever is down. */
 export const problemsOf = memoize((situation: Situation): readonly Problem[] => {
   const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
     const isPlanned = faults.some((fault) => fault.isPlanned)
@@ -282,7 +283,7 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
   const all = found.flatMap(({ steps }) => steps)
   const [wait, look] = overdueWait(situation, all) ?? []
   const withLook = (steps: readonly Step[]) => (wait && look && steps.includes(wait) ? [look, ...steps] : steps)
-  return found.map((problem) => ({
+  return downBeforeSlow(situation, found).map((problem) => ({
     ...problem,
     steps: forService(
       situation.judgement.service,

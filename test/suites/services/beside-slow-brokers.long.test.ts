@@ -60,6 +60,17 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     })
   })
 
+  it('a dead broker takes the headline and the first step from a slow one', async () => {
+    const cluster = await calm()
+    cluster.delay([3], () => 1_200)
+    await cluster.pass(60)
+    cluster.mock.killBrokers(1)
+    await cluster.pass(40)
+    const { summary, nextSteps } = cluster.view.status()
+    expect(summary).toMatch(/^Serving, but broker 1 does not answer\. No redundancy left/)
+    expect(nextSteps.map(({ action }) => action)).toEqual(['start', 'check_broker'])
+  })
+
   it('a write stall on an overloaded cluster pages', async () => {
     const cluster = await calm()
     cluster.delay(all, () => 2_500)
