@@ -16,75 +16,36 @@ export const families = new Map([...ofCluster, ...ofProcess].map((family) => [fa
 const tables = /(?<=^\| family .*\n\| ---.*\n)(?:\|.*\n)+/gm
 const namesIn = (rows: string): string[] => [...rows.matchAll(/^\| `?(\w+)/gm)].map(([, name = '']) => name)
 
-/** Matches the sentence of a help text that says how to aggregate several exporters. The table shows it as a column. */
-const aggregationSentence = /\s*(?:Aggregate exporters with (\w+)\.|Do not aggregate exporters\.)/
+/** The sentences of a help text that the page leaves to the `# HELP` line, or says once for all families. */
+const omitted = [
+  /Aggregate exporters with \w+\.|Do not aggregate exporters\./,
+  /(?<=\. +)(Absent|Held in an outage;) .*?\.(?= |$)/,
+  /(?<=\. +)(For [^.]*, aggregate with|Use max for exporters|As this exporter saw it,) .*?\.(?= |$)/,
+  /The wording may change\./,
+].map((sentence) => new RegExp(sentence, 'g'))
 
 function row({ name, type, labels, help }: Family): string {
-  const [sentence = '', operator = '-'] = aggregationSentence.exec(help) ?? []
-  const meaning = help.replace(sentence, '').replaceAll('|', '\\|')
-  return `| \`${name}\`${type === 'histogram' ? ' (histogram)' : ''} | ${labels.join(', ')} | ${meaning} | ${operator} |`
+  const meaning = omitted.reduce((text, sentence) => text.replaceAll(sentence, ''), help)
+  const cell = meaning.replaceAll(/ +/g, ' ').trim().replaceAll('|', '\\|')
+  return `| \`${name}\`${type === 'histogram' ? ' (histogram)' : ''} | ${labels.join(', ')} | ${cell} |`
 }
 
-/** `interval` replaces the pace of a source that decides in each poll which requests are due. */
-const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string; stale?: string }>> = {
-  liveness: { polls: 'half of the brokers and bootstrap servers in turn: Metadata without topics' },
-  topology: { polls: 'one broker for all topics; every broker while they disagree' },
-  offsets: {
-    polls: 'each leader: start offsets, log end offsets and high watermarks',
-    stale: ', or when the leader is down; then [held](#held-values)',
-  },
-  groups: {
-    polls: 'each coordinator for its groups, then leaders for end offsets',
-    stale: ', or when the coordinator or leader is down; then [held](#held-values)',
-  },
-  coordinators: { polls: 'a new group, transaction or share coordinator: whether it is still loading' },
-  transactions: { polls: 'each leader: last stable offsets, and the producers that block them' },
-  timestamps: {
-    polls: 'each leader, with `--topic.record-times`: the [times of records](#how-old-are-the-records) that are due',
-  },
-  disks: {
-    polls:
-      'each broker: log directories; also at the first topology change after a calm minute, and for new offline replicas',
-  },
-  reassignments: { polls: 'the controller (KRaft: any broker): ongoing reassignments' },
-  replicas: {
-    polls:
-      'each broker: log end offsets, for partitions that are stalled or have an out-of-sync or unreachable replica, and a sample of others',
-  },
-  epochs: {
-    polls:
-      'leaders: OffsetForLeaderEpoch, only after an epoch change or a falling high watermark, and at start-up for out-of-sync replicas',
-    stale: '; stored high watermarks never',
-  },
-  configs: {
-    polls: 'one broker for topic configs, each broker for its own configs',
-    interval: '60 s, in a large cluster 300 s; unhealthy topics 15 s; under min ISR 2 s; new topics at once',
-  },
-  quorum: { polls: 'each `--kafka.controller`, or else one broker: the KRaft quorum' },
-  elr: { polls: 'one broker: eligible leader replicas of unhealthy partitions (KRaft 4.x)' },
-  certificates: {
-    polls: 'with TLS, each server: a handshake without a request',
-    interval: '60 s; 5 s around an expiry; at once when a server returns',
-  },
-  zookeeper: { polls: 'each server: `mntr`, or else `srvr`' },
-  sessions: {
-    polls: 'the leader: `dump`; each server: `cons`',
-    interval: '`dump` 10 s, `cons` 60 s; faster during changes',
-    stale: '; connections 75 s',
-  },
-  znodes: { polls: 'one server, in a read-only session: registrations and controller' },
-  logs: { polls: 'the followed log files', stale: '; counters never' },
-  canary: {
-    polls: 'each leader of `--canary.topic`: writes a record and reads it back',
-    interval: '`--canary.interval`',
-  },
+/** The sources that decide in each poll which requests are due, so that their pace is not their interval. */
+const intervals: Readonly<Partial<Record<FactName, string>>> = {
+  configs: '60 s, or 300 s in a large cluster',
+  certificates: '60 s',
+  sessions: '10 s',
+  canary: '`--canary.interval`',
+  epochs: 'after a leader change',
 }
 
-function sourceRow(name: FactName): readonly string[] {
-  const { calmMs, alertMs, maxAgeMs } = sources[name].pace
-  const seconds = (ms: number): string => `${ms / 1_000} s`
-  const { polls, interval = [...new Set([calmMs, alertMs])].map(seconds).join(' / '), stale = '' } = sourceTexts[name]
-  return [`\`${name}\``, polls, interval, seconds(maxAgeMs) + stale]
+/** One row for each interval. */
+function sourceRows(): readonly (readonly string[])[] {
+  const intervalOf = (name: FactName): string => intervals[name] ?? `${sources[name].pace.calmMs / 1_000} s`
+  return [...new Set(factNames.map(intervalOf))].map((interval) => {
+    const names = factNames.filter((name) => intervalOf(name) === interval)
+    return [interval, names.map((name) => `\`${name}\``).join(', ')]
+  })
 }
 
 /**
@@ -119,6 +80,6 @@ export function metricsPage(current: string): string {
       .join(''),
   )
   return withParts(written, {
-    sources: table(['source', 'polls', 'interval (calm / after a change)', 'stale after'], factNames.map(sourceRow)),
+    sources: table(['interval', 'sources'], sourceRows()),
   })
 }

@@ -3,12 +3,9 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { entry, kindNames } from '../../../src/answers/journal/kinds.ts'
 
-it('lists each kind with its level and message', () => {
+it.each(['warn', 'info'])('lists each kind of the level %s', (level) => {
   const page = readFileSync('docs/reference/exporter-log.md', 'utf8')
-  const listed = [...page.matchAll(/^\| `(\w+)` +\| (info|warn) +\| (.*?) +\|$/gm)].map((row) => row.slice(1))
-  const actual = kindNames.map((kind) => {
-    const { level, message } = entry(kind, { problem: 'not_kafka' } as never)
-    return [kind, level, kind === 'address_wrong' ? '(describes the problem)' : message]
-  })
-  expect(listed).toEqual(actual)
+  const [, listed] = new RegExp(`^At the level \`${level}\`: (.*)`, 'm').exec(page) ?? []
+  const kinds = kindNames.filter((kind) => entry(kind, { problem: 'not_kafka' } as never).level === level)
+  expect(listed).toBe(kinds.map((kind) => `\`${kind}\``).join(', '))
 })
