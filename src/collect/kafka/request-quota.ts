@@ -14,6 +14,7 @@ export const maxQuotaWaitMs = 10_000
 const firstVersions: Partial<Record<ApiName, number>> = {
   Metadata: 3,
   DescribeCluster: 0,
+  DescribeTopicPartitions: 0,
   ListOffsets: 2,
   OffsetForLeaderEpoch: 2,
   OffsetFetch: 3,
