@@ -24,6 +24,8 @@ import { quorumMembers } from '../../engine/tracking/server-conditions.ts'
 import { serversByKindText } from '../incidents/failure-text.ts'
 import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
+import { oversizedResponses } from '../../engine/questions/oversized-responses.ts'
+import { oversizedText } from './oversized-text.ts'
 import { requestQuotaText } from './request-quota.ts'
 
 export function remarksOf(state: State): readonly TypedFinding[] {
@@ -31,6 +33,7 @@ export function remarksOf(state: State): readonly TypedFinding[] {
     missingStart,
     unreachableQuorumServers,
     requestQuota,
+    oversizedNotes,
     reassignments,
     unbalancedLeaders,
     decommissioned,
@@ -93,6 +96,12 @@ function requestQuota(state: State): readonly TypedFinding[] {
   if (ids.length === 0) return []
   const { text, advice } = requestQuotaText(ids)
   return [note(text, advice)]
+}
+
+function oversizedNotes(state: State): readonly TypedFinding[] {
+  return oversizedResponses(state)
+    .map(oversizedText)
+    .map(({ text, advice }) => note(text, advice))
 }
 
 function reassignments({ judgement: { moves } }: State): readonly TypedFinding[] {

@@ -1,5 +1,5 @@
 /**
- * DescribeProducers (KIP-664): finds the oldest open transaction of each partition.
+ * DescribeProducers (KIP-664): finds the oldest open transaction of a partition.
  *
  *     Request v0   [name [partition_indexes]]
  *     Response v0  throttle_time_ms [name [partition_index error_code error_message [active_producers]]]
@@ -7,7 +7,6 @@
  *                         current_txn_start_offset
  */
 import type { Result } from '../../model/helpers/result.ts'
-import { groupBy } from '../../model/helpers/group-by.ts'
 import { newestCall, readResponse, type ApiVersions, type Call } from './api.ts'
 import type { Reader } from '../net/reader.ts'
 import type { Writer } from '../net/writer.ts'
@@ -17,52 +16,41 @@ export interface PartitionName {
   readonly partition: number
 }
 
-export interface DescribedProducers extends PartitionName {
+export interface DescribedProducers {
   readonly errorCode: number
   /** The start offset and the producer of the oldest open transaction. Undefined if no transaction is open. */
   readonly oldest: { readonly start: number; readonly producerId: number } | undefined
 }
 
-/** Returns undefined if the broker does not support DescribeProducers (before Kafka 2.8). */
+/**
+ * A request names only one partition, because nothing bounds the number of its producers. Returns undefined if the
+ * broker does not support DescribeProducers (before Kafka 2.8).
+ */
 export function describeProducersCall(
   versions: ApiVersions,
-  partitions: readonly PartitionName[],
-): Call<readonly DescribedProducers[]> | undefined {
+  { topic, partition }: PartitionName,
+): Call<DescribedProducers | undefined> | undefined {
   const write = (body: Writer): void => {
-    const topics = groupBy(partitions, ({ topic }) => topic)
-    body.count(topics.size, true)
-    for (const [topic, ofTopic] of topics) {
-      body.string(topic, true).count(ofTopic.length, true)
-      for (const { partition } of ofTopic) body.int32(partition)
-      body.tags(true)
-    }
+    body.count(1, true).string(topic, true).count(1, true).int32(partition).tags(true)
   }
   const supported = { oldest: 0, newest: 0, flexibleFrom: 0 }
-  return newestCall(versions, 'DescribeProducers', supported, write, (response) =>
-    decodeDescribeProducers(response, partitions.length),
-  )
+  return newestCall(versions, 'DescribeProducers', supported, write, decodeDescribeProducers)
 }
 
-/** `maxPartitions` is the number of partitions in the request. */
-export function decodeDescribeProducers(
-  response: Buffer,
-  maxPartitions: number,
-): Result<readonly DescribedProducers[]> {
+/** The value is undefined if the response lists no partition. */
+export function decodeDescribeProducers(response: Buffer): Result<DescribedProducers | undefined> {
   return readResponse('DescribeProducers', response, true, (reader) => {
     reader.skip(4) // throttle_time_ms
-    let partitionsLeft = maxPartitions
-    const topics = reader.list(true, 3, maxPartitions, () => {
-      const topic = reader.string(true)
-      const partitions = reader.list(true, 9, partitionsLeft, (): DescribedProducers => {
-        const partition = reader.int32()
+    const topics = reader.list(true, 3, 1, () => {
+      reader.skipString(true) // name
+      return reader.list(true, 9, 1, (): DescribedProducers => {
+        reader.skip(4) // partition_index
         const errorCode = reader.int16()
         reader.skipString(true) // error_message
-        return { topic, partition, errorCode, oldest: readOldestTransaction(reader) }
+        return { errorCode, oldest: readOldestTransaction(reader) }
       })
-      partitionsLeft -= partitions.length
-      return partitions
     })
-    return topics.flat()
+    return topics[0]?.[0]
   })
 }
 

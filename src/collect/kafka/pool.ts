@@ -97,10 +97,13 @@ export class Pool {
     const call: BuildCall<T> = (actual) => (areSameVersions(actual, versions) ? built : build(actual))
     const leftMs = (): number => Math.max(1, until - unblockedNow())
     if (asksLeaders(built) && this.gates.isAnyBlockingListOffsets) return withheld
+    const { sizes } = this.gates
+    if (sizes.isPaused(addressText(address), built.api)) return withheld
     const route = routeOf(built, versions)
     if (typeof route === 'object') {
       if (probed === undefined && route.lane === 'metadata') this.#handOver(address, gate.lane('metadata'))
-      return gate.request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs() })
+      const onResponse = (response: Result<Buffer>): void => sizes.note(addressText(address), built.api, response)
+      return gate.request(route, { sender: this.#sender, api: built.api, call, deadlineMs: leftMs(), onResponse })
     }
     const result = await this.#requestOnce(address, call, leftMs())
     // Send the request once more if an existing connection turned out to be closed, because brokers and load balancers

@@ -59,11 +59,12 @@ export class Framer {
       rest = rest.subarray(missing)
       if (this.#size === undefined) {
         const size = whole.readInt32BE(0)
-        if (size < 4 || size > this.limit) {
-          return invalidSize(whole, this.limit, this.#peer, this.#hasReceivedFrame ? undefined : 'no_kafka')
-        }
-        const refusal = this.#reserve(size)
-        if (refusal !== undefined) return refusal
+        const refusal =
+          size < 4 || size > this.limit
+            ? invalidSize(whole, this.limit, this.#peer, this.#hasReceivedFrame ? undefined : 'no_kafka')
+            : this.#reserve(size)
+        if (refusal?.ok === false)
+          return this.#hasReceivedFrame ? { ok: false, failure: { ...refusal.failure, frameBytes: size } } : refusal
         this.#size = size
       } else {
         frames.push(whole)

@@ -70,7 +70,7 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
-  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'slow'> = {}
+  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'oversized' | 'slow'> = {}
   /** The last new result, and when it was built (`mono` ms). */
   #last: { readonly result: Liveness; readonly at: number } | undefined
   /** Called when a target's state changes during a poll. */
@@ -108,10 +108,12 @@ export class LivenessSource implements Source<Liveness> {
     if ([...this.#probers.values()].some(({ state }) => state?.up === false)) this.#cachedResult = undefined
     const unanswered = this.#options.gates?.review()
     const throttled = this.#options.gates?.throttled ?? []
+    const oversized = this.#options.gates?.sizes.oversized ?? []
     const slow = this.#slowTargets()
     const fromGates = {
       ...(unanswered && { unanswered }),
       ...(throttled.length > 0 && { throttled }),
+      ...(oversized.length > 0 && { oversized }),
       ...(slow.size > 0 && { slow }),
     }
     if (!isDeepStrictEqual(fromGates, this.#fromGates) || this.#areResponseTimesDue) this.#cachedResult = undefined

@@ -3,8 +3,7 @@
  * request to each leader finds the partitions whose last stable offset is stuck. Only for those does the source ask
  * which producer is blocking (DescribeProducers), and what its coordinator reports (ListTransactions).
  */
-import type { ApiVersions, Call } from '../kafka/api.ts'
-import { describeProducersCall } from '../kafka/describe-producers.ts'
+import { errorCodes, type ApiVersions, type Call } from '../kafka/api.ts'
 import { lastStable } from '../kafka/list-offsets.ts'
 import { listTransactionsCall } from '../kafka/list-transactions.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
@@ -13,6 +12,7 @@ import { transactionTopic, type BlockedPartition, type Transactions } from '../.
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { readFromLeaders, offsetsRequests } from './offsets.ts'
+import { describeProducers } from './producers.ts'
 import { forEachRowInSlices, timed, type Poll, type Source } from './source.ts'
 import { lastKnown } from './offset-columns.ts'
 
@@ -20,11 +20,11 @@ import { lastKnown } from './offset-columns.ts'
 const minBlockedMs = 60_000
 const maxPartitions = 1_000
 /**
- * One DescribeProducers request covers only a few partitions, because the response lists every producer that wrote to
- * them within the last day.
+ * How long DescribeProducers is not repeated for a partition whose last stable offset stays the same. The same
+ * transaction still blocks such a partition, and the response can be large.
  */
-const partitionsPerRequest = 20
-/** The limit for a response, which is enough for several hundred thousand producers. */
+const describedForMs = 300_000
+/** The limit for a response, which is enough for the offsets of several hundred thousand partitions. */
 const maxFrameBytes = 16 * 1024 * 1024
 /** The states in which a producer has no transaction, or in which all markers of its transaction have been written. */
 const completedStates = new Set(['Empty', 'CompleteCommit', 'CompleteAbort', 'Dead'])
@@ -42,6 +42,10 @@ interface BlockedByTransaction {
   /** The first offset of the blocking transaction. This field and `producerId` come from DescribeProducers. */
   start?: number | undefined
   producerId?: number | undefined
+  /** Set if DescribeProducers has shown no open transaction. */
+  isOnlyUnreplicated?: boolean
+  /** When the leader last answered or denied DescribeProducers for the partition, in `mono` ms. */
+  describedAt?: number
   isCompleted: boolean
   isUnknownToCoordinators: boolean
 }
@@ -142,32 +146,29 @@ export class TransactionsSource extends BrokerSource<TimedBrokerSetup> implement
     longBlocked: readonly BlockedByTransaction[],
     brokers: readonly AnsweringBroker[],
   ): Promise<BlockedByTransaction[]> {
-    const requests = [...groupBy(longBlocked, ({ leader }) => leader)].flatMap(([leader, led]) =>
-      Array.from({ length: Math.ceil(led.length / partitionsPerRequest) }, (_, i) => ({
-        broker: brokers.find(({ id }) => id === leader),
-        batch: led.slice(i * partitionsPerRequest, (i + 1) * partitionsPerRequest),
-      })),
-    )
-    const unblocked = new Set<BlockedByTransaction>()
+    const { mono } = this.setup.clock()
+    const due = longBlocked
+      .filter((blockage) => needsDescription(blockage, mono))
+      .sort((a, b) => (a.describedAt ?? -1) - (b.describedAt ?? -1))
+    const replaced = new Set<BlockedByTransaction>()
     await Promise.all(
-      requests.map(async ({ broker, batch }) => {
-        const response = broker && (await this.#request(broker, (versions) => describeProducersCall(versions, batch)))
-        for (const { topic, partition, errorCode, oldest } of response ?? []) {
-          const blockage = batch.find((candidate) => candidate.topic === topic && candidate.partition === partition)
-          if (blockage === undefined || errorCode !== 0) continue
-          const isNewTransaction = blockage.start !== undefined && blockage.start !== oldest?.start
-          if (isNewTransaction)
-            Object.assign(blockage, {
-              since: this.setup.clock().mono,
-              isCompleted: false,
-              isUnknownToCoordinators: false,
-            })
-          if (isNewTransaction || oldest === undefined) unblocked.add(blockage)
-          Object.assign(blockage, { start: oldest?.start, producerId: oldest?.producerId })
+      [...groupBy(due, ({ leader }) => leader)].map(async ([leader, led]) => {
+        const broker = brokers.find(({ id }) => id === leader)
+        if (broker === undefined) return
+        const { responses } = await describeProducers(this.pool, broker.address, led, this.pace.deadlineMs / 4)
+        for (const [blockage, described] of responses) {
+          if (described?.errorCode === errorCodes.topicAuthorizationFailed) blockage.describedAt = mono
+          if (described?.errorCode !== 0) continue
+          const { start, producerId } = described.oldest ?? {}
+          if (blockage.start !== undefined && blockage.start !== start) {
+            Object.assign(blockage, { since: mono, isCompleted: false, isUnknownToCoordinators: false })
+            replaced.add(blockage)
+          }
+          Object.assign(blockage, { start, producerId, isOnlyUnreplicated: start === undefined, describedAt: mono })
         }
       }),
     )
-    return longBlocked.filter((blockage) => !unblocked.has(blockage))
+    return longBlocked.filter((blockage) => !replaced.has(blockage) && blockage.isOnlyUnreplicated !== true)
   }
 
   async #withTransactionalIds(
@@ -242,6 +243,14 @@ function inherited(last: Transactions | undefined, layout: Layout): ReadonlyMap<
     blockages.set(findRow(layout, topic, blocked.partition), { ...blocked, start, offset: blocked.start, leader: -1 })
   }
   return blockages
+}
+
+/**
+ * Whether to send DescribeProducers for the partition in this poll. Once retention has deleted the start of the
+ * transaction, the last stable offset no longer identifies the transaction, so each poll has to ask.
+ */
+function needsDescription({ describedAt, offset, start = offset }: BlockedByTransaction, now: number): boolean {
+  return describedAt === undefined || now - describedAt >= describedForMs || start !== offset
 }
 
 /**

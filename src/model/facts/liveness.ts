@@ -8,6 +8,7 @@ import { memoize } from '../helpers/memoize.ts'
 import { isRejection, type Failure } from '../helpers/result.ts'
 import type { BrokerMigration } from './migration.ts'
 import type { SlowResponses } from './response-times.ts'
+import type { OversizedResponse } from './oversized.ts'
 import type { UnansweredByAddress } from './unanswered.ts'
 
 /**
@@ -114,6 +115,8 @@ export interface Liveness {
   readonly slow?: ReadonlyMap<string, SlowResponses> | undefined
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
   readonly throttled?: readonly string[]
+  /** The responses whose size has paused their requests. Absent if there are none. */
+  readonly oversized?: readonly OversizedResponse[]
   /** The addresses whose last response came from the exporter's own host. Absent if there are none. */
   readonly onOwnHost?: readonly string[]
 }

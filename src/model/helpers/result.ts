@@ -56,6 +56,8 @@ export interface Failure {
   readonly isUnsent?: true
   /** The response is valid as far as is known, but larger than the exporter accepts. */
   readonly isTooLarge?: true
+  /** The announced size of a response that the exporter has refused to read. */
+  readonly frameBytes?: number
 }
 
 /** Patterns that classify the error messages of the TLS library. */

@@ -24,26 +24,25 @@ const listed = [
 ]
 
 describe('DescribeProducers', () => {
-  it('lists each topic once in the request', () => {
-    const partitions = [3, 4].map((partition) => ({ topic: 'a', partition }))
-    const call = describeProducersCall(offered, partitions)
+  it('names one partition in the request', () => {
+    const partition = { topic: 'a', partition: 3 }
+    const call = describeProducersCall(offered, partition)
     expect(call).toMatchObject({ version: 0, flexible: true })
-    expect(call?.body.toString('hex')).toBe('02' + '0261' + '03' + '00000003' + '00000004' + '00' + '00')
-    expect(describeProducersCall(new Map(), partitions)).toBeUndefined()
+    expect(call?.body.toString('hex')).toBe('02' + '0261' + '02' + '00000003' + '00' + '00')
+    expect(describeProducersCall(new Map(), partition)).toBeUndefined()
   })
 
   it('returns the oldest open transaction', () => {
-    expect(valueOf(decodeDescribeProducers(describeProducersBody(described, unknownTags), 3))).toEqual([
-      { topic: 'a', partition: 3, errorCode: 0, oldest: { start: 40, producerId: 8 } },
-      { topic: 'b', partition: 0, errorCode: 0, oldest: undefined },
-      { topic: 'c', partition: 0, errorCode: 29, oldest: undefined },
+    const bodies = described.map((partition) => describeProducersBody([partition], unknownTags))
+    expect(bodies.map((body) => valueOf(decodeDescribeProducers(body)))).toEqual([
+      { errorCode: 0, oldest: { start: 40, producerId: 8 } },
+      { errorCode: 0, oldest: undefined },
+      { errorCode: 29, oldest: undefined },
     ])
   })
 
   it('rejects more partitions than were requested', () => {
-    expect(failureOf(decodeDescribeProducers(describeProducersBody(described), 2)).detail).toContain(
-      'at most 2 expected',
-    )
+    expect(failureOf(decodeDescribeProducers(describeProducersBody(described))).detail).toContain('at most 1 expected')
   })
 })
 
@@ -75,7 +74,7 @@ describe('ListTransactions', () => {
 })
 
 it.each([
-  ['DescribeProducers', describeProducersBody(described), decodeDescribeProducers],
+  ['DescribeProducers', describeProducersBody(described.slice(0, 1)), decodeDescribeProducers],
   ['ListTransactions', listTransactionsBody(listed), decodeListTransactions],
 ] as const)('%s fails on any truncation', (_, whole, decode) => {
   for (let length = 0; length < whole.length; length++) {

@@ -11,6 +11,7 @@ import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { pollOf, paceOf, TestCounters } from '../../support/counters.ts'
 import {
   describeProducersBody,
+  idleProducers,
   listTransactionsBody,
   type FakeProducers,
   type FakeTransaction,
@@ -165,6 +166,39 @@ describe('partitions that a transaction blocks', () => {
     expect(await setup.poll()).toEqual([{ ...billing, records: 30 }])
     setup.producers = [{ topic: 'orders', partition: 1, producers: [{ id: 7, start: 70 }] }]
     expect(await setup.poll()).toEqual([])
+  })
+})
+
+describe('the requests for producers', () => {
+  it.each<[why: string, producers: FakeProducers]>([
+    ['an open transaction', { topic: 'orders', partition: 1, producers: [{ id: 7, start: 40 }] }],
+    ['a marker that waits for replication', { topic: 'orders', partition: 1, producers: [{ id: 7 }] }],
+    ['a missing Read ACL', { topic: 'orders', partition: 1, error: 29 }],
+  ])('are repeated only after 5 minutes for %s, with the same result meanwhile', async (_, producers) => {
+    const setup = await Setup.with()
+    setup.producers = [producers]
+    const first = await setup.polls(2)
+    expect(await setup.polls(5)).toEqual(first)
+    expect(setup.broker.count('DescribeProducers')).toBe(1)
+    await setup.polls(2)
+    expect(setup.broker.count('DescribeProducers')).toBe(2)
+  })
+
+  it('stop for a day after a large response, and every blocked partition is still reported', async () => {
+    const setup = await Setup.with()
+    setup.stable = [40, 40]
+    setup.producers = [{ topic: 'orders', partition: 0, producers: [...idleProducers(30_000), { id: 7, start: 40 }] }]
+    setup.transactions = [{ id: 'billing', producer: 7, state: 'CompleteAbort' }]
+    expect(await setup.polls(20)).toEqual([
+      { ...billing, partition: 0, isCompleted: true },
+      { ...billing, producerId: undefined, transactionalId: undefined },
+    ])
+    expect(setup.broker.count('DescribeProducers')).toBe(1)
+    expect(setup.counters.failures).toEqual([])
+
+    setup.now += 24 * 3_600_000
+    setup.producers = [{ topic: 'orders', partition: 0, producers: [{ id: 7, start: 40 }] }]
+    expect((await setup.poll())?.map(({ producerId }) => producerId)).toEqual([7, 7])
   })
 })
 

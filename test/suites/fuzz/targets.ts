@@ -202,11 +202,11 @@ export const targets: readonly Target[] = [
   ),
   target(
     'DescribeProducers v0',
-    (reply) => decodeDescribeProducers(reply, 9),
+    decodeDescribeProducers,
     withAndWithout.map((tags) =>
       describeProducersBody([{ topic: 'a', partition: 1, producers: [{ id: 7, start: 9 }, { id: 8 }] }], tags),
     ),
-    (decoded) => (decoded.length <= 9 ? undefined : 'too many'),
+    (decoded) => ((decoded?.oldest?.start ?? 0) >= 0 ? undefined : 'a negative start offset'),
   ),
   target(
     'ListTransactions v0',

@@ -14,6 +14,11 @@ export interface FakeProducers {
   readonly producers?: readonly FakeProducer[]
 }
 
+/** `count` producers without a transaction, as an application leaves them that creates a producer for each write. */
+export function idleProducers(count: number): readonly FakeProducer[] {
+  return Array.from({ length: count }, (_, i) => ({ id: 1_000_000 + i }))
+}
+
 export function describeProducersBody(partitions: readonly FakeProducers[], tags = noTags): Buffer {
   const writer = new Writer().int32(0).count(partitions.length, true)
   for (const { topic, partition, error = 0, producers = [] } of partitions) {

@@ -6,6 +6,7 @@ import type { RequestSubject, UnansweredByAddress, UnansweredRequest } from '../
 import { addressText, type Address } from '../../../model/helpers/address.ts'
 import { systemClock, type Clock } from '../../../model/time/instant.ts'
 import { Gate } from './gate.ts'
+import { ResponseSizes } from './response-sizes.ts'
 import { noSymptoms, type Symptoms } from './symptoms.ts'
 
 /**
@@ -37,6 +38,7 @@ export interface GatesSetup {
 }
 
 export class Gates {
+  readonly sizes: ResponseSizes
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
   readonly #stalledMs: () => number
@@ -57,6 +59,7 @@ export class Gates {
     isUnlisted = () => false,
     isOneShot = false,
   }: GatesSetup = {}) {
+    this.sizes = new ResponseSizes(clock)
     this.#clock = clock
     this.#stalledMs = stalledMs
     this.#symptomsOf = symptomsOf

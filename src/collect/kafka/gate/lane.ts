@@ -42,6 +42,8 @@ export interface LaneRequest<T> {
    * requests has no connection of its own.
    */
   readonly connection?: Connection
+  /** Gets the response's frame or the connection's failure, also after the deadline. */
+  readonly onResponse?: (response: Result<Buffer>) => void
 }
 
 interface LaneSetup {
@@ -443,6 +445,7 @@ export class Lane implements LaneState {
     // Ignore the result if the request was released, or was queued again because an earlier request ended the
     // connection.
     if (this.#sent[0] !== entry && (!response.ok || !this.#sent.includes(entry))) return
+    entry.onResponse?.(response)
     if (!response.ok) {
       this.#onClosed(entry, connection, response.failure)
       return

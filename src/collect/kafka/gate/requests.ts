@@ -2,7 +2,10 @@
  * Assigns each request to a lane (one of the connections in a broker's gate, gate.ts), by what the request can wait for
  * inside a broker. None of these waits has a timeout, and closing the connection does not end them. The comments name
  * each lock or resource as in the sources of Kafka 2.6, 3.9 and 4.1.
+ *
+ * The same table states what bounds each response, because a broker builds its responses on its heap.
  */
+import type { OversizedResponse } from '../../../model/facts/oversized.ts'
 import type { RequestSubject } from '../../../model/facts/unanswered.ts'
 import { commonVersion, type ApiName, type ApiVersions, type Call } from '../api.ts'
 import { isKraftBroker } from '../describe-quorum.ts'
@@ -117,57 +120,99 @@ const groupLock: Chooser = (_, versions) =>
  */
 const creation: Chooser = (_, versions) => ({ lane: isKraftBroker(versions) ? 'topics' : 'zookeeper' })
 
-const table: Readonly<Record<ApiName, Choice | Chooser>> = {
-  // A search also reads the disk or remote storage, and in Kafka 4 takes UnifiedLog.lock.
-  ListOffsets: ({ variant }) => (variant === 'search' ? { lane: 'disk', subject: 'record_times' } : partitionLock),
-  OffsetForLeaderEpoch: partitionLock,
-  OffsetFetch: groupLock,
-  DescribeGroups: groupLock,
-  // Waits for TransactionStateManager.stateLock if a coordinator moves during a hung append.
-  ListTransactions: { lane: 'offsets', subject: 'transactions' },
+/** The size above which a response pauses its request at that broker: see response-sizes.ts. */
+export interface SizeLimit {
+  readonly lists: OversizedResponse['lists']
+  readonly maxBytes: number
+}
+
+/**
+ * What bounds the size of a response. `npm run bench -- heap` measures what each costs a broker.
+ * - `request`: the request names each entry of the response, or states a maximum.
+ * - `cluster`: the number of servers or partitions. An operator chooses those, and sizes the heap for them.
+ * - `groups`: the offsets or members of the groups that the request names, which are a limited batch.
+ * - A `SizeLimit`: nothing that the exporter knows, because any client can add entries.
+ */
+type Bound = 'request' | 'cluster' | 'groups' | SizeLimit
+
+interface Row {
+  readonly route: Choice | Chooser
+  readonly bound: Bound
+}
+
+const table: Readonly<Record<ApiName, Row>> = {
+  ListOffsets: {
+    // A search also reads the disk or remote storage, and in Kafka 4 takes UnifiedLog.lock.
+    route: ({ variant }) => (variant === 'search' ? { lane: 'disk', subject: 'record_times' } : partitionLock),
+    bound: 'request',
+  },
+  OffsetForLeaderEpoch: { route: partitionLock, bound: 'request' },
+  OffsetFetch: { route: groupLock, bound: 'groups' },
+  DescribeGroups: { route: groupLock, bound: 'groups' },
+  // Waits for TransactionStateManager.stateLock if a coordinator moves during a hung append. The request always names
+  // producers, because an empty filter would list every transactional id.
+  ListTransactions: { route: { lane: 'offsets', subject: 'transactions' }, bound: 'request' },
 
   // Waits for the file system's statistics. In Kafka 4, the partition sizes also need UnifiedLog.lock, which every
   // append holds.
-  DescribeLogDirs: ({ variant }) => ({ lane: 'disk', subject: 'log_dirs', takesNoLock: variant === 'no_sizes' }),
-  // Waits for UnifiedLog.lock.
-  DescribeProducers: { lane: 'disk', subject: 'producers' },
+  DescribeLogDirs: {
+    route: ({ variant }) => ({ lane: 'disk', subject: 'log_dirs', takesNoLock: variant === 'no_sizes' }),
+    bound: 'cluster',
+  },
+  // Waits for UnifiedLog.lock. The limit is about 27,000 producers in the one partition that a request names.
+  DescribeProducers: {
+    route: { lane: 'disk', subject: 'producers' },
+    bound: { lists: 'producers', maxBytes: 1_000_000 },
+  },
   // Waits for the partition's lock and the disk. Then a network thread waits in FileRecords.writeTo for any append to
   // the same segment.
-  Fetch: { lane: 'records', subject: 'records' },
+  Fetch: { route: { lane: 'records', subject: 'records' }, bound: 'request' },
   // Waits for the partition's lock, UnifiedLog.lock and the disk. The canary reads its record back in this lane, too.
-  Produce: { lane: 'canary' },
+  Produce: { route: { lane: 'canary' }, bound: 'request' },
 
-  DescribeConfigs: ({ variant }, versions) =>
-    variant === 'topics' && !isKraftBroker(versions) ? { lane: 'zookeeper' } : configLock,
-  CreateTopics: creation,
-  CreatePartitions: creation,
+  DescribeConfigs: {
+    route: ({ variant }, versions) =>
+      variant === 'topics' && !isKraftBroker(versions) ? { lane: 'zookeeper' } : configLock,
+    bound: 'request',
+  },
+  CreateTopics: { route: creation, bound: 'request' },
+  CreatePartitions: { route: creation, bound: 'request' },
 
   // These wait for the controller in a queue without a size limit.
-  DescribeQuorum: { lane: 'quorum' },
-  ListPartitionReassignments: { lane: 'reassignments' },
+  DescribeQuorum: { route: { lane: 'quorum' }, bound: 'cluster' },
+  ListPartitionReassignments: { route: { lane: 'reassignments' }, bound: 'cluster' },
 
   // The broker asks the share coordinators.
-  DescribeShareGroupOffsets: ({ variant }) => ({ lane: variant === 'probe' ? 'share_probe' : 'shares' }),
-  ListGroups: coordinator,
-  ConsumerGroupDescribe: coordinator,
-  ShareGroupDescribe: coordinator,
-  StreamsGroupDescribe: coordinator,
+  DescribeShareGroupOffsets: {
+    route: ({ variant }) => ({ lane: variant === 'probe' ? 'share_probe' : 'shares' }),
+    bound: 'groups',
+  },
+  ListGroups: { route: coordinator, bound: 'groups' },
+  ConsumerGroupDescribe: { route: coordinator, bound: 'groups' },
+  ShareGroupDescribe: { route: coordinator, bound: 'groups' },
+  StreamsGroupDescribe: { route: coordinator, bound: 'groups' },
 
   // Waits for the authorizer, once for each topic. A remote authorizer may cache its results for each connection.
-  Metadata: { lane: 'metadata', subject: 'topics' },
+  Metadata: { route: { lane: 'metadata', subject: 'topics' }, bound: 'cluster' },
   // Separate from the metadata lane, so that the pages of this response do not delay the topology.
-  DescribeTopicPartitions: { lane: 'elr', subject: 'topics' },
-  DescribeCluster: { lane: 'cluster' },
+  DescribeTopicPartitions: { route: { lane: 'elr', subject: 'topics' }, bound: 'request' },
+  DescribeCluster: { route: { lane: 'cluster' }, bound: 'cluster' },
 
   // Only the handshake belongs here. Probes name no topic, and do not pass this table.
-  ApiVersions: 'own',
-  SaslHandshake: 'own',
-  SaslAuthenticate: 'own',
+  ApiVersions: { route: 'own', bound: 'request' },
+  SaslHandshake: { route: 'own', bound: 'request' },
+  SaslAuthenticate: { route: 'own', bound: 'request' },
 }
 
 export function routeOf(call: Call<unknown>, versions: ApiVersions): Choice {
-  const row = table[call.api]
-  return typeof row === 'function' ? row(call, versions) : row
+  const { route } = table[call.api]
+  return typeof route === 'function' ? route(call, versions) : route
+}
+
+/** Undefined for an API whose response has a known bound. */
+export function sizeLimitOf(api: ApiName): SizeLimit | undefined {
+  const { bound } = table[api]
+  return typeof bound === 'object' ? bound : undefined
 }
 
 /**

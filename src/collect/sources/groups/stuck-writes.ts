@@ -3,10 +3,10 @@
  * broker's network threads. The offsets of such a partition look like those of an idle one.
  */
 import type { Address } from '../../../model/helpers/address.ts'
-import { success } from '../../../model/helpers/result.ts'
-import { notOffered, type ApiVersions } from '../../kafka/api.ts'
-import { describeProducersCall, type PartitionName } from '../../kafka/describe-producers.ts'
+import { notOffered } from '../../kafka/api.ts'
+import type { PartitionName } from '../../kafka/describe-producers.ts'
 import type { Pool } from '../../kafka/pool.ts'
+import { describeProducers } from '../producers.ts'
 
 export interface Candidate extends PartitionName {
   /** See `RecordTimes.stoppedForMs`. */
@@ -25,7 +25,7 @@ const isrShrinkMs = 60_000
  *
  * The test is a DescribeProducers request. It waits for the lock that an append holds, but blocks only a request
  * handler, and it needs the same ACL as a Fetch. Before Kafka 2.8 there is no such request, so a partition that has
- * just stopped growing is left out instead.
+ * just stopped growing is left out instead. While DescribeProducers is paused, the broker gets no Fetch.
  */
 export async function withoutStuckWrites<T extends Candidate>(
   pool: Pool,
@@ -34,11 +34,7 @@ export async function withoutStuckWrites<T extends Candidate>(
   deadlineMs: number,
 ): Promise<readonly T[] | undefined> {
   if (!pool.gates.of(address).allowsFetch) return undefined
-  const call = (versions: ApiVersions) => {
-    const described = describeProducersCall(versions, candidates)
-    return described && { ...described, decode: () => success(undefined) }
-  }
-  const answer = await pool.request(address, call, deadlineMs, 'optional')
-  if (answer !== notOffered) return answer.ok ? candidates : undefined
-  return candidates.filter(({ stoppedForMs = Infinity }) => stoppedForMs >= isrShrinkMs)
+  const { responses, failed } = await describeProducers(pool, address, candidates, deadlineMs)
+  if (failed === notOffered) return candidates.filter(({ stoppedForMs = Infinity }) => stoppedForMs >= isrShrinkMs)
+  return failed === undefined ? [...responses.keys()] : undefined
 }
