@@ -30,6 +30,6 @@ it('reports a flood of producer ids after one request, and keeps the lag', async
   expect(other).toContain('Fetch')
   expect(view.status().level).toBe('ok')
   const notes = view.status().findings.map(({ text }) => text)
-  expect(notes).toContainEqual(expect.stringMatching(/took 2.1 MiB in a response of broker 1\..* not known whether/))
+  expect(notes).toContainEqual(expect.stringMatching(/took 2 MiB in a response of broker 1\..* not known whether/))
   expect(view.state().view.groups?.value.commits.lag.every((lag) => lag > 0)).toBe(true)
 })
