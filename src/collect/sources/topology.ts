@@ -76,6 +76,11 @@ export class TopologySource extends BrokerSource<TopologySetup> implements Sourc
   /** When the cluster was last found too large. Undefined while it fits. */
   #refusedAt: number | undefined
 
+  constructor(setup: TopologySetup) {
+    super(setup)
+    this.pool.gates.requestAllTopics = (text) => void this.#request(text, 'all')
+  }
+
   async observe({ view, signal }: Poll): Promise<Topology | undefined> {
     const startedAt = this.setup.clock().mono
     const { noRoom } = this.#capacityShare.limit()

@@ -6,21 +6,29 @@
  */
 import { responseDeadlineMs } from '../../../model/facts/response-times.ts'
 import type { ApiName } from '../api.ts'
+import type { Repeat } from './repeats.ts'
 import { lanes, type LaneName } from './requests.ts'
-import { dayMs, maxUnanswered, repeatPauseMs } from './schedule.ts'
+import { dayMs, maxUnanswered, metadataExpiresAt, repeatPauseMs, type Attempt } from './schedule.ts'
 import { hasSymptom, type Symptoms } from './symptoms.ts'
+
+/** A repeat has overtaken its request. So the network had lost that request, and works again. */
+export interface Recovery {
+  /** When the lost request was sent. */
+  readonly lostAt: number
+  readonly at: number
+}
 
 export interface LaneState {
   readonly name: LaneName
-  /** The request that the broker is handling. `closedAt` is set once its connection has closed. */
-  readonly unanswered:
-    { readonly api: ApiName; readonly since: number; readonly closedAt?: number | undefined } | undefined
+  /** The request that the broker is handling. */
+  readonly unanswered: (Attempt & { readonly api: ApiName }) | undefined
   /** Whether the lane is taken: the unanswered request has missed its deadline, so it may be blocked or lost. */
   readonly isTaken: boolean
   /** Whether a part of the response to the unanswered request has arrived. */
   readonly isReceiving: boolean
   /** When each repeat of the unanswered request was sent. Only repeats without a response are listed. */
   readonly repeatedAt: readonly number[]
+  readonly latestRepeat: Repeat | undefined
   readonly abandonedFetches: number
   readonly answeredAt: number | undefined
   /**
@@ -57,17 +65,25 @@ export interface GateState {
   readonly restartedAt: number
   /** When any broker last stopped waiting for ZooKeeper. */
   readonly zookeeperRecoveredAt: number
+  /** The last recovery of each of this broker's lanes, and of the other brokers' lanes for Metadata. */
+  readonly recoveries: readonly Recovery[]
+  /** When the gate last tested the network with a request for all topics. */
+  readonly networkTestedAt: number
   /** When the lane `records` last abandoned a Fetch. */
   readonly recordsAbandonedAt: number
 }
 
-/** `abandon` frees the lane of a Fetch, which is never repeated. A request that is withheld as `busy` stays queued. */
+/**
+ * `renew` replaces the expired copies of a Metadata request with a new one. `abandon` frees the lane of a Fetch, which
+ * is never repeated. A request that is withheld as `busy` stays queued.
+ */
 export type GateDecision =
   | { readonly action: 'send'; readonly reason: 'free' | 'spared' | 'topology' }
   | {
       readonly action: 'repeat'
       readonly reason: 'first' | 'second' | 'daily' | 'recovered' | 'symptom_ended' | 'loss'
     }
+  | { readonly action: 'renew'; readonly reason: 'expired' }
   | { readonly action: 'abandon'; readonly reason: 'fetch' }
   | { readonly action: 'withhold'; readonly reason: WithholdReason }
 
@@ -96,6 +112,11 @@ const graceMs = 2_000
 const sparedAfterMs = 3_000
 /** A large response that is still arriving holds back the repeat for this long. A response may also trickle without end. */
 const maxArrivalMs = 60_000
+/**
+ * A recovery explains an unanswered request if the recovered one was lost before it, or at most this long after it. A
+ * later loss is another fault, and must not cost a blocked broker a further thread.
+ */
+const sameFaultMs = 60_000
 /** The lanes whose requests take a partition's lock and can be repeated. */
 const partitionLockLanes: ReadonlySet<LaneName> = new Set(['offsets', 'disk', 'canary'])
 
@@ -114,10 +135,28 @@ export function decide(gate: GateState, lane: LaneState, now: number, isFirstRis
   if (now - Math.max(gate.interruptedAt, gate.lossEndedAt) < graceMs) return withhold('not_due')
   if (request.api === 'Fetch') return decideFetch(gate, lane, request.since, now)
   if (isArriving(lane, now)) return withhold('receiving')
+  if (lane.name === 'metadata' && now >= Math.max(...[request, lane.latestRepeat ?? request].map(metadataExpiresAt)))
+    return { action: 'renew', reason: 'expired' }
+  if (isRenewed(lane)) return withhold('not_due')
   if (waitsForQuorum(gate, lane)) return withhold('symptom')
   if (lane !== nextToRepeat(gate, now)) return withhold('other_lane_first')
   if (now - request.since < repeatPauseMs(0, lane.responseMs)) return withhold('not_due')
   return decideRepeat(gate, lane, request, now)
+}
+
+/**
+ * Whether to request all topics from this broker now, as a test of the network. It is due once for each unanswered
+ * request, just before its first repeat. If the network loses the test too, the metadata lane recovers soon after the
+ * fault, and the other lanes follow. Without the test, a fault on the way to one broker could block its lanes for a
+ * day, because the topology comes from another broker.
+ */
+export function isNetworkTestDue(gate: GateState, now: number): boolean {
+  const metadata = gate.lanes.find(({ name }) => name === 'metadata')
+  if (gate.isOneShot || gate.areProbesFailing || metadata?.unanswered !== undefined) return false
+  return gate.lanes.some(({ isTaken, unanswered, responseMs }) => {
+    const dueAt = (unanswered?.since ?? Infinity) + repeatPauseMs(0, responseMs)
+    return isTaken && now >= dueAt && gate.networkTestedAt < dueAt
+  })
 }
 
 function decideNew(gate: GateState, lane: LaneState, isFirstRisk: boolean): GateDecision {
@@ -167,13 +206,16 @@ function decideRepeat(
   if (gate.lossEndedAt > lastAt && mayTakeFourth) return { action: 'repeat', reason: 'loss' }
   // A restart must allow a repeat despite the symptom: the replicas of a restarted broker are out of sync, and only the
   // offsets lane can show that they advance.
-  if (gate.restartedAt > Math.max(since, lastAt) && hasRoom) return { action: 'repeat', reason: 'recovered' }
+  const isNetworkBack = hasNetworkRecovered(gate, Math.max(since, lastAt))
+  if ((gate.restartedAt > Math.max(since, lastAt) || isNetworkBack) && hasRoom)
+    return { action: 'repeat', reason: 'recovered' }
   if (showsSymptom(gate, now)) return withhold('symptom')
 
   // Many exporters cannot reach ZooKeeper, so a response from another broker is taken as evidence that ZooKeeper is
   // back.
   const isZookeeperBack = lane.name === 'zookeeper' && gate.zookeeperRecoveredAt > Math.max(closedAt, lastAt)
-  if ((gate.restartedAt > lastAt || isZookeeperBack) && mayTakeFourth) return { action: 'repeat', reason: 'recovered' }
+  if ((gate.restartedAt > lastAt || isZookeeperBack || isNetworkBack) && mayTakeFourth)
+    return { action: 'repeat', reason: 'recovered' }
   if (Math.max(gate.symptomAt, gate.interruptedAt) >= lastAt && repeats.length < 2 && mayTakeFourth)
     return { action: 'repeat', reason: 'symptom_ended' }
   if (now - lastAt >= dayMs) return { action: 'repeat', reason: 'daily' }
@@ -188,6 +230,7 @@ function decideRepeat(
  */
 function decideFetch(gate: GateState, lane: LaneState, since: number, now: number): GateDecision {
   if (gate.symptoms === undefined || showsSymptom(gate, now)) return withhold('symptom')
+  if (lane.abandonedFetches === 0 && hasNetworkRecovered(gate, since)) return { action: 'abandon', reason: 'fetch' }
   const recordsPauseMs = since - gate.recordsAbandonedAt < dayMs ? dayMs : repeatPauseMs(1)
   const pauseMs = lane.name === 'records' ? recordsPauseMs : repeatPauseMs(lane.abandonedFetches, lane.responseMs)
   const isDue = now - since >= (countHeld(gate) < maxUnanswered ? pauseMs : dayMs)
@@ -225,7 +268,7 @@ function nextToRepeat(gate: GateState, now: number): LaneState | undefined {
   const rankOf = ({ name, repeatedAt }: LaneState): number => (name === 'offsets' ? -1 : repeatedAt.length)
   return gate.lanes
     .filter((lane) => lane.isTaken && !isArriving(lane, now) && lane.unanswered?.api !== 'Fetch')
-    .filter((lane) => !waitsForQuorum(gate, lane))
+    .filter((lane) => !isRenewed(lane) && !waitsForQuorum(gate, lane))
     .sort((a, b) => rankOf(a) - rankOf(b))[0]
 }
 
@@ -247,6 +290,15 @@ function waitsForQuorum(gate: GateState, lane: LaneState): boolean {
  */
 export function waitsBehindIsrChange(gate: GateState, { name }: LaneState): boolean {
   return partitionLockLanes.has(name) && gate.writesIsrItself && gate.symptoms?.lacksQuorum === true
+}
+
+/** Whether a network fault that may have lost the request of the time `sentAt` has ended since. */
+function hasNetworkRecovered({ recoveries }: GateState, sentAt: number): boolean {
+  return recoveries.some(({ lostAt, at }) => at > sentAt && lostAt <= sentAt + sameFaultMs)
+}
+
+export function isRenewed({ latestRepeat }: LaneState): boolean {
+  return latestRepeat?.isRenewal === true
 }
 
 function isArriving({ isReceiving, unanswered }: LaneState, now: number): boolean {

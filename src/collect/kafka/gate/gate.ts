@@ -10,7 +10,17 @@ import { failed, type Failure, type Result } from '../../../model/helpers/result
 import type { Clock } from '../../../model/time/instant.ts'
 import { isOlderThan27, type ApiVersions } from '../api.ts'
 import type { Connection } from '../connection.ts'
-import { countHeld, decide, isReportable, waitsBehindIsrChange, type GateDecision, type GateState } from './decision.ts'
+import {
+  countHeld,
+  decide,
+  isNetworkTestDue,
+  isRenewed,
+  isReportable,
+  waitsBehindIsrChange,
+  type GateDecision,
+  type GateState,
+  type Recovery,
+} from './decision.ts'
 import type { Sender } from './lane-connection.ts'
 import { Lane, unsent, withheld, type LaneRequest, type InFlightRequest } from './lane.ts'
 import type { LaneName, Route } from './requests.ts'
@@ -26,6 +36,10 @@ export interface GateSetup {
   readonly isUnlisted: () => boolean
   /** When any broker last stopped waiting for ZooKeeper. */
   readonly zookeeperRecoveredAt: () => number
+  /** The last recovery of each broker's lane for Metadata. */
+  readonly metadataRecoveries: () => readonly Recovery[]
+  /** Requests all topics from this broker. Returns false if no source can do that. See `isNetworkTestDue`. */
+  readonly testNetwork: () => boolean
   /** See `GateState.isMetadataPending`. */
   readonly isMetadataPending: () => boolean
   /**
@@ -92,6 +106,7 @@ export class Gate {
     this.#setup = setup
     this.#stalledMs = setup.stalledMs()
     const isOld = (): boolean => this.versions !== undefined && isOlderThan27(this.versions)
+    const ownRecoveries = (): Recovery[] => this.#handlerLanes.flatMap(({ lastRecovery }) => lastRecovery ?? [])
     // These are getters so that the cluster's state is evaluated only for the few decisions that need it.
     this.#state = {
       lanes: this.#handlerLanes,
@@ -107,12 +122,16 @@ export class Gate {
       get zookeeperRecoveredAt() {
         return setup.zookeeperRecoveredAt()
       },
+      get recoveries() {
+        return [...ownRecoveries(), ...setup.metadataRecoveries()]
+      },
       areProbesFailing: false,
       isOneShot: setup.isOneShot,
       symptomAt: -Infinity,
       interruptedAt: -Infinity,
       lossEndedAt: -Infinity,
       restartedAt: -Infinity,
+      networkTestedAt: -Infinity,
       recordsAbandonedAt: -Infinity,
     }
     this.lane('offsets')
@@ -185,7 +204,7 @@ export class Gate {
   /** The value of `UnansweredRequest.isConfirmed` for this lane's unanswered request. */
   isConfirmed(lane: Lane): boolean {
     if (lane.unanswered === undefined) return false
-    if (lane.abandonedFetches > 0 || this.#takenLanes.length >= maxUnanswered) return true
+    if (lane.abandonedFetches > 0 || isRenewed(lane) || this.#takenLanes.length >= maxUnanswered) return true
     // Such a request is not repeated, so the lost quorum has to confirm it.
     if (lane.isTaken && waitsBehindIsrChange(this.#state, lane)) return true
     return this.#handlerLanes.some((each) => each.repeatedAt.some((at) => isReportable(at, each, this.#now)))
@@ -293,10 +312,15 @@ export class Gate {
   #reviewTakenLanes(): void {
     const { symptoms } = this.#state
     if (symptoms !== undefined && hasSymptom(symptoms)) this.#state.symptomAt = this.#now
+    if (isNetworkTestDue(this.#state, this.#now)) {
+      this.#state.networkTestedAt = this.#now
+      // The repeats wait for the next review, so that they leave a request handler to the test.
+      if (this.#setup.testNetwork()) return
+    }
     for (const lane of this.#takenLanes) {
       const { action } = this.#decide(lane)
-      if (action === 'repeat' && this.#latestSender !== undefined)
-        void lane.repeat(this.#latestSender.options, () => this.#decide(lane).action === 'repeat')
+      if ((action === 'repeat' || action === 'renew') && this.#latestSender !== undefined)
+        void lane.repeat(this.#latestSender.options, () => this.#decide(lane).action === action, action === 'renew')
       if (action !== 'abandon') continue
       if (lane.name === 'records') this.#state.recordsAbandonedAt = this.#now
       lane.abandonFetch()

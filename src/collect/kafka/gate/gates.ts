@@ -39,6 +39,11 @@ export interface GatesSetup {
 
 export class Gates {
   readonly sizes: ResponseSizes
+  /**
+   * Requests all topics from the broker at this address, to test the network. The source `topology` sets it, because
+   * that source knows how large a response may be.
+   */
+  requestAllTopics: ((address: string) => void) | undefined
   readonly #gates = new Map<string, Gate>()
   readonly #clock: Clock
   readonly #stalledMs: () => number
@@ -79,6 +84,11 @@ export class Gates {
         isUnlisted: () => this.#isUnlisted(text),
         zookeeperRecoveredAt: () =>
           Math.max(...[...this.#gates.values()].map((each) => each.lane('zookeeper').recoveredAt)),
+        metadataRecoveries: () => [...this.#gates.values()].flatMap((each) => each.lane('metadata').lastRecovery ?? []),
+        testNetwork: () => {
+          this.requestAllTopics?.(text)
+          return this.requestAllTopics !== undefined
+        },
         isMetadataPending: () =>
           [...this.#gates.values()].some((each) => !this.#unprobed.has(each) && each.isMetadataPending),
         isOneShot: this.#isOneShot,

@@ -42,7 +42,7 @@ const slowLink = { pingMs: 150, confirmedMs: 1_500 }
 
 /**
  * A connection that closes within this time of a request counts as a refusal, because that is how brokers and proxies
- * refuse a request. A proxy's timeout is a second or more.
+ * refuse a request. A proxy's timeout is a second or more. A slow broker refuses later, by its response time.
  */
 const refusalMs = 900
 
@@ -51,11 +51,12 @@ export function outcomeOfClose(
   api: ApiName,
   connection: Connection,
   waitedMs: number,
+  probeMs: number,
 ): 'answered' | 'refused' | 'lost' {
   // A partial response counts as answered, because the request handler has finished before the response begins. A Fetch
   // is the exception: a network thread reads its records while sending them.
   if (connection.closure?.reason === 'protocol' || (connection.isReceiving && api !== 'Fetch')) return 'answered'
-  return waitedMs < refusalMs ? 'refused' : 'lost'
+  return waitedMs < refusalMs + probeMs ? 'refused' : 'lost'
 }
 
 /** Any response shows that the connection works, so its body is not decoded. */

@@ -22,10 +22,10 @@ import { notOffered, type ApiName, type ApiVersions, type Call } from '../api.ts
 import { closedByExporter, type Connection, type ConnectionOptions } from '../connection.ts'
 import { maxQuotaWaitMs, throttleTimeMs } from '../request-quota.ts'
 import { ApiLimits } from './api-limits.ts'
-import type { GateDecision, LaneState } from './decision.ts'
+import type { GateDecision, LaneState, Recovery } from './decision.ts'
 import { LaneConnection, outcomeOfClose, type Sender } from './lane-connection.ts'
 import { LaneTimes } from './lane-times.ts'
-import { RequestRepeats } from './repeats.ts'
+import { RequestRepeats, type Repeat } from './repeats.ts'
 import { lanes, type LaneName, type LaneTraits } from './requests.ts'
 import { dayMs } from './schedule.ts'
 
@@ -120,6 +120,7 @@ export class Lane implements LaneState {
   answeredAt: number | undefined
   /** When an overdue request or its repeat was last answered. */
   recoveredAt = -Infinity
+  lastRecovery: Recovery | undefined
   readonly #setup: LaneSetup
   readonly #limits = new ApiLimits()
   /** The senders whose last response was late. */
@@ -180,6 +181,10 @@ export class Lane implements LaneState {
 
   get repeatedAt(): readonly number[] {
     return this.repeats.times
+  }
+
+  get latestRepeat(): Repeat | undefined {
+    return this.repeats.latest
   }
 
   get queuedSince(): number | undefined {
@@ -262,18 +267,19 @@ export class Lane implements LaneState {
   }
 
   /** Sends the unanswered request again. A response proves that nothing blocks the request. */
-  async repeat(options: ConnectionOptions, isStillDue: () => boolean): Promise<void> {
+  async repeat(options: ConnectionOptions, isStillDue: () => boolean, isRenewal = false): Promise<void> {
     const [first] = this.#sent
     if (first === undefined) return
     const { api, sender, call, repeatCall = call } = first
     const callIfDue = ({ versions }: Connection) =>
       this.#sent[0] === first && isStillDue() ? repeatCall(versions) : undefined
-    const outcome = await this.repeats.send({ ...sender, options }, callIfDue, this.#setup.probeMs())
-    if (outcome === 'answered') this.recoveredAt = this.answeredAt = this.#now
+    const probeMs = this.#setup.probeMs()
+    const outcome = await this.repeats.send({ ...sender, options }, callIfDue, { probeMs, isRenewal })
+    if (outcome === 'answered' && this.#sent[0] === first) this.#onRepeatAnswered()
     // If the service has refused this API every time, it never handled the original request either, so the lane can be
     // freed.
     const isAlwaysRefused = outcome === 'refused' && this.#limits.wasRefused(api) && !this.hasAnswered(api)
-    if (this.#sent[0] === first && (outcome === 'answered' || isAlwaysRefused)) this.release()
+    if (this.#sent[0] === first && isAlwaysRefused) this.release()
   }
 
   review(): void {
@@ -282,7 +288,7 @@ export class Lane implements LaneState {
     if (this.queuedSince !== undefined) this.advance()
     const { receiving } = this.connection
     if (receiving !== undefined && receiving.silentMs >= brokenOffMs) this.connection.disconnect()
-    if (this.repeats.hasResponseBegun) this.release()
+    if (this.repeats.hasResponseBegun) this.#onRepeatAnswered()
     if (this.#now - (this.#abandonedAt[0] ?? Infinity) >= dayMs) this.#abandonedAt.shift()
   }
 
@@ -457,6 +463,12 @@ export class Lane implements LaneState {
     this.#end(entry, result)
   }
 
+  #onRepeatAnswered(): void {
+    this.recoveredAt = this.answeredAt = this.#now
+    this.lastRecovery = { lostAt: this.#firstSince, at: this.#now }
+    this.release()
+  }
+
   #onResponse(entry: QueuedRequest, throttleMs: number): void {
     const { api, sender } = entry
     const isOverdue = entry.overdueAt !== undefined
@@ -499,7 +511,8 @@ export class Lane implements LaneState {
       if (entry.sender === first.sender) entry.settle({ ok: false, failure })
       else if (entry.overdueAt === undefined) this.#queued.unshift(entry)
     }
-    const outcome = this.traits.holdsHandler && outcomeOfClose(first.api, connection, now - this.#firstSince)
+    const outcome =
+      this.traits.holdsHandler && outcomeOfClose(first.api, connection, now - this.#firstSince, this.#setup.probeMs())
     if (outcome === 'refused') this.#limits.refused(first.api, now)
     if (outcome === 'lost') {
       first.overdueAt ??= now

@@ -8,6 +8,12 @@ import type { Clock } from '../../../model/time/instant.ts'
 import type { Call } from '../api.ts'
 import { Connection } from '../connection.ts'
 import { outcomeOfClose, type Sender } from './lane-connection.ts'
+import type { Attempt } from './schedule.ts'
+
+export interface Repeat extends Attempt {
+  /** A renewal replaces the expired copies of a Metadata request. It counts as the request, and not as a further copy. */
+  readonly isRenewal: boolean
+}
 
 const connectMs = 5_000
 /**
@@ -19,7 +25,7 @@ const attemptPauseMs = 5_000
 export class RequestRepeats {
   readonly #address: Address
   readonly #clock: Clock
-  readonly #sentAt = new Map<Connection, number>()
+  readonly #unanswered = new Map<Connection, Repeat>()
   #nextAttemptAt = -Infinity
 
   constructor(address: Address, clock: Clock) {
@@ -27,13 +33,17 @@ export class RequestRepeats {
     this.#clock = clock
   }
 
-  /** When each unanswered repeat was sent, in `mono` ms. */
+  /** When each unanswered repeat was sent, in `mono` ms. A renewal is left out. */
   get times(): readonly number[] {
-    return [...this.#sentAt.values()]
+    return [...this.#unanswered.values()].flatMap(({ since, isRenewal }) => (isRenewal ? [] : since))
+  }
+
+  get latest(): Repeat | undefined {
+    return [...this.#unanswered.values()].at(-1)
   }
 
   get hasResponseBegun(): boolean {
-    return [...this.#sentAt.keys()].some(({ isReceiving }) => isReceiving)
+    return [...this.#unanswered.keys()].some(({ isReceiving }) => isReceiving)
   }
 
   /**
@@ -43,7 +53,7 @@ export class RequestRepeats {
   async send(
     { options, counters }: Sender,
     callIfDue: (connection: Connection) => Call<unknown> | undefined,
-    probeMs: number,
+    { probeMs, isRenewal }: { readonly probeMs: number; readonly isRenewal: boolean },
   ): Promise<ReturnType<typeof outcomeOfClose> | undefined> {
     if (this.#clock().mono < this.#nextAttemptAt) return undefined
     this.#nextAttemptAt = Infinity
@@ -56,10 +66,16 @@ export class RequestRepeats {
     try {
       const call = callIfDue(connection)
       if (call === undefined) return undefined
-      this.#sentAt.set(connection, sentAt)
+      const repeat: Repeat = { since: sentAt, isRenewal }
+      const expired = isRenewal ? [...this.#unanswered.keys()] : []
+      this.#unanswered.set(connection, repeat)
+      for (const each of expired) this.#drop(each)
       const response = await connection.send(call, Infinity)
-      const outcome = response.ok ? 'answered' : outcomeOfClose(call.api, connection, this.#clock().mono - sentAt)
-      if (outcome === 'refused') this.#sentAt.delete(connection)
+      if (response.ok) return 'answered'
+      const closedAt = this.#clock().mono
+      const outcome = outcomeOfClose(call.api, connection, closedAt - sentAt, probeMs)
+      if (outcome === 'refused') this.#drop(connection)
+      if (this.#unanswered.has(connection)) this.#unanswered.set(connection, { ...repeat, closedAt })
       return outcome
     } finally {
       connection.destroy()
@@ -67,7 +83,11 @@ export class RequestRepeats {
   }
 
   forget(): void {
-    for (const connection of this.#sentAt.keys()) connection.destroy()
-    this.#sentAt.clear()
+    for (const connection of this.#unanswered.keys()) this.#drop(connection)
+  }
+
+  #drop(connection: Connection): void {
+    this.#unanswered.delete(connection)
+    connection.destroy()
   }
 }

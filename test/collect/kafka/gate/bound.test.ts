@@ -30,6 +30,8 @@ const seeminglyFromMemory = [
 ]
 const onAuthorizer = [callOf('Metadata'), callOf('DescribeTopicPartitions'), callOf('DescribeCluster')]
 const blocking = [...onAuthorizer, ...onLocksOrDisks, ...seeminglyFromMemory, ...onZookeeper, callOf('Produce')]
+/** Metadata has its own schedule: see network-faults.test.ts. */
+const boundedForADay = blocking.filter(({ api }) => api !== 'Metadata')
 const forwarded = [callOf('DescribeQuorum'), callOf('ListPartitionReassignments')]
 const shareOffsets = callOf('DescribeShareGroupOffsets')
 const shareProbe = callOf('DescribeShareGroupOffsets', 'probe')
@@ -132,7 +134,7 @@ it('reads the topology while three lanes are blocked, and risks a fourth handler
 })
 
 describe('through an hour', () => {
-  it.each(named(blocking))('a blocked %s holds at most three handlers', async (_, call) => {
+  it.each(named(boundedForADay))('a blocked %s holds at most three handlers', async (_, call) => {
     const { cluster, broker, handlers } = await blockedAt([call])
     await pollForAnHour(cluster, broker, [call])
     expect(handlers.maxHeld).toBe(call.api === 'Fetch' ? 2 : 3)
@@ -166,7 +168,7 @@ describe('through an hour', () => {
 
   it.each([
     ['all requests for locks and disks', 3, onLocksOrDisks],
-    ['all requests', 3, blocking],
+    ['all requests but Metadata', 3, boundedForADay],
   ])('%s together hold %i handlers', async (_, bound, calls) => {
     const { cluster, broker, handlers } = await blockedAt(calls)
     await pollForAnHour(cluster, broker, calls)

@@ -15,6 +15,8 @@ const healthy: Omit<GateState, 'lanes'> = {
   lossEndedAt: -Infinity,
   restartedAt: -Infinity,
   zookeeperRecoveredAt: -Infinity,
+  recoveries: [],
+  networkTestedAt: -Infinity,
   recordsAbandonedAt: -Infinity,
 }
 const sick = { symptoms: { ...noSymptoms, isOutOfSync: true } }
@@ -30,6 +32,7 @@ function idle(name: LaneName, rest: Partial<LaneState> = {}): LaneState {
     isTaken: false,
     isReceiving: false,
     repeatedAt: [],
+    latestRepeat: undefined,
     abandonedFetches: 0,
     responseMs: 0,
     ...rest,
@@ -48,6 +51,9 @@ const twoBusy = [busy('groups'), busy('disk')]
 const twoTaken = [taken('groups'), taken('disk')]
 const threeTaken = [...twoTaken, taken('configs')]
 const spared = idle('offsets', { answeredAt: 3_000 })
+const closed = taken('metadata', { unanswered: { api: 'Metadata', since: 0, closedAt: 2_000 } })
+const renewed = taken('metadata', { latestRepeat: { since: 300_000, isRenewal: true } })
+const recovery = (lostAt: number, at: number) => ({ recoveries: [{ lostAt: lostAt * 1_000, at: at * 1_000 }] })
 
 /** The decision is about the first lane. */
 type Row = readonly [string, readonly [LaneState, ...LaneState[]], Partial<GateState>, seconds: number, string]
@@ -104,6 +110,20 @@ const rows: readonly Row[] = [
   ['a fourth request, after a symptom', [lost, ...twoTaken], { symptomAt: 20_000 }, 22, 'repeat symptom_ended'],
   ['a fourth request, after our pause', [lost, ...twoTaken], { ...sick, lossEndedAt: 40_000 }, 42, 'repeat loss'],
   ['a fifth request, after our pause', [once, ...twoTaken], { lossEndedAt: 40_000 }, 42, 'withhold limit'],
+  ['the third repeat, after another lane has recovered', [twice], recovery(10, 600), 600, 'repeat recovered'],
+  ['the same with a symptom', [twice], { ...sick, ...recovery(10, 600) }, 600, 'withhold symptom'],
+  ['the second repeat, with a symptom, after another lane has recovered', [once], { ...sick, ...recovery(10, 80) }, 80, 'repeat recovered'],
+  ['the third repeat, after a later fault of another lane', [twice], recovery(590, 600), 600, 'withhold limit'],
+  ['the third repeat, after an earlier recovery', [twice], recovery(10, 300), 600, 'withhold limit'],
+  ['a fifth request, after another lane has recovered', [twice, taken('groups')], recovery(10, 600), 600, 'withhold limit'],
+  ['metadata 64 s after its connection closed', [closed, ...threeTaken], sick, 66, 'withhold symptom'],
+  ['metadata 65 s after its connection closed', [closed, ...threeTaken], sick, 67, 'renew expired'],
+  ['metadata on an open connection, after 5 minutes', [taken('metadata'), twice], sick, 300, 'renew expired'],
+  ['metadata while probes fail', [closed], { areProbesFailing: true }, day, 'withhold probes_fail'],
+  ['renewed metadata', [renewed], {}, 599, 'withhold not_due'],
+  ['renewed metadata, after 5 minutes', [renewed], {}, 600, 'renew expired'],
+  ['a repeat beside renewed metadata', [taken('groups'), renewed], {}, 310, 'repeat first'],
+  ['a Fetch, after another lane has recovered', [taken('records')], recovery(10, 80), 80, 'abandon fetch'],
   ['a recent Fetch', [taken('records')], {}, 299, 'withhold not_due'],
   ['an old Fetch', [taken('records')], {}, 300, 'abandon fetch'],
   ['an old Fetch, with a symptom', [taken('records')], sick, 300, 'withhold symptom'],
