@@ -30,6 +30,8 @@ export default defineConfig({
   test: {
     // Outside CI, the default writes a missing snapshot and passes. `--update` overrides this.
     update: 'none',
+    // Without it, a run of one file spends most of its time compiling the sources again.
+    experimental: { fsModuleCache: true },
     projects: [
       {
         test: {
