@@ -1,7 +1,7 @@
 /** Compares `check` with a running exporter during the same lasting fault, for the simulator and the drills. */
-import type { Status } from '../src/answers/status/status-json.ts'
+import type { CheckResult } from '../src/commands/check/check-json.ts'
 
-export type Verdict = Pick<Status, 'level' | 'summary' | 'advice' | 'brief' | 'nextSteps'>
+export type Verdict = Pick<CheckResult, 'level' | 'summary' | 'advice' | 'brief' | 'nextSteps'>
 type Step = Verdict['nextSteps'][number]
 
 /** `less`: without a history, `check` names less of the fault, but nothing that the exporter contradicts. */

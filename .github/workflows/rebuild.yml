@@ -43,8 +43,6 @@ jobs:
       - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
       - uses: docker/build-push-action@d08e5c354a6adb9ed34480a06d141179aa583294 # v7.0.0
         id: image
-        # Releases before 1.3.0 have only the default image.
-        if: matrix.target == '' || hashFiles('deploy/kafka_exporter/*') != ''
         with:
           context: .
           target: ${{ matrix.target }}

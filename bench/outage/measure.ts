@@ -55,8 +55,7 @@ export async function measure(subject: Subject, seconds: number): Promise<Measur
   if (!isBuild) return measured
 
   if (healthMs.length > 0) figures['slowest /-/healthy, ms'] = Math.max(...healthMs)
-  // Releases up to 1.5.0 log only the message.
-  figures['failing sources'] = loggedAt(subject, /source_fails|source brings nothing/, startedAt).length
+  figures['failing sources'] = loggedAt(subject, /source_fails/, startedAt).length
   // A warning, or any status but `ok`, means that the phase was not calm.
   figures['warnings and errors logged'] = loggedAt(subject, /level=(warn|error)/i, startedAt).length
   figures['final status'] = await levelOf(exporter).catch(() => 'no response')

@@ -176,8 +176,7 @@ class Soak {
     if (level !== 'warn' && level !== 'error') return
     const isExpected = name === undefined ? /reload|configuration/.test(msg) : this.#faulty.has(name)
     // A poll that misses its deadline on a busy machine is no verdict. `#checkHealthy` notices if facts go stale.
-    // Releases up to 1.5.0 log only the message.
-    const isMissedPoll = line.journal === 'source_fails' || msg === 'source brings nothing'
+    const isMissedPoll = line.journal === 'source_fails'
     if (isMissedPoll && !isExpected) this.#count('missed polls')
     else if (!isExpected) this.#find(`logged: ${JSON.stringify(line)}`)
   }

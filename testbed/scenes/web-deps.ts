@@ -13,6 +13,9 @@ export const STATUS: Status = {
   advice: '',
   findings: [],
   nextSteps: [],
+  adviceBesideSteps: '',
+  brief: { action: '', lead: '', steps: [], remark: '', also: [] },
+  turns: [],
   time: '2025-01-02T03:04:05.000Z',
   version: '1.2.3',
   cluster: { name: 'orders-prod', id: 'abc', mode: 'zookeeper', reachable: true },
@@ -45,6 +48,14 @@ export const STATUS: Status = {
 export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** The web server's dependencies for a healthy cluster. `errors` collects the calls of `onError`. */
+/** `STATUS` with changes, and with a `brief` that repeats the changed advice, steps and findings. */
+export function statusWith(changes: Partial<Status>): Status {
+  const { advice, nextSteps, findings } = { ...STATUS, ...changes }
+  const also = findings.filter(({ severity }) => severity !== 'note').slice(1)
+  const brief = { action: advice, lead: '', steps: nextSteps, remark: '', also }
+  return { ...STATUS, adviceBesideSteps: advice, brief, ...changes }
+}
+
 export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors: string[] } {
   const errors: string[] = []
   const { mayStop = (): StopAnswer => ({ answer: 'yes', text: 'Yes.', reasons: [] }) } = changes

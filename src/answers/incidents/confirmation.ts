@@ -12,9 +12,6 @@ import { simultaneousWithinMs } from './story.ts'
 /** Brokers have been unreachable since `from`, and nothing has confirmed a failure yet. */
 export interface UnconfirmedFailure {
   readonly from: number
-  /** This field and `wasAlive` are saved only so that releases before 1.7.0 can read the state file. */
-  readonly underReplicated: number
-  readonly wasAlive: boolean
 }
 
 /** The confirmations, ordered from the strongest evidence of a real failure to the weakest. */

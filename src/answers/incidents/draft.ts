@@ -203,7 +203,7 @@ export class IncidentDraft {
   /** Adds or extends the period of a failover test. */
   addTest(servers: readonly ServerName[], period: Period): void {
     this.change({ test: { ...period, servers: servers.map(serverKey) } })
-    // Earlier releases know a test only by this note. A report shows it as an event.
+    // A report shows this note as an event (`testNote`).
     this.addNote(`A failover test of ${serverListText(servers)} was running.`)
   }
 
@@ -258,7 +258,7 @@ export class IncidentDraft {
     if (state.failovers.records.some((record) => record.until === undefined && isPartlyRefuted(record)))
       this.addNote(partlyRefutedNote)
     this.#followDemotions(state, before)
-    if (lostAt !== undefined) this.#beginUnconfirmed(lostAt, before)
+    if (lostAt !== undefined) this.#beginUnconfirmed(lostAt)
     if (sample.isKnown) {
       const lastGap = gaps.at(-1)
       this.#followChanges(state, lastGap)
@@ -366,13 +366,12 @@ export class IncidentDraft {
    * Saves the impact so far, to return to it if the unreachable brokers prove to have been working: see
    * confirmation.ts.
    */
-  #beginUnconfirmed(from: number, before: ObservedSituation): void {
+  #beginUnconfirmed(from: number): void {
     if (this.#unconfirmed !== undefined || this.#overlap !== undefined) return
-    const unconfirmed = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
     const impactBefore = this.#impact.save()
     if (this.#last !== undefined && affectsClients(this.#last))
-      this.#overlap = new OverlappingUnconfirmedFailure(unconfirmed, impactBefore, this.#last.groups)
-    else this.#unconfirmed = { ...unconfirmed, isProbable: true, impactBefore }
+      this.#overlap = new OverlappingUnconfirmedFailure({ from }, impactBefore, this.#last.groups)
+    else this.#unconfirmed = { from, isProbable: true, impactBefore }
   }
 
   /**

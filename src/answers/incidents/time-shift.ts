@@ -55,7 +55,6 @@ const facts = fieldsOf<DraftFacts>({
 
 const unconfirmedFailure = fieldsOf<NonNullable<SavedDraft['doubt']>>({
   from: time,
-  underReplicated: fixed,
   impactBefore: shiftImpact,
 })
 

@@ -56,9 +56,7 @@ export function sectionsOf(
   nodeLines = status.nodes.map((node) => nodeLine(node, status)),
   maxChanges = Infinity,
 ): readonly StatusSection[] {
-  // Default to empty lists, because the `status` command may query an older exporter whose JSON has no failovers or
-  // turns.
-  const { time, findings, broken, stalledGroups, groupsBehind, changes, failovers = [], turns = [] } = status
+  const { time, findings, broken, stalledGroups, groupsBehind, changes, failovers, turns } = status
   const notes = findings.filter(({ severity }) => severity === 'note')
   const moreTopics = status.moreBrokenTopics + Math.max(0, broken.length - maxTopics)
   const stalled = stalledGroups?.longest ?? []
@@ -134,7 +132,7 @@ export function sectionsOf(
 }
 
 /** The items of the section "Next steps". Empty if the verdict's line already says all of them. */
-export function stepTexts({ brief }: Pick<Status, 'brief'>): readonly string[] {
+export function stepTexts({ brief }: { readonly brief?: Status['brief'] | undefined }): readonly string[] {
   if (brief === undefined) return []
   const steps = brief.steps.map(({ text, why }) => `${text} ${why}`.trim())
   const texts = [brief.lead, ...steps, brief.remark].filter((text) => text !== '')
@@ -145,9 +143,8 @@ export function stepTexts({ brief }: Pick<Status, 'brief'>): readonly string[] {
  * The findings for the section "Also". Stalled groups have their own section, so their finding is shown only if it has
  * advice.
  */
-export function otherProblems({ brief, findings }: Status): readonly Finding[] {
-  const others = brief?.also ?? findings.filter(({ severity }) => severity !== 'note').slice(1)
-  return others.filter(({ runbook, advice }) => runbook !== stalledRunbook || advice !== '')
+export function otherProblems({ brief }: Status): readonly Finding[] {
+  return brief.also.filter(({ runbook, advice }) => runbook !== stalledRunbook || advice !== '')
 }
 
 export const stalledRunbook = 'KafkaConsumerGroupsStalled'

@@ -26,10 +26,9 @@ export interface Status {
   readonly highRisk?: string | undefined
   readonly findings: readonly Finding[]
   readonly nextSteps: readonly StepStatus[]
-  /** The part of `advice` that the sentences of `nextSteps` do not say. Absent only in the response of an older exporter. */
-  readonly adviceBesideSteps?: string | undefined
-  /** Absent only in the response of an older exporter. */
-  readonly brief?: Brief | undefined
+  /** The part of `advice` that the sentences of `nextSteps` do not say. */
+  readonly adviceBesideSteps: string
+  readonly brief: Brief
   readonly time: string
   readonly version: string
   readonly cluster: ClusterStatus
@@ -45,10 +44,8 @@ export interface Status {
   /** Absent if no consumer group has an alert. */
   readonly groupAlerts?: GroupAlertsStatus | undefined
   readonly groupsInTrouble?: GroupProblemStatus | undefined
-  /** Absent only in the response of an older exporter. */
-  readonly failovers?: readonly FailoverStatus[] | undefined
-  /** Absent only in the response of an older exporter. */
-  readonly turns?: readonly TurnStatus[] | undefined
+  readonly failovers: readonly FailoverStatus[]
+  readonly turns: readonly TurnStatus[]
   /** The pods whose servers are in maintenance without a turn (a restart lock). Absent if there is none. */
   readonly restartingPods?: readonly RestartingPod[] | undefined
   readonly changes: readonly RecentChange[]

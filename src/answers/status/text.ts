@@ -3,7 +3,7 @@
  */
 import { sectionsOf, type Piece, type StatusSection } from './sections.ts'
 import { processesOf } from './process-roles.ts'
-import { maxVerdictWords, type Status } from './status-json.ts'
+import { maxVerdictWords, type Brief, type Status } from './status-json.ts'
 import { capitalize, timeOfDay, withoutControlCharacters, wordCount } from '../../model/text/text.ts'
 
 const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
@@ -11,8 +11,11 @@ const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'U
 /** The most recent changes that the terminal shows. More would push the verdict off the screen. */
 const maxChanges = 5
 
+/** The verdict of the status, or of `check`. Without `brief`, the line has the whole advice. */
+type Verdict = Pick<Status, 'level' | 'summary' | 'advice' | 'highRisk'> & { readonly brief?: Brief | undefined }
+
 /** The verdict in one line: `CRITICAL: Partition orders-2 has no leader. Start broker 2 first.` */
-export function verdictLine(status: Pick<Status, 'level' | 'summary' | 'advice' | 'brief'>): string {
+export function verdictLine(status: Verdict): string {
   const { level, summary, brief } = status
   const advice = brief?.action ?? status.advice
   // Nagios treats everything after a `|` as performance data.
@@ -34,7 +37,7 @@ export function statusText(status: Status): string {
   })
   // During an outage, show only the open failovers. The last changes would repeat them, and earlier failovers would
   // distract from them.
-  const open = status.level === 'critical' ? (status.failovers ?? []).filter(({ until }) => until === undefined) : []
+  const open = status.level === 'critical' ? status.failovers.filter(({ until }) => until === undefined) : []
   const shown =
     open.length === 0
       ? sectionsOf(status, Infinity, serverLines, maxChanges)
@@ -54,9 +57,7 @@ export function serviceLines({ cluster: { service } }: Pick<Status, 'cluster'>):
  * The verdict and any high risk. The risk shares the verdict's line, unless that line is full or has advice, which may
  * end with a command to copy.
  */
-export function verdictLines(
-  status: Pick<Status, 'level' | 'summary' | 'advice' | 'brief' | 'highRisk'>,
-): readonly string[] {
+export function verdictLines(status: Verdict): readonly string[] {
   const { summary, advice, brief, highRisk } = status
   if (highRisk === undefined) return [verdictLine(status)]
   const hasRoom = (brief?.action ?? advice) === '' && wordCount(`${summary} ${highRisk}`) <= maxVerdictWords

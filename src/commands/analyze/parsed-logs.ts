@@ -71,6 +71,8 @@ export interface LogFileFacts {
   readonly hasInfo: boolean
   /** False for controller.log and state-change.log, which never contain connection errors. */
   readonly logsConnections: boolean
+  /** Set for a log of the exporter in which no line reports a cluster event. */
+  readonly lacksJournal?: true
   readonly bytes: number
   readonly firstAt: number | undefined
   readonly lastAt: number | undefined

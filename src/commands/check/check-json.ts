@@ -30,7 +30,7 @@ export interface CheckResult extends CheckVerdict {
   readonly cluster: ClusterStatus
   /** What is wrong now, worst first. */
   readonly findings: readonly Finding[]
-  readonly brief?: Status['brief']
+  readonly brief?: Status['brief'] | undefined
   readonly nextSteps: readonly StepStatus[]
   readonly nodes: readonly NodeStatus[]
   readonly moreNodes: number

@@ -114,7 +114,7 @@ function hasLevel(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 function isStatus(body: unknown): body is Status {
-  return hasLevel(body) && Array.isArray(body['findings']) && !('clusters' in body)
+  return hasLevel(body) && Array.isArray(body['findings']) && 'brief' in body && !('clusters' in body)
 }
 
 function isFleetStatus(body: unknown): body is FleetStatus {

@@ -19,10 +19,7 @@ export const pageLimits = { files: 100, newest: 100, older: 100, errors: 60, byt
  */
 export interface SidecarPage extends Required<Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'>> {
   readonly version: typeof sidecarVersion
-  /**
-   * The logged warnings. They are kept out of `errors`, because an exporter before 1.6.0 would reject their level
-   * there. Older sidecars send none.
-   */
+  /** The logged warnings. `errors` has only the levels ERROR and FATAL. */
   readonly warnings?: Logs['errors'] | undefined
   /** Identifies the sidecar's process. It changes with each start. */
   readonly run: string

@@ -64,14 +64,3 @@ export function cutQuote(text: string, maxLength: number): string {
 export function truncateQuoting(text: string, maxLength: number): string {
   return text.length > maxLength ? `${startOf(text, maxLength)}...` : text
 }
-
-/**
- * Removes an instruction from a quote that was cut in its middle, as sidecars up to 1.7.0 do. Only the start of such a
- * quote and its exit cause are kept.
- */
-export function withoutSeveredOrder(text: string): string {
-  const [quote = '', ...causes] = text.split(' … ')
-  const cutAt = quote.indexOf('…')
-  if (cutAt < 0 || !order.test(quote.replace('…', '. '))) return text
-  return [`${startOf(quote, cutAt)}…`, causes.join(' … ')].join(' ').trimEnd()
-}

@@ -5,7 +5,7 @@ import type { FailureReason } from '../../model/helpers/result.ts'
 import { confirmations, serverFailureCauses, type FailedServer } from '../../engine/records/failovers.ts'
 import type { ServerFailure } from '../../answers/incidents/record.ts'
 import { amount, objectOf, savedExitCause, savedTime as time, type Shape } from './schemas.ts'
-import { decodeReason } from './start-reasons.ts'
+import { isObject } from './unknown-fields.ts'
 
 const flag = z.boolean().optional()
 
@@ -48,6 +48,16 @@ const member: Shape<FailedServer> = {
   wasAlive: flag,
   leadersBefore: amount.optional(),
   inSyncBefore: amount.optional(),
+}
+
+/**
+ * Releases 1.2.0 to 1.8.0 saved some exit causes under the key `startReason`. If the record also has a `reason`, that
+ * one wins, because release 1.1.0 found it later, after a rollback.
+ */
+function decodeReason(saved: unknown): unknown {
+  if (!isObject(saved) || !savedExitCause.safeParse(saved['startReason']).data) return saved
+  const { startReason, ...others } = saved
+  return { reason: startReason, ...others }
 }
 
 export const savedMember = z.preprocess(decodeReason, objectOf<FailedServer>(member))

@@ -14,9 +14,7 @@ import {
   type FailureRun,
   type AllUnresponsivePeriod,
 } from '../../engine/records/failovers.ts'
-import { memoize } from '../../model/helpers/memoize.ts'
 import { savedMember } from './failed-server.ts'
-import { encodeReason } from './start-reasons.ts'
 
 const record = objectOf<Failover>({
   from: time,
@@ -61,10 +59,6 @@ const failovers = z.object({
   runs: arrayOf(run).optional(),
 })
 
-const encodeRecords = memoize((records: readonly Failover[]) =>
-  records.map((each) => ({ ...each, members: each.members.map(encodeReason) })),
-)
-
 /**
  * Saves the ongoing failover and the most recent failovers. The objects are written as they are, so renaming one of
  * their fields changes the file format.
@@ -77,7 +71,7 @@ export function failoverSection(store: Store): Section {
       // constantly.
       const steps = records.map(({ from, until, members }) => ({ from, until, members }))
       return {
-        parts: { failovers: { records: encodeRecords(records), served: [...seen], ...(runs.length > 0 && { runs }) } },
+        parts: { failovers: { records, served: [...seen], ...(runs.length > 0 && { runs }) } },
         changes: [JSON.stringify([steps, runs]), seen],
       }
     },

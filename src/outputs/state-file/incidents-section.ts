@@ -36,8 +36,6 @@ import type { Section } from './file.ts'
 import { savedFailure } from './failed-server.ts'
 import { amount, objectOf, savedTime as time } from './schemas.ts'
 import type { Store } from '../../engine/store.ts'
-import { memoize } from '../../model/helpers/memoize.ts'
-import { encodeReason } from './start-reasons.ts'
 
 /** The running totals are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
 const impactWriteIntervalMs = 5_000
@@ -195,8 +193,6 @@ const draft = objectOf<SavedDraft>({
   impact,
   doubt: objectOf<NonNullable<SavedDraft['doubt']>>({
     from: time,
-    underReplicated: amount,
-    wasAlive: z.boolean(),
     isProbable: z.boolean(),
     impactBefore: impact,
   }).optional(),
@@ -210,12 +206,6 @@ const progress = objectOf<SavedProgress>({
   lanes: arrayOf(objectOf<StoredRow>({ ...timelineRow, segments: arrayOf(segment.extend({ phase: z.string() })) })),
 })
 
-const encodeFailures = (facts: Pick<IncidentRecord, 'losses'>): object => ({
-  ...facts,
-  losses: facts.losses.map(encodeReason),
-})
-const encodeRecords = memoize((records: readonly IncidentRecord[]) => records.map(encodeFailures))
-
 /**
  * Builds the section for incidents. It must come after the section for failovers: if a file has no incidents, they are
  * built from its failover records.
@@ -225,7 +215,9 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
   function* savedProgress(): Generator<object> {
     const saved = recorder.save()
     if (saved === undefined) return
-    yield { ...saved, draft: saved.draft && { ...saved.draft, facts: encodeFailures(saved.draft.facts) } }
+    // Nothing reads these two keys, but release 1.8.0 would reject the open incident without them after a rollback.
+    const doubt = saved.draft?.doubt && { ...saved.draft.doubt, underReplicated: 0, wasAlive: false }
+    yield { ...saved, draft: saved.draft && { ...saved.draft, doubt } }
   }
   return {
     write() {
@@ -234,7 +226,7 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
       const intervalMs = ledger.unwritable.count > 0 ? impactWriteIntervalMs : openWriteIntervalMs
       const beat = recorder.isOpen && Math.floor(at.mono / intervalMs)
       return {
-        parts: { incidents: encodeRecords(recorder.finished), incidentProgress: savedProgress() },
+        parts: { incidents: recorder.finished, incidentProgress: savedProgress() },
         changes: [recorder.finished, beat, until, isListed, losses?.length, advice, alerts, dataLoss, check],
       }
     },

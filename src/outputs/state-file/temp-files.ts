@@ -8,9 +8,6 @@ import { promises as fs } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 const exporterSuffix = /^\.kafka-ha-[0-9a-f]{8}\.tmp$/
-/** The suffix that earlier releases used. A user's file may match it too, so the content must also be checked. */
-const legacySuffix = /^\.[0-9a-z]{1,8}\.tmp$/
-const [stateStart, stateEnd] = ['{\n"version": 1,\n', '\n}\n']
 
 /** The name is random, so that two exporters never write to the same temporary file. */
 export function temporaryPath(statePath: string): string {
@@ -23,28 +20,7 @@ export async function removeStaleTemporaryFiles(statePath: string): Promise<void
   const entries = await fs.readdir(directory, { withFileTypes: true }).catch(() => [])
   for (const entry of entries) {
     if (!entry.isFile() || !entry.name.startsWith(stateName)) continue
-    await removeIfExporterFile(join(directory, entry.name), entry.name.slice(stateName.length)).catch(() => undefined)
-  }
-}
-
-async function removeIfExporterFile(path: string, suffix: string): Promise<void> {
-  if (exporterSuffix.test(suffix) || (legacySuffix.test(suffix) && (await isInterruptedWrite(path))))
-    await fs.unlink(path)
-}
-
-/** Whether the file starts like a state file but is incomplete. A complete state file may be the user's backup. */
-async function isInterruptedWrite(path: string): Promise<boolean> {
-  const file = await fs.open(path)
-  try {
-    const textAt = async (position: number, length: number): Promise<string> => {
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position)
-      return buffer.toString('latin1', 0, bytesRead)
-    }
-    const { size } = await file.stat()
-    const start = await textAt(0, stateStart.length)
-    const end = await textAt(Math.max(0, size - stateEnd.length), stateEnd.length)
-    return size > 0 && stateStart.startsWith(start) && end !== stateEnd
-  } finally {
-    await file.close()
+    if (exporterSuffix.test(entry.name.slice(stateName.length)))
+      await fs.unlink(join(directory, entry.name)).catch(() => undefined)
   }
 }

@@ -17,15 +17,13 @@ const summaryOf = ({ incidents }: AnalyzeJson): readonly string[] =>
 
 type Counts = readonly [right: number, unknown: number]
 const currentLog = 'exporter.log.gz'
-/** An older release, which logged JSON and no failover records. */
-const olderLog = 'exporter-0.1.0.log.gz'
 /** The exporter was stopped twice, for 12 s. */
 const restartedLog = 'exporter-restarted.log.gz'
 
 describe.each<[name: string, why: string, files: Readonly<Record<string, Counts>>]>([
-  ['2.6.0-102', 'two ZooKeeper servers hung', { [currentLog]: [11, 0], [olderLog]: [9, 2] }],
-  ['3.9.1-101', 'a ZooKeeper server hung', { [currentLog]: [11, 0], [olderLog]: [10, 1] }],
-  ['4.4.0-103', 'without a quorum a stop looks like a crash', { [currentLog]: [7, 3], [olderLog]: [3, 7] }],
+  ['2.6.0-102', 'two ZooKeeper servers hung', { [currentLog]: [11, 0] }],
+  ['3.9.1-101', 'a ZooKeeper server hung', { [currentLog]: [11, 0] }],
+  ['4.4.0-103', 'without a quorum a stop looks like a crash', { [currentLog]: [7, 3] }],
   ['4.4.0-107', 'a broker died again 2 s after it was back', { [currentLog]: [8, 2], [restartedLog]: [8, 2] }],
 ])('the night %s: %s', (name, _, files) => {
   const directory = join(root, name)
@@ -44,8 +42,12 @@ describe.each<[name: string, why: string, files: Readonly<Record<string, Counts>
 
 describe("the exporter's log", () => {
   const lines = decompressed('3.9.1-101', 'exporter.log.gz').trimEnd().split('\n')
-  const json = decompressed('3.9.1-101', 'exporter-0.1.0.log.gz').trimEnd().split('\n')
   const timeOf = (line: string): string => /\d{4}-[\d:T.-]+Z/.exec(line)?.[0] ?? ''
+  const json = lines.map((message) => {
+    const { event = '', level, facts } = exporterEvent({ message }) ?? {}
+    const journal = event.replace('exporter_', '')
+    return JSON.stringify({ level, time: timeOf(message), msg: journal, journal, ...facts })
+  })
   it.each<[what: string, wrap: (line: string) => string]>([
     ['kubectl logs --timestamps', (line) => `${timeOf(line).replace('Z', '123456Z')} ${line}`],
     ['kubectl logs --prefix', (line) => `[pod/kafka-ha-exporter-5d9c7-x2x/exporter] ${line}`],
@@ -74,6 +76,10 @@ describe("the exporter's log", () => {
     const [before, after] = [await analyzeInput(lines.join('\n')), await analyzeInput(reworded.join(''))]
     expect(summaryOf(after)).toEqual(summaryOf(before))
     expect(after.incidents.map(({ figures }) => figures)).toEqual(before.incidents.map(({ figures }) => figures))
+  })
+  it('gets a warning if it lacks the field journal', async () => {
+    const { warnings } = await analyzeInput(lines.join('\n').replaceAll(/ journal=\w+/g, ''))
+    expect(warnings).toEqual([expect.stringContaining('report no event of the cluster')])
   })
   it('shows the impact on partitions', async () => {
     const { incidents, files, notes } = await analyzeInput(lines.join('\n'))
@@ -150,7 +156,7 @@ describe("the exporter's log", () => {
   })
   it('may contain extremely long values', async () => {
     const silent =
-      'time=2026-12-23T06:10:00.000Z level=warn msg="broker does not answer" address=k2:9092 broker=2 reason=refused'
+      'time=2026-12-23T06:10:00.000Z level=warn msg="broker does not answer" journal=broker_silent address=k2:9092 broker=2 reason=refused'
     const { incidents } = await analyzeInput(
       `${silent} ${'a'.repeat(300_000)}\n${silent} detail="${'a'.repeat(20_000_000)}`,
     )
@@ -158,30 +164,30 @@ describe("the exporter's log", () => {
   })
   it('cannot send escape sequences to a terminal', async () => {
     const { incidents } = await analyzeInput(
-      String.raw`time=2026-12-23T06:10:00.000Z level=warn msg="broker does not answer" address=k2:9092 broker=2 reason="\u001b[31m\u202e"`,
+      String.raw`time=2026-12-23T06:10:00.000Z level=warn msg="broker does not answer" journal=broker_silent address=k2:9092 broker=2 reason="\u001b[31m\u202e"`,
     )
     expect(JSON.stringify(incidents)).toContain('stop responding (\ufffd[31m\ufffd)')
   })
 })
 
-/** Builds a log from entries such as `06:00:05 warn message|key=value ...`. */
+/** Builds a log from entries such as `06:00:05 warn kind|key=value ...`. */
 const log = (...entries: readonly string[]): string =>
   entries
     .map((entry) => {
-      const [, time = '', level = '', msg = '', rest = ''] = /^(\S+) (\S+) ([^|]+)\|?(.*)$/.exec(entry) ?? []
-      return `time=2026-12-23T${time}.000Z level=${level} msg=${JSON.stringify(msg)} ${rest}\n`
+      const [, time = '', level = '', kind = '', rest = ''] = /^(\S+) (\S+) ([^|]+)\|?(.*)$/.exec(entry) ?? []
+      return `time=2026-12-23T${time}.000Z level=${level} msg=${kind} journal=${kind} ${rest}\n`
     })
     .join('')
 
-const start = ['06:00:00 info the cluster answers|cluster_id=abc', '06:00:00 info broker answers|address=k1:9092']
+const start = ['06:00:00 info cluster_answers|cluster_id=abc', '06:00:00 info broker_answers|address=k1:9092']
 
 describe('a broker that exited', () => {
   const lost = (reason = ''): string =>
     log(
       ...start,
-      '06:31:10 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
-      `06:31:28 warn a server was lost|kind=broker member=2 cause=crash ${reason} losses=1 lost_at=2026-12-23T06:31:10.000Z`,
-      '06:35:05 info broker answers|address=k2:9092 broker=2',
+      '06:31:10 warn broker_silent|address=k2:9092 broker=2 reason=refused',
+      `06:31:28 warn server_lost|kind=broker member=2 cause=crash ${reason} losses=1 lost_at=2026-12-23T06:31:10.000Z`,
+      '06:35:05 info broker_answers|address=k2:9092 broker=2',
     )
   it("is dated by the exporter's log, not by the last line of its own", async () => {
     const lines = [
@@ -194,8 +200,8 @@ describe('a broker that exited', () => {
     expect(incidents.map(({ from }) => from)).toEqual(['2026-12-23T06:31:10.000Z'])
   })
   it.each([
-    'msg="partitions are unavailable" leaderless=0 unreach',
-    'msg="broker does not answer" address=k9:9092 broker=',
+    'msg="partitions are unavailable" journal=partitions_unavailable leaderless=0 unreach',
+    'msg="broker does not answer" journal=broker_silent address=k9:9092 broker=',
   ])('is reported even if the last line is truncated: %s', async (cut) => {
     const { incidents } = await analyzeInput(`${lost()}time=2026-12-23T06:35:06.000Z level=warn ${cut}`)
     expect(incidents.map(({ nodes }) => nodes)).toEqual([[2]])
@@ -212,8 +218,8 @@ describe('a dedicated controller', () => {
     const { incidents } = await analyzeInput(
       log(
         ...start,
-        `06:10:00 warn a server was lost|${loss}`,
-        `06:12:00 info a server that was lost is back|${loss} back_at=2026-12-23T06:12:00.000Z`,
+        `06:10:00 warn server_lost|${loss}`,
+        `06:12:00 info server_back|${loss} back_at=2026-12-23T06:12:00.000Z`,
       ),
     )
     expect(incidents.flatMap(({ losses }) => losses)).toMatchObject([
@@ -227,14 +233,14 @@ describe('an exporter that', () => {
     const { incidents, warnings } = await analyzeInput(
       log(
         ...start,
-        '06:10:00 warn broker does not answer|address=k1:9092 broker=1 reason=timeout',
-        '06:10:01 warn ZooKeeper server does not answer|address=z1:2181 reason=timeout',
-        '06:10:01 warn no broker answers',
-        '06:10:01 warn broker does not answer|address=k2:9092 broker=2 reason=timeout',
-        '06:12:00 info the cluster answers|cluster_id=abc',
-        '06:12:00 info broker answers|address=k1:9092 broker=1',
-        '06:12:00 info broker answers|address=k2:9092 broker=2',
-        '06:12:01 info ZooKeeper server answers|address=z1:2181',
+        '06:10:00 warn broker_silent|address=k1:9092 broker=1 reason=timeout',
+        '06:10:01 warn zookeeper_silent|address=z1:2181 reason=timeout',
+        '06:10:01 warn no_broker_answers',
+        '06:10:01 warn broker_silent|address=k2:9092 broker=2 reason=timeout',
+        '06:12:00 info cluster_answers|cluster_id=abc',
+        '06:12:00 info broker_answers|address=k1:9092 broker=1',
+        '06:12:00 info broker_answers|address=k2:9092 broker=2',
+        '06:12:01 info zookeeper_answers|address=z1:2181',
       ),
     )
     expect(incidents).toEqual([])
@@ -244,9 +250,9 @@ describe('an exporter that', () => {
     const { incidents, warnings } = await analyzeInput(
       log(
         ...start,
-        '06:10:00 warn broker does not answer|address=k1:9092 broker=1 reason=hung',
-        '06:10:01 warn no broker answers',
-        '06:10:06 warn a server was lost|kind=broker member=1 cause=hung losses=1 lost_at=2026-12-23T06:10:00.000Z',
+        '06:10:00 warn broker_silent|address=k1:9092 broker=1 reason=hung',
+        '06:10:01 warn no_broker_answers',
+        '06:10:06 warn server_lost|kind=broker member=1 cause=hung losses=1 lost_at=2026-12-23T06:10:00.000Z',
       ),
     )
     expect(incidents).toEqual([])
@@ -256,8 +262,8 @@ describe('an exporter that', () => {
     const { incidents } = await analyzeInput(
       log(
         ...start,
-        '06:10:00 warn broker does not answer|address=k2:9092 broker=2 reason=timeout',
-        '06:12:00 info broker answers|address=k2:9092 broker=2',
+        '06:10:00 warn broker_silent|address=k2:9092 broker=2 reason=timeout',
+        '06:12:00 info broker_answers|address=k2:9092 broker=2',
       ),
     )
     expect(incidents.map(({ title, how }) => [how, title])).toEqual([
@@ -268,13 +274,13 @@ describe('an exporter that', () => {
     const { incidents } = await analyzeInput(
       log(
         ...start,
-        '06:10:00 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
-        '06:10:06 warn session of this broker expired|broker=2 session=0x1 ended_at=2026-12-23T06:10:06.000Z',
+        '06:10:00 warn broker_silent|address=k2:9092 broker=2 reason=refused',
+        '06:10:06 warn session_expired|broker=2 session=0x1 ended_at=2026-12-23T06:10:06.000Z',
         '06:11:00 info stopping|signal=SIGTERM',
         '06:11:30 info listening|version=0.1.0',
         ...start.map((line) => line.replace('06:00', '06:11')),
-        '06:11:31 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
-        '06:15:00 info broker answers|address=k2:9092 broker=2',
+        '06:11:31 warn broker_silent|address=k2:9092 broker=2 reason=refused',
+        '06:15:00 info broker_answers|address=k2:9092 broker=2',
       ),
     )
     expect(incidents.map(({ how, nodes, from, until }) => [how, nodes, from, until])).toEqual([
@@ -283,17 +289,17 @@ describe('an exporter that', () => {
   })
   it('logged only warnings yields each loss with its cause', async () => {
     const lost = (cause: string, at: string): string =>
-      `a server was lost|kind=broker member=2 cause=${cause} losses=1 lost_at=2026-12-23T${at}.000Z`
+      `server_lost|kind=broker member=2 cause=${cause} losses=1 lost_at=2026-12-23T${at}.000Z`
     const { incidents } = await analyzeInput(
       log(
-        '06:10:00 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
+        '06:10:00 warn broker_silent|address=k2:9092 broker=2 reason=refused',
         `06:10:01 warn ${lost('clean_stop', '06:10:00')}`,
-        '06:20:00 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
+        '06:20:00 warn broker_silent|address=k2:9092 broker=2 reason=refused',
         `06:20:18 warn ${lost('crash', '06:20:00')}`,
-        '06:20:18 warn session of this broker expired|broker=2 session=0x1 ended_at=2026-12-23T06:20:18.000Z',
-        '06:30:00 warn broker does not answer|address=k2:9092 broker=2 reason=hung',
+        '06:20:18 warn session_expired|broker=2 session=0x1 ended_at=2026-12-23T06:20:18.000Z',
+        '06:30:00 warn broker_silent|address=k2:9092 broker=2 reason=hung',
         `06:30:18 warn ${lost('hung', '06:30:00')} given_up_at=2026-12-23T06:30:18.000Z`,
-        '06:40:00 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
+        '06:40:00 warn broker_silent|address=k2:9092 broker=2 reason=refused',
         `06:40:01 warn ${lost('clean_stop', '06:40:00')}`,
       ),
     )
@@ -308,10 +314,10 @@ describe('an exporter that', () => {
     const { incidents } = await analyzeInput(
       log(
         ...start,
-        '06:10:00 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
+        '06:10:00 warn broker_silent|address=k2:9092 broker=2 reason=refused',
         '06:10:10 info listening|version=0.1.0',
-        '06:10:11 warn broker does not answer|address=k2:9092 broker=2 reason=refused',
-        '06:10:18 warn a server was lost|kind=broker member=2 cause=crash losses=1 lost_at=2026-12-23T06:10:11.000Z',
+        '06:10:11 warn broker_silent|address=k2:9092 broker=2 reason=refused',
+        '06:10:18 warn server_lost|kind=broker member=2 cause=crash losses=1 lost_at=2026-12-23T06:10:11.000Z',
       ),
     )
     expect(incidents.map(({ how, nodes, from }) => [how, nodes, from])).toEqual([

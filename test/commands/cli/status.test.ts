@@ -7,12 +7,12 @@ import type { Status } from '../../../src/answers/status/status-json.ts'
 import { createWebServer } from '../../../src/outputs/web/http/server.ts'
 import { routes } from '../../../src/outputs/web/routes.ts'
 import { basicAuth } from '../../../src/outputs/web/http/basic-auth.ts'
-import { depsWith, STATUS } from '../../../testbed/scenes/web-deps.ts'
+import { depsWith, STATUS, statusWith } from '../../../testbed/scenes/web-deps.ts'
 import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { closing, serve } from '../../support/serve.ts'
 
 const exporter = (changes: Partial<Status> = {}): Promise<string> =>
-  serve(routes(depsWith({ status: () => ({ ...STATUS, ...changes }) })))
+  serve(routes(depsWith({ status: () => statusWith(changes) })))
 
 async function run(argv: readonly string[], env = {}): Promise<{ code: number; text: string; line: string }> {
   let text = ''

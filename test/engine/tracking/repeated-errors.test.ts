@@ -160,7 +160,7 @@ it('quotes the error beside the step for a lost quorum, in unchanging words, whi
   expect(adviceAfter(70, 20)).not.toContain('fsync-ing')
 })
 
-it('a sidecar serves warnings in a separate field, which an older exporter ignores', () => {
+it('a sidecar serves warnings in a separate field', () => {
   const feed = new Feed(() => startedAt, false)
   feed.take(parsed(repeated(unknown, 0) + repeated(wrongPassword, 0)))
   expect(parsePage(JSON.stringify(feed.page('', 0)))).toMatchObject({

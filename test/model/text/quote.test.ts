@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { shortened } from '../../../src/model/facts/exit-lines.ts'
-import { cutQuote, truncateQuoting, withoutSeveredOrder } from '../../../src/model/text/quote.ts'
+import { cutQuote, truncateQuoting } from '../../../src/model/text/quote.ts'
 
 it.each([
   ['Ids differ. If this is a new broker, you should remove all data in its directories.', 'Ids differ…'],
@@ -46,13 +46,4 @@ it.each([
 ])("keeps a file error's reason behind a long path, but no instruction: %s", (end, quote) => {
   const once = shortened(`Cannot write /${'x'.repeat(99)}${end}`, 50)
   expect(shortened(once, 17)).toBe(quote)
-})
-
-it.each([
-  ['Ids differ. If this is a n…you should remove all data.', 'Ids differ. If this is a n…'],
-  ['Ids diff…remove all data. … Too many open files', 'Ids diff… Too many open files'],
-  ['Cannot write /da…log: the disk is gone', 'Cannot write /da…log: the disk is gone'],
-  ['If this broker is new, remove all data.', 'If this broker is new, remove all data.'],
-])("an older sidecar's quote %s becomes %s", (text, quote) => {
-  expect(withoutSeveredOrder(text)).toBe(quote)
 })

@@ -180,7 +180,7 @@ describe('a process with a heap of 64 MB, and a file of 25 MB', () => {
 describe('temporary files', () => {
   it('left by a killed exporter are removed, and no other file is', async () => {
     const text = await written()
-    const leftovers = { [basename(temporaryPath(path()))]: text, 'state.json.k3j9x0ab.tmp': text.slice(0, 100) }
+    const leftovers = { [basename(temporaryPath(path()))]: text }
     const others = {
       'state.json.tmp': '{',
       'state.json.original.tmp': text,

@@ -42,8 +42,8 @@ export function* levelAgreesWithCounts({ outputs }: Moment): Iterable<Objection>
 }
 
 export function* firstLineIsShort({ outputs }: Moment): Iterable<Objection> {
-  const { level, summary, advice, brief } = outputs.status
-  const line = `${level}: ${summary} ${brief?.action ?? advice}`.trim()
+  const { level, summary, brief } = outputs.status
+  const line = `${level}: ${summary} ${brief.action}`.trim()
   if (line.split(' ').length > 45) yield ['the first line has over 45 words', line]
 }
 

@@ -4,7 +4,6 @@ import { eventClasses, logLevels, type EventFields } from '../../../model/facts/
 import { pageLimits, sidecarVersion, type SidecarPage } from '../../../model/facts/sidecar-page.ts'
 import { failed, success, type Result } from '../../../model/helpers/result.ts'
 import { hasMoreValues } from '../../../model/helpers/json-size.ts'
-import { withoutSeveredOrder } from '../../../model/text/quote.ts'
 import { maxCauses } from '../parse/causes.ts'
 import { printable } from '../parse/owned.ts'
 import { allRules } from '../rules/all.ts'
@@ -17,7 +16,7 @@ const rules = new Map(allRules.map((rule) => [rule.event, rule]))
  */
 const maxValues = 50_000
 
-const text = z.string().transform((given) => withoutSeveredOrder(printable(given, 500)))
+const text = z.string().transform((given) => printable(given, 500))
 const count = z.int().min(0)
 const time = z.number().min(0).max(Date.UTC(9000, 0))
 /**

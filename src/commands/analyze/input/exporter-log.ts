@@ -7,7 +7,6 @@ import { printable } from '../../../collect/logs/parse/owned.ts'
 import type { LogRecord } from '../../../collect/logs/parse/records.ts'
 import { clusterNamesText } from '../../../model/settings/fleet.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
-import { kindOfOldMessage } from './old-messages.ts'
 
 /** `listening` marks the start of an exporter process. `other` is any line that does not report a cluster event. */
 export type ExporterEvent = `exporter_${KindName | 'listening' | 'other'}`
@@ -40,11 +39,15 @@ export function exporterEvent(record: LogRecord): Omit<LogEvent, 'file' | 'line'
 
 function kindOf(journal: string, msg: string): KindName | 'listening' | 'other' {
   if (isKindName(journal)) return journal
-  return msg === 'listening' ? msg : (kindOfOldMessage(msg) ?? 'other')
+  return msg === 'listening' ? msg : 'other'
 }
 
 /** Events of the exporter process as a whole. They name no cluster, and are accepted for every cluster. */
 const processEvents: readonly string[] = ['exporter_listening', 'exporter_other'] satisfies ExporterEvent[]
+
+export const isJournalEvent = ({ component, event }: LogEvent): boolean =>
+  component === 'exporter' && !processEvents.includes(event)
+
 /** The most cluster names that are remembered, because a corrupt log may contain any number of them. */
 const maxNames = 10_000
 

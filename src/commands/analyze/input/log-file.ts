@@ -13,7 +13,7 @@ import type { LogComponent, LogEvent, LogLevel } from '../../../model/facts/log-
 import { maxLogGaps, type LogFileFacts, type LogRole, type LogGap } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'
 import type { EventStore } from './events.ts'
-import { exporterEvent, type ClusterChoice } from './exporter-log.ts'
+import { exporterEvent, isJournalEvent, type ClusterChoice } from './exporter-log.ts'
 import { withoutSecrets } from '../../../model/text/log-secrets.ts'
 import { quietFailureIn } from './quiet-failures.ts'
 import type { UnknownErrors } from './unknown-errors.ts'
@@ -254,6 +254,7 @@ class LogPart {
   #isKraft = false
   #hasInfo = false
   #logsConnections = false
+  #hasJournal = false
 
   constructor(name: string, labels: readonly string[]) {
     this.name = name
@@ -278,6 +279,7 @@ class LogPart {
 
   event(event: LogEvent): void {
     if (event.event.startsWith('kraft_') || kraftServer.test(event.text)) this.#isKraft = true
+    this.#hasJournal ||= isJournalEvent(event)
     const { version, cluster_id: cluster } = event.facts ?? {}
     if (version !== undefined) this.owner.version = version
     if (cluster !== undefined) this.owner.clusters.add(cluster)
@@ -319,6 +321,7 @@ class LogPart {
       lines,
       hasInfo: this.#hasInfo,
       logsConnections: this.#logsConnections,
+      ...(roles.includes('exporter') && !this.#hasJournal && { lacksJournal: true }),
       bytes: Math.round(bytes),
       firstAt,
       lastAt,

@@ -23,6 +23,11 @@ export function warningsOf({ files, events }: ParsedLogs): string[] {
     warnings.push(
       'these logs contain only warnings and errors. Kafka and ZooKeeper log starts, stops and recoveries at INFO, so losses may be missing, and causes and end times may be wrong. If you have the complete logs, pass those',
     )
+  const withoutJournal = files.filter(({ lacksJournal }) => lacksJournal).map(({ file }) => file)
+  if (withoutJournal.length > 0)
+    warnings.push(
+      `the exporter's lines in ${fullList(withoutJournal)} report no event of the cluster. Releases before 1.6.0 did not write the field journal: analyze their logs with release 1.8.0`,
+    )
   return warnings
 }
 

@@ -1,23 +1,10 @@
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { entry, kindNames, logFields, type KindName } from '../../../../src/answers/journal/kinds.ts'
+import { entry, kindNames, logFields } from '../../../../src/answers/journal/kinds.ts'
 import { logfmt } from '../../../../src/answers/journal/logger.ts'
 import { exporterEvent } from '../../../../src/commands/analyze/input/exporter-log.ts'
 
-/** The kind and a line of each fixed journal message of 1.5.0. Releases 1.0.0 to 1.4.0 have no other. Never edit it. */
-const released = readFileSync(new URL('../../../fixtures/journal-1.5.0.tsv', import.meta.url), 'utf8')
-  .trimEnd()
-  .split('\n')
-  .map((row) => row.split('\t') as [KindName, string])
-
 const eventOf = (fields: object) =>
   exporterEvent({ message: logfmt(JSON.stringify({ time: '2026-12-23T06:10:00.000Z', level: 'warn', ...fields })) })
-
-it.each(released)('reads the released line of %s, whose level stays', (kind, message) => {
-  // Critical and major events had the same messages.
-  const event = `exporter_${kind.replace('critical', 'major')}`
-  expect(exporterEvent({ message })).toMatchObject({ event, level: entry(kind, {} as never).level })
-})
 
 it('reads each kind from its field, whatever the message says', () => {
   const events = kindNames.map((journal) => eventOf({ msg: 'quorum is back', journal })?.event)

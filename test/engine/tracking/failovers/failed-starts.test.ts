@@ -1,5 +1,5 @@
 /** A broker stops cleanly, and its starts then fail. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
@@ -94,12 +94,14 @@ it.each([-3_600_000, 3_600_000])("a log's clock that is %d ms behind changes not
   expect(causeIn(logsError(watchedCluster(), lostAndFound, behindMs).pass(10).kill(3).pass(3))).toBeUndefined()
 })
 
-it.each([0, 900])('the state file has no reason that 1.1.0 rejects, %d s after the recovery', async (seconds) => {
+it.each([0, 900])('reads the exit cause under the key of 1.8.0, %d s after the recovery', async (seconds) => {
   const cluster = logsError(stopped())
     .start(3)
     .pass(3 + seconds)
   await cluster.restartExporter((path) => {
-    expect(new Set(readFileSync(path, 'utf8').match(/\w+(?=":"start_failed")/g))).toEqual(new Set(['startReason']))
+    const saved = readFileSync(path, 'utf8')
+    expect(saved).toContain('"reason":"start_failed"')
+    writeFileSync(path, saved.replaceAll('"reason":"start_failed"', '"startReason":"start_failed"'))
   })
   expect(cluster.store.state.failovers.records).toMatchObject([{ members: [{ reason: 'start_failed' }] }])
   expect(cluster.pass(1).incidents[0]?.servers[0]?.causeText).toContain('could not start')

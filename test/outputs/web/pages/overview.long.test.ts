@@ -8,11 +8,11 @@ import { depsOf, hugeOutage, pageScenes, played } from '../../../../testbed/scen
 import { sampleIncident } from '../../../support/sample-incidents.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../../../testbed/scenes/simulated-cluster.ts'
-import { depsWith, STATUS } from '../../../../testbed/scenes/web-deps.ts'
+import { depsWith, STATUS, statusWith } from '../../../../testbed/scenes/web-deps.ts'
 
 const get = async (deps: WebDeps, path = '/'): Promise<string> => (await request(routes(deps)).get(path)).text
 const withStatus = (changes: Partial<Status>): Promise<string> =>
-  get(depsWith({ status: () => ({ ...STATUS, ...changes }), runbook: '## KafkaPartitionsLeaderless' }))
+  get(depsWith({ status: () => statusWith(changes), runbook: '## KafkaPartitionsLeaderless' }))
 
 function textOf(html: string): string {
   const withoutSymbols = html.replace(/<span[^>]* aria-hidden="true">.<\/span>/g, '')
@@ -298,7 +298,7 @@ it('escapes all external text, and replaces invisible and bidirectional characte
       ...deps.status(),
       summary: evil,
       adviceBesideSteps: evil,
-      brief: undefined,
+      brief: { ...deps.status().brief, also: [{ severity: 'critical', text: evil, advice: evil, runbook: evil }] },
       version: evil,
       findings: [0, 1].map(() => ({ severity: 'critical', text: evil, advice: evil, runbook: evil })),
       cluster: { name: evil, id: evil },

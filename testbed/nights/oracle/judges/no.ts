@@ -21,13 +21,9 @@ import { brokerIds, type Process } from '../plan.ts'
 import type { Answer, EventOf, NightRecord } from '../record.ts'
 import { about, type Finding } from './finding.ts'
 
-/**
- * The reasons for the refusal that the answer suggests passing to `--accept`. Older exporter builds have no `accept`
- * key, so their suggestion is parsed from the text.
- */
-function offeredToAccept({ text, reasons, accept }: Answer): string[] {
-  const named = accept ?? [...text.matchAll(/--accept[= ]([a-z,-]+)/g)].flatMap(([, list = '']) => list.split(','))
-  return reasons.filter(({ reason, isAccepted }) => !isAccepted && named.includes(reason)).map(({ reason }) => reason)
+/** The reasons for the refusal that the answer suggests passing to `--accept`. */
+function offeredToAccept({ reasons, accept = [] }: Answer): string[] {
+  return reasons.filter(({ reason, isAccepted }) => !isAccepted && accept.includes(reason)).map(({ reason }) => reason)
 }
 
 /** Whether the answer is a yes, or would be a yes with the suggested `--accept`. */

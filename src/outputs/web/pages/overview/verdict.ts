@@ -23,7 +23,7 @@ const maxOpenFindings = 2
 const maxShortSummary = 120
 
 export function verdictCard(status: Status, ongoing: Incident | undefined, links: Links): Html {
-  const { summary, advice, adviceBesideSteps = advice, nextSteps, findings, highRisk, turns = [] } = status
+  const { summary, adviceBesideSteps, findings, highRisk, turns } = status
   const main = findings.find(({ severity }) => severity !== 'note')
   const others = otherProblems(status)
   const { service } = status.cluster
@@ -34,7 +34,7 @@ export function verdictCard(status: Status, ongoing: Incident | undefined, links
   return markup`<section class="card verdict ${level}${isAtHighRisk && ' at-risk'}" id="verdict" aria-label="Verdict">
 <p class="verdict-head">${badge(level)} ${isAtHighRisk && highRiskBadge(links)}${ongoing && incidentLine(ongoing, Date.parse(status.time), links)}<span class="verdict-links">${runbookLink(main?.runbook, links)}</span></p>
 <div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${sentence(summary)}</h1></div>
-${stepList(status.brief?.steps ?? nextSteps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
+${stepList(status.brief.steps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
 ${
   turns.length > 0 &&
   lines(
