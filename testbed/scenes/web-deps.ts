@@ -47,7 +47,6 @@ export const STATUS: Status = {
 
 export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** The web server's dependencies for a healthy cluster. `errors` collects the calls of `onError`. */
 /** `STATUS` with changes, and with a `brief` that repeats the changed advice, steps and findings. */
 export function statusWith(changes: Partial<Status>): Status {
   const { advice, nextSteps, findings } = { ...STATUS, ...changes }
@@ -56,6 +55,7 @@ export function statusWith(changes: Partial<Status>): Status {
   return { ...STATUS, adviceBesideSteps: advice, brief, ...changes }
 }
 
+/** The web server's dependencies for a healthy cluster. `errors` collects the calls of `onError`. */
 export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors: string[] } {
   const errors: string[] = []
   const { mayStop = (): StopAnswer => ({ answer: 'yes', text: 'Yes.', reasons: [] }) } = changes

@@ -3,10 +3,9 @@
  * setting that is looked up can cause an error, so the user can replace a setting that the exporter cannot use with one
  * of the exporter's options.
  */
-import { decodeText } from '../../model/helpers/pem.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import type { ConfigFindings } from '../input/layer.ts'
-import type { Property } from './java-properties.ts'
+import type { FileProperty } from './java-properties.ts'
 import { librdkafkaKeys, type Key } from './keys.ts'
 
 export interface Setting {
@@ -22,12 +21,15 @@ const providerReference = /\$\{([\w.-]{1,100}):(?:([^{}:]{0,500}):)?([^{}]{0,500
 const runOn =
   /(?:ssl|sasl)\.[a-z.]{1,60}\s{0,80}=|password["']?\s{0,80}[=:]|\.(?:password|secret|user\.info)[\s=:]|LoginModule|-----BEGIN/i
 
+/** What a decoder puts in the place of bytes that are invalid in their encoding. */
+const invalidByte = '\ufffd'
+
 export class ClientProperties {
   readonly path: string
   readonly findings: ConfigFindings
-  readonly all: readonly Property[]
+  readonly all: readonly FileProperty[]
 
-  constructor(path: string, all: readonly Property[], findings: ConfigFindings = { problems: [], warnings: [] }) {
+  constructor(path: string, all: readonly FileProperty[], findings: ConfigFindings = { problems: [], warnings: [] }) {
     this.findings = findings
     this.path = path
     this.all = all
@@ -94,12 +96,12 @@ export class ClientProperties {
     const origin = this.originOf(key)
     if (found.some(({ value }) => trim(value) !== trim(last.value)))
       this.warn({ origin }, `is set more than once: line ${last.line} is used`)
-    const utf8 = asUtf8(last.literal)
     // librdkafka knows no escapes, and passes the bytes on as they are.
     const isLiteral = librdkafkaKeys.some((known) => known === key)
-    if (!isLiteral && utf8 !== last.literal)
+    if (!isLiteral && last.utf8Literal !== last.literal && !last.utf8Literal.includes(invalidByte))
       this.warn({ origin }, "looks like UTF-8, but is read as ISO 8859-1, as in Kafka's tools: write \\u00e4 for ä")
-    const value = trim(isLiteral ? utf8 : last.value)
+    const value = trim(isLiteral ? last.utf8Literal : last.value)
+    if (value.includes(invalidByte)) this.problem({ origin }, 'is not valid UTF-8: save the file as UTF-8')
     return value === '' ? undefined : { value, origin }
   }
 
@@ -137,11 +139,4 @@ function trim(value: string): string {
   while (start < end && value.charCodeAt(start) <= 0x20) start++
   while (end > start && value.charCodeAt(end - 1) <= 0x20) end--
   return value.slice(start, end)
-}
-
-/** Text that was read as ISO 8859-1, read again as UTF-8. It stays the same if it is not valid UTF-8. */
-function asUtf8(text: string): string {
-  return /[\u0100-\uffff]/.test(text) || /^[\xfe\xff]/.test(text)
-    ? text
-    : (decodeText(Buffer.from(text, 'latin1')) ?? text)
 }

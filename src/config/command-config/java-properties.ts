@@ -1,6 +1,6 @@
 /** Parses a properties file as `java.util.Properties.load(InputStream)` does, which is how Kafka's tools read it. */
-import { decodeText } from '../../model/helpers/pem.ts'
-import type { Invalid } from '../values/invalid.ts'
+import { declaredEncoding, decoderFor } from '../../model/text/decode.ts'
+import { isInvalid, type Invalid } from '../values/invalid.ts'
 
 export interface Property {
   readonly key: string
@@ -11,14 +11,23 @@ export interface Property {
   readonly line: number
 }
 
+export interface FileProperty extends Property {
+  /** `literal` as librdkafka's tools read it: in UTF-8. */
+  readonly utf8Literal: string
+}
+
 /**
- * Java reads ISO 8859-1. It takes a byte order mark for a part of the first key, and so drops that setting; here the
- * mark is skipped, and UTF-16 is decoded. Returns undefined for binary data.
+ * Parses the file once in each format's own encoding: ISO 8859-1 for Java, and UTF-8 for librdkafka. A byte order mark
+ * overrides both. The two readings have the same properties in the same order, because the syntax is ASCII.
  */
-export function decodeProperties(bytes: Uint8Array): string | undefined {
-  const latin1 = Buffer.from(bytes).toString('latin1')
-  const text = /^(\xff\xfe|\xfe\xff)/.test(latin1) ? decodeText(bytes) : latin1.replace(/^\xef\xbb\xbf/, '')
-  return text?.includes('\0') ? undefined : text
+export function parsePropertiesFile(bytes: Uint8Array): readonly FileProperty[] | Invalid {
+  const text = decoderFor(bytes).decode(bytes)
+  if (text.includes('\0')) return { problem: 'is binary data, or UTF-16 without a byte order mark' }
+  const inUtf8 = parseProperties(text)
+  if (isInvalid(inUtf8)) return inUtf8
+  const inJava = declaredEncoding(bytes) ? inUtf8 : parseProperties(Buffer.from(bytes).toString('latin1'))
+  if (isInvalid(inJava)) return inJava
+  return inJava.map((property, i) => ({ ...property, utf8Literal: inUtf8[i]?.literal ?? '' }))
 }
 
 /** All properties in the file's order. Of several with one key, Java uses the last. Errors never quote the file. */

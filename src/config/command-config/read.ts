@@ -10,7 +10,7 @@ import { maxFileBytes, readBytes } from '../input/read-file.ts'
 import { normalize, type GivenValue, type GivenValues } from '../input/settings.ts'
 import { nearest } from '../input/nearest.ts'
 import { ClientProperties, type Setting } from './client-properties.ts'
-import { decodeProperties, parseProperties, type Property } from './java-properties.ts'
+import { parsePropertiesFile, type FileProperty } from './java-properties.ts'
 import { isForLibrdkafka } from './java-tools.ts'
 import { isSecurityKey, isUnknownSecurityKey, knownKeys } from './keys.ts'
 import type { Above, Options, TranslatedLogin } from './login-lookup.ts'
@@ -94,12 +94,11 @@ function readFileBelow(file: NamedFile, given: Given, context: Context, env: Nod
   return { ...layer, stored, bad: new Set([...layer.bad, ...(hasFailed ? dependentOptions : [])]) }
 }
 
-function readProperties(path: string, { readFile }: Files): readonly Property[] | Invalid {
+function readProperties(path: string, { readFile }: Files): readonly FileProperty[] | Invalid {
   const read = readBytes(path, readFile)
   if (isInvalid(read)) return read
   if (read.bytes.length > maxFileBytes) return { problem: `${show(path)} is larger than 1 MiB` }
-  const text = decodeProperties(read.bytes)
-  const parsed = text === undefined ? { problem: 'is not a properties file, but binary data' } : parseProperties(text)
+  const parsed = parsePropertiesFile(read.bytes)
   return isInvalid(parsed) ? { problem: `${show(path)} ${parsed.problem}` } : parsed
 }
 

@@ -4,7 +4,8 @@
  */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import { isAbsolute } from 'node:path'
-import { decodeText, pemOf } from '../../model/helpers/pem.ts'
+import { pemOf } from '../../model/helpers/pem.ts'
+import { decodeText } from '../../model/text/decode.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { binaryFormatHint, isJavaKeyStore, isPkcs12, mangledStoreHint } from '../security/certificate-formats.ts'
 import {

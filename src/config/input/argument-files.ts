@@ -45,7 +45,6 @@ function readWords(path: string, readFile: ReadFile): { readonly words: readonly
   const read = readSecretText(path, readFile)
   if (isInvalid(read)) return read
   const name = show(path)
-  if (read.text.includes('\0')) return { problem: `${name} is not text` }
   const words: Word[] = []
   for (const [index, text] of read.text.split(/\r?\n/).entries()) {
     if (text.startsWith('#') || text.trim() === '') continue

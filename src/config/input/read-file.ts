@@ -1,6 +1,6 @@
 /** Reads the small files that the configuration refers to, and turns each failure into a message for the user. */
 import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs'
-import { decodeText } from '../../model/helpers/pem.ts'
+import { decodeText } from '../../model/text/decode.ts'
 import { binaryFormatHint } from '../security/certificate-formats.ts'
 import { isInvalid, show, type Invalid } from '../values/invalid.ts'
 

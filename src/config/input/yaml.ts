@@ -1,7 +1,6 @@
 /** Parses YAML configuration files strictly, with errors that give a position but never quote the file. */
 import {
   isAlias,
-  isCollection,
   isMap,
   isNode,
   isPair,
@@ -11,22 +10,19 @@ import {
   parseDocument,
   Parser,
   visit,
-  type Alias,
   type CST,
   type Document,
+  type Node,
   type YAMLError,
 } from 'yaml'
 import { invisibleIn, type Invalid } from '../values/invalid.ts'
 
 const maxDepth = 50
 /**
- * The most YAML aliases in a file: ten for each cluster of the largest fleet. The parser's time grows with the square
- * of their number.
+ * How often an anchor may be expanded, also through other aliases: fifty times for each cluster of the largest fleet.
+ * Without a limit, a few aliases can expand a small file enormously.
  */
-const maxAliases = 2_000
-/** What all aliases together may add to a document, in characters. Each node counts as `nodeSize` more. */
-const maxAliasedSize = 2_000_000
-const nodeSize = 10
+const maxAliasCount = 10_000
 
 /** Messages for the parser's error codes. The parser's own messages quote the line, which may contain a password. */
 const reasons: Readonly<Record<string, string>> = {
@@ -35,7 +31,7 @@ const reasons: Readonly<Record<string, string>> = {
   MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
   BAD_INDENT: 'wrong indentation',
   BAD_ALIAS: 'an alias without an anchor before it (quote a value that starts with *)',
-  LARGE_ALIAS: 'the aliases are too many, too large, or refer to themselves',
+  CIRCULAR_ALIAS: 'an alias refers to itself',
   NON_STRING_KEY: 'a key that is not a string',
   BAD_SCALAR_START: 'quote a value that starts with @ or `',
   MULTIPLE_DOCS: 'more than one document',
@@ -77,11 +73,13 @@ export function parseYaml(given: string): Yaml | Invalid {
     if (error) return errorAt(error.pos[0], error.code, unclosedReason(error))
     const alias = findBadAlias(document)
     if (alias) return errorAt(alias.offset, alias.code)
-    const value: unknown = document.toJS({ maxAliasCount: -1 })
+    const value: unknown = document.toJS({ maxAliasCount })
     recordWritten(document, value, text.trim().includes('\n') ? lines : undefined)
     return { value, cutAtHash: findCuts(document) }
-  } catch {
-    return { problem: 'is not valid YAML: it cannot be parsed' }
+  } catch (error) {
+    // yaml throws a ReferenceError when `maxAliasCount` is exceeded.
+    const reason = error instanceof ReferenceError ? 'the aliases expand too often' : 'it cannot be parsed'
+    return { problem: `is not valid YAML: ${reason}` }
   }
 }
 
@@ -102,48 +100,20 @@ function isTooDeep(text: string): boolean {
   return false
 }
 
-interface Extent {
-  readonly size: number
-  readonly depth: number
-}
-
-/**
- * Finds the first alias that has no anchor, or with which the document would outgrow the limits. It measures the
- * expansion without performing it, because a few aliases can expand a small file enormously.
- */
+/** Finds the first alias that has no anchor, or stands inside its own anchor. yaml reports no position for either. */
 function findBadAlias(document: Document): { readonly offset: number; readonly code: string } | undefined {
-  const anchors = new Map<string, Extent>()
-  const added = { aliases: 0, size: 0 }
+  const anchors = new Map<string, Node>()
   let bad: ReturnType<typeof findBadAlias>
-  measure(document.contents)
+  visit(document, {
+    Node: (_, node, path) => {
+      if (node.anchor !== undefined) anchors.set(node.anchor, node)
+      if (!isAlias(node)) return
+      const [anchor, offset] = [anchors.get(node.source), node.range?.[0] ?? 0]
+      if (anchor === undefined) bad ??= { offset, code: 'BAD_ALIAS' }
+      else if (path.includes(anchor)) bad ??= { offset, code: 'CIRCULAR_ALIAS' }
+    },
+  })
   return bad
-
-  function measure(node: unknown): Extent {
-    if (isAlias(node)) return expand(node)
-    const anchor = isNode(node) ? node.anchor : undefined
-    // Count the anchor as infinitely large until it has been measured, because an alias inside its own anchor expands
-    // without end.
-    if (anchor !== undefined) anchors.set(anchor, { size: Infinity, depth: Infinity })
-    const children = isCollection(node) ? node.items : isPair(node) ? [node.key, node.value] : []
-    const extent = { size: nodeSize + (isScalar(node) ? String(node.value).length : 0), depth: 0 }
-    for (const { size, depth } of children.map(measure)) {
-      extent.size += size
-      extent.depth = Math.max(extent.depth, depth + (isPair(node) ? 0 : 1))
-    }
-    if (anchor !== undefined) anchors.set(anchor, extent)
-    return extent
-  }
-
-  function expand({ source, range }: Alias): Extent {
-    const extent = anchors.get(source)
-    const offset = range?.[0] ?? 0
-    added.aliases++
-    added.size += extent?.size ?? 0
-    if (extent === undefined) bad ??= { offset, code: 'BAD_ALIAS' }
-    else if (added.aliases > maxAliases || added.size > maxAliasedSize || extent.depth > maxDepth)
-      bad ??= { offset, code: 'LARGE_ALIAS' }
-    return extent ?? { size: 0, depth: 0 }
-  }
 }
 
 function findCuts(document: Document): readonly string[] {

@@ -1,6 +1,4 @@
-/**
- * Reads PEM files as users assemble them: concatenated, indented, with escaped line breaks, or saved as UTF-16.
- */
+/** Reads PEM files as users assemble them: concatenated, indented, or with escaped line breaks. */
 
 /**
  * Splits a PEM file into its blocks. Each block is rewritten without blanks, and with its BEGIN and END markers on
@@ -28,17 +26,4 @@ export function pemOf(what: 'CERTIFICATE' | 'PRIVATE KEY', text: string): string
     .filter(({ label }) => label.endsWith(what))
     .map(({ pem }) => pem)
     .join('')
-}
-
-/**
- * Decodes UTF-8, or UTF-16 with a byte-order mark as Windows PowerShell writes it. Returns undefined for binary data.
- */
-export function decodeText(bytes: Uint8Array): string | undefined {
-  const utf16 =
-    bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : ''
-  try {
-    return new TextDecoder(utf16 || 'utf-8', { fatal: true }).decode(bytes)
-  } catch {
-    return undefined
-  }
 }

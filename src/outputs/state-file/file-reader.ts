@@ -1,12 +1,13 @@
 /**
  * Reads a state file in bounded memory, or reports why the file is unusable. It may be another kind of file, damaged,
- * of another version, or too large for this process. Any whitespace, a BOM and UTF-16 are accepted, because the file
+ * of another version, or too large for this process. Any whitespace and a byte order mark are accepted, because the file
  * may have passed through an editor or a shell.
  *
  * A "part" is a top-level member of the file's JSON object. A "row" is an element of a part that is an array.
  */
 import { promises as fs } from 'node:fs'
-import { TextDecoder } from 'node:util'
+import type { TextDecoder } from 'node:util'
+import { decoderFor } from '../../model/text/decode.ts'
 import { getHeapStatistics } from 'node:v8'
 import * as z from 'zod'
 import { JsonError, JsonSplitter, parseJson, type Piece } from './json-pieces.ts'
@@ -189,21 +190,11 @@ async function* textOf(path: string, timeoutMs: number): AsyncGenerator<string> 
       if (bytesRead === 0) return
       position += bytesRead
       const bytes = buffer.subarray(0, bytesRead)
-      decoder ??= new TextDecoder(encodingOf(bytes))
+      decoder ??= decoderFor(bytes)
       yield decoder.decode(bytes, { stream: position < stat.size })
     }
   } finally {
     // Do not await the close, because the disk may hang.
     void file.close().catch(() => undefined)
   }
-}
-
-/**
- * Detects the encoding from the BOM. Without a BOM, a zero byte in the first character indicates UTF-16, because JSON
- * always starts with an ASCII character.
- */
-function encodingOf([first, second]: Buffer): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
 }

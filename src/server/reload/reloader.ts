@@ -2,6 +2,7 @@
  * Reloads the configuration: on request, and with `--config.watch` when one of its files has changed. The whole configuration
  * is validated first. After an error, the old one stays in use.
  */
+import { decoderFor } from '../../model/text/decode.ts'
 import { unknownAdminsProblem } from '../../config/security/roles.ts'
 import type { Logger } from '../../answers/journal/logger.ts'
 import type { ReloadResult } from '../../outputs/web/fleet-contract.ts'
@@ -180,6 +181,6 @@ function lengthOf(content: Uint8Array | Error | undefined): number {
 
 /** Whether a file has nothing but comments and document markers. */
 function isBlank(content: Uint8Array | Error | undefined): boolean {
-  const text = content instanceof Uint8Array ? new TextDecoder().decode(content) : ''
+  const text = content instanceof Uint8Array ? decoderFor(content).decode(content) : ''
   return text.split('\n').every((line) => /^(#.*|---)?$/.test(line.trim()))
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseJaas } from '../../../src/config/command-config/jaas.ts'
-import { decodeProperties, parseProperties } from '../../../src/config/command-config/java-properties.ts'
+import { parseProperties, parsePropertiesFile } from '../../../src/config/command-config/java-properties.ts'
 import { isInvalid } from '../../../src/config/values/invalid.ts'
 
 const seeded = { seed: 35, numRuns: 300 }
@@ -37,14 +37,19 @@ describe('a properties file', () => {
     )
   })
 
-  it.each<[encoding: string, bytes: Buffer, text: string | undefined]>([
-    ['ISO 8859-1', Buffer.from('a=ä', 'latin1'), 'a=ä'],
-    ['UTF-8, which Java does not decode', Buffer.from('a=ä'), 'a=Ã¤'],
-    ['UTF-8 with a byte order mark', Buffer.from('\ufeffa=b'), 'a=b'],
-    ['UTF-16 from PowerShell', Buffer.from('\ufeffa=ä', 'utf16le'), 'a=ä'],
-    ['UTF-16 without a mark', Buffer.from('a=b', 'utf16le'), undefined],
-  ])('in %s', (_, bytes, text) => {
-    expect(decodeProperties(bytes)).toBe(text)
+  it.each<[encoding: string, bytes: Buffer, value: string, utf8Literal: string]>([
+    ['ISO 8859-1', Buffer.from('# ä\na=ä', 'latin1'), 'ä', '\ufffd'],
+    ['UTF-8, which Java does not decode', Buffer.from('# ä\na=Ä…'), 'Ã\x84â\x80¦', 'Ä…'],
+    ['UTF-8 with a byte order mark', Buffer.from('\ufeffa=ä'), 'ä', 'ä'],
+    ['UTF-16 from PowerShell', Buffer.from('\ufeffa=ä', 'utf16le'), 'ä', 'ä'],
+  ])('in %s', (_, bytes, value, utf8Literal) => {
+    expect(parsePropertiesFile(bytes)).toMatchObject([{ key: 'a', value, utf8Literal }])
+  })
+
+  it('is rejected in UTF-16 without a byte order mark', () => {
+    expect(parsePropertiesFile(Buffer.from('a=b', 'utf16le'))).toEqual({
+      problem: 'is binary data, or UTF-16 without a byte order mark',
+    })
   })
 
   it('gives back any keys and values, however they are separated, continued and commented', () => {

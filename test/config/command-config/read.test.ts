@@ -31,6 +31,14 @@ function loginOf({ sasl }: KafkaConfig): unknown {
   return Object.fromEntries(revealed)
 }
 
+it("reads librdkafka's password as UTF-8, and rejects one in ISO 8859-1", () => {
+  const text = 'security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\nsasl.username=u\nsasl.password=pä\n'
+  const loadIn = (encoding: BufferEncoding) =>
+    loadConfig(['--kafka.server=k:1', '--command-config=c.properties'], {}, () => Buffer.from(text, encoding))
+  expect(loginOf(valid(loadIn('utf8')).config.kafka)).toMatchObject({ password: 'pä' })
+  expect(JSON.stringify(loadIn('latin1'))).toContain('sasl.password (in c.properties): is not valid UTF-8')
+})
+
 describe('the login', () => {
   const asUser = { mechanism: 'scram-sha-512', username: 'u', password: 'geheim' }
   const asClient = {

@@ -48,7 +48,7 @@ describe('@FILE', () => {
     ['a huge file', '@f', '#'.repeat(2 ** 20 + 1), 'larger than 1 MiB'],
     ['a huge line', '@f', `--sasl.password=${'hunter2'.repeat(10_000)}`, 'longer than 64 KiB'],
     ['too many lines', '@f', '--kafka.server=b\n'.repeat(50_000), 'more than 1000 arguments'],
-    ['binary data', '@f', '--sasl.password=hunter2\0', 'is not text'],
+    ['binary data', '@f', '--sasl.password=hunter2\0', 'is not UTF-8 text'],
   ])('refuses %s without quoting it', (_, word, text, problem) => {
     const refusal = expand([word], { f: text })
     expect(refusal).toEqual({ problem: expect.stringContaining(problem) as string })

@@ -54,8 +54,6 @@ describe('a state file', () => {
     ['with CRLF', (text) => text.replaceAll('\n', '\r\n')],
     ['in UTF-16LE', (text) => utf16(`\ufeff${text}`)],
     ['in UTF-16BE', (text) => utf16(`\ufeff${text}`).swap16()],
-    ['in UTF-16LE without a BOM', utf16],
-    ['in UTF-16BE without a BOM', (text) => utf16(text).swap16()],
     ['indented', (text) => JSON.stringify(JSON.parse(text), undefined, 2)],
     ['in one line, with sorted keys', sortedKeys],
     ['longer than a chunk', (text) => `${' '.repeat(1024 * 1024 - 900)}${text}`],

@@ -112,7 +112,12 @@ it('wraps the log lines that findings quote', async () => {
   const exception = 'org.apache.kafka.storage.internals.log.CorruptIndexException$UnexpectedAppendOffsetException'
   const text = `Broker 1 logs "${exception}: /var/lib/kafka/data/orders-0/00000000000000000000.timeindex".`
   const findings = (['warning', 'warning', 'note'] as const).map((severity) => ({ severity, text, advice: text }))
-  const status = () => ({ ...deps.status(), summary: text, findings, brief: undefined })
+  const status = () => ({
+    ...deps.status(),
+    summary: text,
+    findings,
+    brief: { ...deps.status().brief, also: findings },
+  })
   const { page } = await site.open({ ...deps, status }, stillQuery)
   expect(await page.locator('#also').innerText()).toContain(exception)
   expect(await visualProblems(page, { withAxe: false })).toEqual([])

@@ -493,8 +493,8 @@ class LineParser implements LogParser {
     const line = this.#line
     this.#line = wrapped.line
     const head = this.#wrappedHead
-    // Email and shells mark a line break with `=` or `\`.
-    const pieces = wrapped.pieces.map((piece) => piece.replace(/[=\\]$/, ''))
+    // Shells mark a line break with `\`.
+    const pieces = wrapped.pieces.map((piece) => piece.replace(/\\$/, ''))
     // eslint-disable-next-line no-useless-assignment -- the compiler cannot know that the loop runs
     let text = ''
     let found: Found | undefined

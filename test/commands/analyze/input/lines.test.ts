@@ -20,9 +20,7 @@ describe.each([7, 65_536])('in chunks of %i bytes', (chunkBytes) => {
   it.each([
     ['UTF-8', Buffer.from(log)],
     ['UTF-8 with a byte order mark', Buffer.from(`\ufeff${log}`)],
-    ['UTF-16LE', Buffer.from(log, 'utf16le')],
     ['UTF-16LE with a byte order mark', Buffer.from(`\ufeff${log}`, 'utf16le')],
-    ['UTF-16BE', Buffer.from(log, 'utf16le').swap16()],
     ['UTF-16BE with a byte order mark', Buffer.from(`\ufeff${log}`, 'utf16le').swap16()],
     ['CR line ends', Buffer.from(log.replaceAll('\n', '\r'))],
     ['some CR line ends', Buffer.from(log.replace('\n', '\r'))],
@@ -33,19 +31,10 @@ describe.each([7, 65_536])('in chunks of %i bytes', (chunkBytes) => {
   })
 
   it.each([
-    ['an even', '[2026-11-22 17:31:34,000] INFO id=22\n'.repeat(2)],
-    ['an odd', '[2026-11-22 17:31:34,000] INFO id=22\n'],
-  ])('reads %s number of bytes in UTF-8 that were appended to UTF-16', async (_, appended) => {
-    for (const start of [Buffer.from(log, 'utf16le'), Buffer.from(log, 'utf16le').swap16()]) {
-      const text = await read(Buffer.concat([start, Buffer.from(appended)]), chunkBytes)
-      expect(text.trimEnd()).toBe((log + appended).trimEnd())
-    }
-  })
-
-  it('decodes a quoted-printable mail and keeps its line numbers', async () => {
-    const header = 'Content-Transfer-Encoding: quoted-printable'
-    const mail = `${header}\r\n\r\n${'Z=C3=BCrich i=\r\nd=3D1\r\n'.repeat(1_000)}`
-    expect(await read(Buffer.from(mail), chunkBytes)).toBe(`${header}\n\n${'Zürich id=1\n\n'.repeat(1_000)}`)
+    ['an encoded email', [Buffer.from(`Content-Transfer-Encoding: quoted-printable\n\n${log}`)], 'encoded email'],
+    ['UTF-8 behind UTF-16', [Buffer.from(`\ufeff${log}`, 'utf16le'), Buffer.from(log)], 'save the whole log as UTF-8'],
+  ])('reports %s', async (_, parts, cause) => {
+    await expect(read(Buffer.concat(parts), chunkBytes)).rejects.toThrow(cause)
   })
 })
 
