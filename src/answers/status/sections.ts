@@ -235,7 +235,7 @@ const stateStyles = { up: 'ok', down: 'critical', unknown: 'quiet' } as const
 const namesOnNode = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
 
 /** One line for a node: `Broker 1 answers`, or for a shared host `kafka1: broker 1 answers; ZooKeeper follows`. */
-function nodeLine({ name, servers }: NodeStatus, { turns = [], restartingPods = [] }: Status): SectionLine {
+function nodeLine({ name, servers }: NodeStatus, { turns, restartingPods = [] }: Status): SectionLine {
   const inTurns = turns.flatMap((turn) => turn.servers.filter(({ isInMaintenance }) => isInMaintenance))
   const planned = [...inTurns, ...restartingPods.flatMap((pod) => pod.servers)]
   const isPlanned = (server: ServerStatus): boolean =>

@@ -59,7 +59,7 @@ ${
  * comes after all other findings. So a warning counts as maintenance if servers are in maintenance and there is no
  * other problem.
  */
-export function shownLevel({ level, findings, turns = [], restartingPods }: Status): Level {
+export function shownLevel({ level, findings, turns, restartingPods }: Status): Level {
   const problems = findings.filter(({ severity }) => severity !== 'note')
   const isPlanned =
     restartingPods !== undefined || turns.some(({ servers }) => servers.some(({ isInMaintenance }) => isInMaintenance))
