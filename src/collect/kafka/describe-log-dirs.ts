@@ -1,14 +1,17 @@
 /**
  * DescribeLogDirs (KIP-113): the size and the health of a broker's log directories. KIP-827 added the volume's size.
  *
- *     Request v1-v5   [topics], null for all topics
+ *     Request v1-v5   [topic [partitions]], null for all topics
  *     Response v1-v5  throttle_time_ms (v3+) error_code
  *                     [error_code log_dir [name [partitions]] (v4+) total_bytes (v4+) usable_bytes (v5+) is_cordoned]
  *       partitions    partition_index partition_size offset_lag is_future_key
  */
+import { groupBy } from '../../model/helpers/group-by.ts'
 import type { Result } from '../../model/helpers/result.ts'
 import type { Reader } from '../net/reader.ts'
+import type { Writer } from '../net/writer.ts'
 import { errorCodes, newestCall, readResponse, type ApiVersions, type Call } from './api.ts'
+import type { PartitionName } from './describe-producers.ts'
 import type { ListedTopic } from './list-offsets.ts'
 
 /** A sanity limit, far above the number of disks in any server. */
@@ -52,18 +55,30 @@ export function describeLogDirsCall(versions: ApiVersions): Call<LogDirs> | unde
 
 /** Requests only the directories' states and free space. All sizes in the response are 0. */
 export function logDirStatesCall(versions: ApiVersions): Call<LogDirs> | undefined {
-  const call = callFor(versions, 0)
+  const call = callFor(versions, [])
   return call && { ...call, variant: 'no_sizes' }
 }
 
-function callFor(versions: ApiVersions, topicCount: 0 | null): Call<LogDirs> | undefined {
-  return newestCall(
-    versions,
-    'DescribeLogDirs',
-    { oldest: 1, newest: 5, flexibleFrom: 2 },
-    (body, _, flexible) => body.count(topicCount, flexible),
-    decodeDescribeLogDirs,
-  )
+/** Requests the sizes of only these partitions. */
+export function partitionSizesCall(
+  versions: ApiVersions,
+  partitions: readonly PartitionName[],
+): Call<LogDirs> | undefined {
+  return callFor(versions, partitions)
+}
+
+function callFor(versions: ApiVersions, partitions: readonly PartitionName[] | null): Call<LogDirs> | undefined {
+  const write = (body: Writer, _version: number, flexible: boolean): void => {
+    const topics = groupBy(partitions ?? [], ({ topic }) => topic)
+    body.count(partitions === null ? null : topics.size, flexible)
+    for (const [topic, ofTopic] of topics) {
+      body.string(topic, flexible).count(ofTopic.length, flexible)
+      for (const { partition } of ofTopic) body.int32(partition)
+      body.tags(flexible)
+    }
+  }
+  const supported = { oldest: 1, newest: 5, flexibleFrom: 2 }
+  return newestCall(versions, 'DescribeLogDirs', supported, write, decodeDescribeLogDirs)
 }
 
 export function decodeDescribeLogDirs(response: Buffer, version: number): Result<LogDirs> {
