@@ -3,9 +3,29 @@ import type { OversizedBrokers } from '../../engine/questions/oversized-response
 import { brokers, bytesText } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'
 
-export function oversizedText({ brokers: ids, bytes }: OversizedBrokers): Required<Pick<Wording, 'text' | 'advice'>> {
+const sentences: Readonly<Record<OversizedBrokers['lists'], Readonly<Record<'what' | 'unknown' | 'advice', string>>>> =
+  {
+    producers: {
+      what: "a partition's producer ids",
+      unknown:
+        'Whether an open transaction there hangs is not known until it exceeds transaction.max.timeout.ms, and lag in seconds may be estimated.',
+      advice: 'Look for an application that creates a producer for each write: producer ids can fill the heap.',
+    },
+    groups: {
+      what: 'consumer groups',
+      unknown: 'The lag of those groups is not known.',
+      advice: 'Look for an application that uses a new group id for each run, and delete its old groups.',
+    },
+  }
+
+export function oversizedText({
+  lists,
+  brokers: ids,
+  bytes,
+}: OversizedBrokers): Required<Pick<Wording, 'text' | 'advice'>> {
+  const { what, unknown, advice } = sentences[lists]
   return {
-    text: `The producer ids of one partition took ${bytesText(bytes)} in a response of ${brokers(ids)}. To protect the heap, the exporter does not list producers there for a day. Meanwhile it is not known whether a transaction hangs there until the transaction exceeds transaction.max.timeout.ms, and lag in seconds may be estimated.`,
-    advice: 'Look for an application that creates a producer for each write: producer ids can fill the heap.',
+    text: `The list of ${what} on ${brokers(ids)} has reached ${bytesText(bytes)}. To protect the heap, the exporter does not request it for a day. ${unknown}`,
+    advice,
   }
 }

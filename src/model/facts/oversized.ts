@@ -3,8 +3,8 @@
 export interface OversizedResponse {
   /** The broker's `host:port`. */
   readonly address: string
-  /** What the response lists: the producers of one partition. */
-  readonly lists: 'producers'
+  /** What the response lists: the producers of one partition, or the groups of one coordinator. */
+  readonly lists: 'producers' | 'groups'
   readonly bytes: number
   /** When the response arrived, in `mono` ms. */
   readonly since: number

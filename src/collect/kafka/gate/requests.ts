@@ -187,7 +187,8 @@ const table: Readonly<Record<ApiName, Row>> = {
     route: ({ variant }) => ({ lane: variant === 'probe' ? 'share_probe' : 'shares' }),
     bound: 'groups',
   },
-  ListGroups: { route: coordinator, bound: 'groups' },
+  // The limit is about 300,000 groups. It is that high because all consumer lag depends on this request.
+  ListGroups: { route: coordinator, bound: { lists: 'groups', maxBytes: 16_000_000 } },
   ConsumerGroupDescribe: { route: coordinator, bound: 'groups' },
   ShareGroupDescribe: { route: coordinator, bound: 'groups' },
   StreamsGroupDescribe: { route: coordinator, bound: 'groups' },

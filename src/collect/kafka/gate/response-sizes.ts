@@ -10,7 +10,7 @@ import { sizeLimitOf } from './requests.ts'
 
 /**
  * How long a broker is not asked again. A broker keeps a producer's id for a day by default
- * (`producer.id.expiration.ms`), and reloads the ids when it restarts, so a restart does not end the pause.
+ * (`producer.id.expiration.ms`), and reloads producer ids and groups when it restarts, so a restart does not end the pause.
  */
 export const oversizedPauseMs = 24 * 3_600_000
 
