@@ -178,7 +178,7 @@ export interface BrokersUp {
    * its broker is.
    */
   readonly isUp: (id: number) => boolean | undefined
-  /** Id of a combined node -> the time (`mono` ms) at which its process was first seen to have exited or to hang. */
+  /** Id of a combined node -> the time (`mono` ms) at which its process was first seen to have exited or paused. */
   readonly exited: ReadonlyMap<number, number>
 }
 

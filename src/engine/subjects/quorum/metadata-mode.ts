@@ -4,7 +4,7 @@
  */
 import { stretchedNoticeMs } from '../../../model/facts/response-times.ts'
 import { isDeepStrictEqual } from 'node:util'
-import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
+import { parseAddressText } from '../../../model/helpers/address.ts'
 import { probeResponsesOf, modeOf, respondingAddresses, type Liveness } from '../../../model/facts/liveness.ts'
 import { isRejection, type FailureReason } from '../../../model/helpers/result.ts'
 import type { FactName, View } from '../../../model/view.ts'
@@ -20,6 +20,7 @@ import {
   type BrokersUp,
   type KraftMemory,
 } from './kraft.ts'
+import { nextExitedVoters, withPausedVoters } from './combined-nodes.ts'
 import { nextMetadataLog } from './metadata-log.ts'
 import { sameQuorum, seemsAvailable, type QuorumKind, type QuorumVerdict, type QuorumVerdicts } from './quorum.ts'
 import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from './zookeeper.ts'
@@ -31,7 +32,7 @@ export interface Quorums {
   readonly zookeeper: ZookeeperMemory | undefined
   readonly kraft: KraftMemory | undefined
   readonly verdicts: QuorumVerdicts
-  /** See `BrokersUp.exited`. */
+  /** The combined nodes whose process has exited. See `BrokersUp.exited`, which adds those that are paused. */
   readonly exited: BrokersUp['exited']
   readonly cutHosts?: CutHosts
   /**
@@ -156,32 +157,13 @@ export function judgeQuorums(
   if (zookeeper !== undefined)
     verdicts.set('zookeeper', judgeZookeeper(zookeeper, view.zookeeper?.value, now, independentEvidence))
   if (kraft !== undefined) {
-    const brokers = { ...brokersUp(view, liveness), exited }
+    const brokers = {
+      ...brokersUp(view, liveness),
+      exited: withPausedVoters(exited, kraft.voters, view, liveness, now),
+    }
     verdicts.set('kraft', judgeKraft(kraft, view.quorum?.value, brokers, now))
   }
   return verdicts
-}
-
-const exitedOrHung: ReadonlySet<FailureReason> = new Set(['refused', 'closed', 'hung'])
-
-function nextExitedVoters(
-  before: Quorums['exited'],
-  voters: readonly number[] = [],
-  { knownBrokers }: View,
-  liveness: Liveness | undefined,
-  now: number,
-): Quorums['exited'] {
-  const hasExited = (id: number): boolean => {
-    // Use a failed probe only if the broker has responded at that address before.
-    const lastAddress = liveness?.lastAddresses?.get(id) ?? ''
-    const address = knownBrokers.get(id)?.address
-    const target = address && addressText(address) === lastAddress ? liveness?.targets.get(lastAddress) : undefined
-    if (target?.up !== false) return false
-    // A voter that has exited stays exited if its host later stops responding altogether.
-    const { reason } = target.failure
-    return exitedOrHung.has(reason) || (before.has(id) && !isRejection(target.failure))
-  }
-  return new Map(voters.filter(hasExited).map((id) => [id, before.get(id) ?? now]))
 }
 
 function brokersUp({ knownBrokers }: View, liveness: Liveness | undefined): Omit<BrokersUp, 'exited'> {
