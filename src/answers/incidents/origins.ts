@@ -340,6 +340,8 @@ const asCause = {
   over_limit: noCause,
   leaders_unprobed: noCause,
   brokers_unsettled: noCause,
+  probe_late: noCause,
+  follower_unconfirmed: noCause,
   partitions_unknown: noCause,
   writes_unproven: noCause,
   request_unanswered: noCause,

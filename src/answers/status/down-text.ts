@@ -77,7 +77,8 @@ const namingBrokers: readonly TypedFinding['kind'][] = [
 ]
 
 function namedBrokers(state: State, quoted: TypedFinding | undefined): readonly number[] {
-  if (quoted?.kind === 'brokers_unsettled') return faultsOf(state, [quoted.kind])[0]?.brokers ?? []
+  if (quoted?.kind === 'brokers_unsettled' || quoted?.kind === 'follower_unconfirmed')
+    return faultsOf(state, [quoted.kind])[0]?.brokers ?? []
   return quoted?.problem !== undefined && namingBrokers.includes(quoted.kind) ? quoted.problem.brokers : []
 }
 

@@ -12,6 +12,8 @@ const own = undefined
 export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>, string | typeof own>> = {
   records_truncated: `${resendAdvice} Open a support case.`,
   leaders_unprobed: addressAdvice,
+  probe_late: providerAdvice,
+  follower_unconfirmed: providerAdvice,
   writes_unproven: providerAdvice,
   broker_crash_loop: providerAdvice,
   controller_silent: providerAdvice,

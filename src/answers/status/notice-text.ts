@@ -77,6 +77,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   coordinator_loading: slowLoadTexts,
   transaction_hanging: (faults, state) =>
     detailsOf(faults).flatMap((blocked) => hangingTransactionText(blocked, toolsDuringFault(state))),
+  probe_late: (faults) => faults.map(unknowns.lateProbeText),
   canary_unanswered: (faults) => faults.map(canaryUnansweredText),
   request_unanswered: (faults, state) => faults.map((fault) => unansweredText(fault, state)),
   outage_unresolved: each(unknowns.unresolvedOutageText),
@@ -89,6 +90,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   over_limit: each(unknowns.overLimitText),
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
   brokers_unsettled: (faults) => faults.map(unknowns.undecidedBrokersText),
+  follower_unconfirmed: (faults) => faults.map(unknowns.unconfirmedFollowersText),
   partitions_unknown: (_, state) => [unknowns.partitionsUnknownText(state)],
   stalls_unwatched: each(unknowns.stallsUnwatchedText),
   writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),

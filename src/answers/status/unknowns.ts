@@ -60,6 +60,22 @@ export function undecidedBrokersText({ brokers: ids }: ShownFault<'brokers_unset
   }
 }
 
+export function lateProbeText({ brokers: ids }: ShownFault<'probe_late'>): Wording {
+  const [was, its] = ids.length === 1 ? ['was', 'its next response is'] : ['were', 'their next responses are']
+  return {
+    text: `Not known whether Kafka is serving: ${brokers(ids)} ${was} slow, and ${its} overdue.`,
+    advice: `Check ${suspectsOfDegraded.slow(brokers(ids))}.`,
+  }
+}
+
+export function unconfirmedFollowersText({ brokers: ids }: ShownFault<'follower_unconfirmed'>): Wording {
+  const [does, it] = ids.length === 1 ? ['does', 'it still replicates'] : ['do', 'they still replicate']
+  return {
+    text: `Not known whether writes with acks=all succeed: ${brokers(ids)} ${does} not answer, and no recent write shows that ${it}.`,
+    advice: `Check the process and the log of ${brokers(ids)}.`,
+  }
+}
+
 export function partitionsUnknownText(state: State): Wording {
   return withSizeAsCause(state, {
     text: 'Brokers answer, but it is not known whether every partition is served.',
@@ -95,10 +111,17 @@ export function writesUnprovenText(
         ? `Check the disk and the request queue of ${leaders}.`
         : `Clients may fail there too. Look for errors in server.log and state-change.log of ${leaders}.`,
   }
+  const times = unresponsive.flatMap((id) => state.judgement.brokers.get(id)?.slowness?.times ?? [])
+  if (detail.areCommitsLate === true) {
+    const slow = times.length === unresponsive.length ? `, and ${slowClause({ ids: unresponsive, times })}` : ''
+    return {
+      text: `Not known yet whether writes${others} succeed: records wait to be committed${slow}.`,
+      advice: `Check ${suspectsOfDegraded.slow(leaders)}.`,
+    }
+  }
   const throttling = throttlingBrokers(state)
   if (omitted === undefined && throttling.length > 0 && unresponsive.every((id) => throttling.includes(id)))
     return { ...wording, advice: requestQuotaText(throttling).advice }
-  const times = unresponsive.flatMap((id) => state.judgement.brokers.get(id)?.slowness?.times ?? [])
   if (omitted === undefined && times.length > 0 && times.length === unresponsive.length)
     return {
       text: `Not known yet whether writes${others} succeed: ${slowClause({ ids: unresponsive, times })}.${unwatched}`,

@@ -2,7 +2,12 @@
  * Times the requests on a probe's connections. A deadline only reports a request as overdue. The request keeps waiting,
  * because an overloaded server answers it later, and that response counts like any other.
  */
-import { maxResponseDeadlineMs, responseDeadlineMs, slowResponseMs } from '../../model/facts/response-times.ts'
+import {
+  expectedWithinMs,
+  maxResponseDeadlineMs,
+  responseDeadlineMs,
+  slowResponseMs,
+} from '../../model/facts/response-times.ts'
 import { failed, type Result } from '../../model/helpers/result.ts'
 import { deadline, unblockedNow } from '../net/deadline.ts'
 import { ResponseTime } from '../net/response-time.ts'
@@ -58,6 +63,11 @@ export class ProbeWaits {
    * then short again, so that another pause shows as soon as the first one did.
    */
   #hasPauseEnded = false
+  /**
+   * The oldest request without a response, on any connection. `since` is on the clock of `unblockedNow`. The response to
+   * a handshake does not end the wait for a probe, because a network thread can send it while all request handlers hang.
+   */
+  #waiting: { readonly since: number; readonly isProbe: boolean } | undefined
 
   constructor(setup: WaitsSetup) {
     this.#setup = setup
@@ -70,8 +80,14 @@ export class ProbeWaits {
   /** Call this when the server's process has exited, because the next process starts with the usual deadline. */
   forget(): void {
     this.#responseTime.forget()
+    this.#waiting = undefined
     this.#lastSlow = { at: -Infinity, isRepeated: false }
     this.#setup.measured?.(0)
+  }
+
+  /** Whether a slow server has left a request unanswered for longer than its response time explains. */
+  get isLate(): boolean {
+    return this.#waiting !== undefined && unblockedNow() - this.#waiting.since >= expectedWithinMs(this.#nextResponseMs)
   }
 
   /** The deadline for one round trip. */
@@ -89,6 +105,7 @@ export class ProbeWaits {
   watch(connection: Connection, { overdue, greetedLate }: WaitEvents): void {
     const wait = async (call: Call<unknown>, response: Promise<Result<Buffer>>): Promise<Result<Buffer>> => {
       const sentAt = unblockedNow()
+      this.#waiting ??= { since: this.#readFrom(connection, sentAt), isProbe: probeApis.has(call.api) }
       const missedMs = await this.#missedDeadlineMs(response)
       if (missedMs !== undefined) {
         overdue(failed('hung', `no answer to ${call.api} within ${Math.round(missedMs)} ms`))
@@ -126,6 +143,7 @@ export class ProbeWaits {
   #measure(connection: Connection, call: Call<unknown>, frame: Buffer, sentAt: number): void {
     const now = unblockedNow()
     this.#hasResponded = true
+    if (probeApis.has(call.api) || this.#waiting?.isProbe === false) this.#waiting = undefined
     const throttleMs = throttleTimeMs(call, frame)
     const heldMs = holdsThrottledResponse(call) ? throttleMs : 0
     const tookMs = Math.max(0, now - this.#readFrom(connection, sentAt) - heldMs)

@@ -129,6 +129,11 @@ export class Prober<V> {
     return this.#waits.responseMs
   }
 
+  /** Whether the address counts as up, but its response is later than its slowness explains. */
+  get isLate(): boolean {
+    return this.state?.up === true && this.#waits.isLate
+  }
+
   /**
    * Whether the address needs an immediate probe, because its state is unknown, or because its connection changed or a
    * late response arrived since the last probe.

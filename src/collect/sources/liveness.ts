@@ -70,7 +70,7 @@ export class LivenessSource implements Source<Liveness> {
   #overrides: Partial<BrokerView> = {}
   /** The last result, which is returned again until a target's state or the known brokers change. */
   #cachedResult: Liveness | undefined
-  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'oversized' | 'slow'> = {}
+  #fromGates: Pick<Liveness, 'unanswered' | 'throttled' | 'oversized' | 'slow' | 'late'> = {}
   /** The last new result, and when it was built (`mono` ms). */
   #last: { readonly result: Liveness; readonly at: number } | undefined
   /** Called when a target's state changes during a poll. */
@@ -110,11 +110,13 @@ export class LivenessSource implements Source<Liveness> {
     const throttled = this.#options.gates?.throttled ?? []
     const oversized = this.#options.gates?.sizes.oversized ?? []
     const slow = this.#slowTargets()
+    const late = [...this.#probers].flatMap(([text, { isLate }]) => (isLate ? [text] : []))
     const fromGates = {
       ...(unanswered && { unanswered }),
       ...(throttled.length > 0 && { throttled }),
       ...(oversized.length > 0 && { oversized }),
       ...(slow.size > 0 && { slow }),
+      ...(late.length > 0 && { late }),
     }
     if (!isDeepStrictEqual(fromGates, this.#fromGates) || this.#areResponseTimesDue) this.#cachedResult = undefined
     this.#fromGates = fromGates

@@ -46,7 +46,7 @@ import {
   noneEligible,
   type Deregistrations,
 } from '../subjects/partitions/elr.ts'
-import { committingFollowers, nextCommitProofs } from '../subjects/partitions/commit-proofs.ts'
+import { committingFollowers, nextCommitProofs, withExpiredProof } from '../subjects/partitions/commit-proofs.ts'
 import { nextStallHistory } from '../subjects/partitions/stalls.ts'
 import { nextUnresponsiveFollowers, fetchingFollowers } from '../subjects/partitions/unresponsive-followers.ts'
 import type { WriteEvidence, PartitionHealth } from '../subjects/partitions/health.ts'
@@ -226,6 +226,9 @@ function writeEvidenceOf(
       ...committingFollowers(commitProofs),
       ...aliveButDown,
     ]),
+    unconfirmed: new Set(
+      withExpiredProof(unresponsiveFollowers, commitProofs, now.mono).filter((id) => !aliveButDown.includes(id)),
+    ),
     misrouted: settledMisrouted(misroutedBrokers(knownBrokers, liveness, view.service), addresses, now.mono),
   }
 }

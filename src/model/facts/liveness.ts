@@ -113,6 +113,11 @@ export interface Liveness {
   readonly responseTimes?: ReadonlyMap<string, number> | undefined
   /** `host:port` -> its response times, for each address that responds slowly. Absent if there are none. */
   readonly slow?: ReadonlyMap<string, SlowResponses> | undefined
+  /**
+   * The slow addresses that still count as up, although a probe has waited for twice their response time. Absent if there
+   * are none.
+   */
+  readonly late?: readonly string[]
   /** The addresses at which the exporter's request quota is exhausted. Absent if there are none. */
   readonly throttled?: readonly string[]
   /** The responses whose size has paused their requests. Absent if there are none. */

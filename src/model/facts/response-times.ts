@@ -5,6 +5,7 @@
  *
  *     function              is for                      prompt server   with responses of 2.5 s
  *     responseDeadlineMs    one response                usual           10 s
+ *     expectedWithinMs      a verdict of "not known"    never           5 s
  *     stretchedWaitMs       a few round trips           usual           usual + 10 s
  *     stretchedNoticeMs     a change to be reported     usual           usual + 30 s
  *     stretchedDeadlineMs   a poll                      usual*          usual + 54 s
@@ -33,6 +34,15 @@ const roundTripsPerPoll = 24
 export function responseDeadlineMs(usualMs: number, responseMs: number): number {
   if (responseMs <= slowResponseMs) return usualMs
   return Math.max(usualMs, Math.min(responseTolerance * responseMs, maxResponseDeadlineMs))
+}
+
+/**
+ * How long a slow server's response, or a commit that needs the server, can be awaited without doubt. From then until
+ * the deadline, it is not known whether the server is only slow or has stopped. A prompt server has no such period,
+ * because its deadlines are short.
+ */
+export function expectedWithinMs(responseMs: number): number {
+  return responseMs <= slowResponseMs ? Infinity : 2 * responseMs
 }
 
 /** How long to wait for something that takes a few round trips, such as the replication of a record. */

@@ -52,6 +52,8 @@ export async function slowCluster(
       )
       return {
         down: named('kafka_ha_broker_up').flatMap(({ labels, value }) => (value === 0 ? Number(labels['broker']) : [])),
+        up: named('kafka_ha_broker_up').flatMap(({ labels, value }) => (value === 1 ? Number(labels['broker']) : [])),
+        quorumAvailable: named('kafka_ha_quorum_available')[0]?.value,
         /** For each partition that has an offset, the seconds since it was first seen. Broker 1 leads the first. */
         offsetAges: seen.map(({ at }) => (performance.now() - at) / 1_000),
         leaders: ofOrders('kafka_topic_partition_leader'),

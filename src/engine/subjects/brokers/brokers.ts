@@ -172,7 +172,13 @@ export type BrokerVerdict =
       readonly runningUnreachable?: Failure
       /** The broker's followers have recently copied new records from it, so at least one client reaches it. */
       readonly receivesRecords?: boolean
+      /** The broker was slow, and its probe is late. It may have become slower, or may hang. */
+      readonly isLate?: true
     }
+
+export function isProbeLate(verdict: BrokerVerdict | undefined): boolean {
+  return verdict?.state === 'unknown' && verdict.isLate === true
+}
 
 export function probeFailureIfRunning(verdict: BrokerVerdict | undefined): Failure | undefined {
   return verdict?.state === 'unknown' ? verdict.runningUnreachable : undefined
@@ -211,13 +217,21 @@ export function judgeBrokers(
   const next = (id: number): BrokerVerdict => {
     const previous = before.get(id)
     const broker = knownBrokers.get(id)
-    const verdict = judgeBroker(id, broker, probes) ?? previous ?? { state: 'unknown' }
+    const verdict = judgeBroker(id, broker, probes) ?? untilProbed(previous)
     // A broker that has just registered stays unknown despite failed probes, because its address may be a configured
     // one that has been failing since before the broker existed.
     const isJoining = now - (broker?.joinedAt ?? -Infinity) < joiningMs && (previous?.state ?? 'unknown') === 'unknown'
     return isJoining && verdict.state === 'down' ? { state: 'unknown' } : withStartTime(verdict, previous, now)
   }
   return new Map(ids.map((id) => [id, next(id)]))
+}
+
+/**
+ * The verdict while a broker's address has no probe result. That is so after a move to a new address, and after a late
+ * response to the handshake, which disproves that the listener takes no connections.
+ */
+function untilProbed(previous: BrokerVerdict | undefined): BrokerVerdict {
+  return previous === undefined || probeFailureIfRunning(previous)?.reason === 'hung' ? { state: 'unknown' } : previous
 }
 
 /** A broker whose port refused connections, and now accepts them without responding, is starting. */
@@ -303,10 +317,16 @@ interface BrokerProbes {
 type BrokerRule = (broker: BrokerProbes, summary: ProbeSummary) => BrokerVerdict | undefined
 
 /** A broker is up if it responds at any address, unless its advertised address used to work and now fails. */
-const responds: BrokerRule = ({ id, advertised, target, lastAddress }, { answering }) => {
+const responds: BrokerRule = ({ id, advertised, target, lastAddress }, { answering, liveness }) => {
   const respondsAt = answering.get(id)
   if (respondsAt === undefined) return undefined
-  return respondsAt === advertised || lastAddress !== advertised || target?.up === true ? { state: 'up' } : undefined
+  const isReachable = respondsAt === advertised || lastAddress !== advertised || target?.up === true
+  return isReachable ? verdictAt(respondsAt, liveness) : undefined
+}
+
+/** The verdict on a broker whose last probe at this address was answered. */
+function verdictAt(address: string, liveness: Liveness | undefined): BrokerVerdict {
+  return liveness?.late?.includes(address) === true ? { state: 'unknown', isLate: true } : { state: 'up' }
 }
 
 /** A failure on the exporter's side, such as a missing Kerberos ticket, says nothing about the broker. */
@@ -354,7 +374,8 @@ function judgeBroker(id: number, broker: KnownBroker | undefined, summary: Probe
   if (broker?.address === undefined) {
     if (broker?.isHidden === true) return { state: 'unknown' }
     // A broker that has lost its registration may still respond as a bootstrap server.
-    return summary.answering.has(id) ? { state: 'up' } : { state: 'down', reason: undefined }
+    const respondsAt = summary.answering.get(id)
+    return respondsAt === undefined ? { state: 'down', reason: undefined } : verdictAt(respondsAt, summary.liveness)
   }
   const { liveness } = summary
   const advertised = addressText(broker.address)

@@ -33,11 +33,13 @@ export const noCommitProofs: CommitProofs = new Map()
  * dead follower, and before Kafka 2.7, Metadata shows that removal up to this much later.
  */
 const minCommittingMs = 7_500
-/**
- * How long the last commit counts while sessions cannot expire. At other times it needs no time limit, because a
- * follower that stops fetching shows as a stall, or on idle partitions by its expired session.
- */
+/** How long the last commit counts while sessions cannot expire. After that, writes are taken to wait for the broker. */
 const maxCommitAgeMs = 15_000
+/**
+ * After this time without new evidence, it is not known whether the broker still fetches. On idle partitions, a follower
+ * that hangs causes no stall and stays in the ISR, and its heartbeats may keep its session alive.
+ */
+const maxEvidenceAgeMs = 60_000
 
 interface Inputs {
   readonly view: Pick<View, 'offsets' | 'topology'>
@@ -57,6 +59,19 @@ export function nextCommitProofs(before: CommitProofs, inputs: Inputs): CommitPr
 
 export function committingFollowers(proofs: CommitProofs): readonly number[] {
   return [...proofs].flatMap(([id, { holds }]) => (holds ? [id] : []))
+}
+
+/** The brokers whose newest evidence of fetching, from this file or from unresponsive-followers.ts, has expired. */
+export function withExpiredProof(
+  followers: UnresponsiveFollowers,
+  proofs: CommitProofs,
+  now: number,
+): readonly number[] {
+  return [...followers].flatMap(([id, follower]) => {
+    const provenAt = follower.stage === 'fetching' ? follower.provenAt : -Infinity
+    const newest = Math.max(provenAt, proofs.get(id)?.commits?.last ?? -Infinity)
+    return newest > -Infinity && now - newest >= maxEvidenceAgeMs ? [id] : []
+  })
 }
 
 /**

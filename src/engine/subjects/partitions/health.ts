@@ -23,7 +23,7 @@ export const health = { fine: 0, unjudged: 1, underMinIsr: 2, unreachableLeader:
  * The codes of `PartitionHealth.writes`: whether a partition takes writes with acks=all, and why not. If several apply,
  * the last one does.
  * - `unknown`: the state of the leader is unknown, or the partition was under a min ISR that is now unknown, or the ISR
- *   has an undecided broker.
+ *   has an undecided broker or one of `unconfirmedFollowers`.
  * - `stalled`: the high watermark does not advance, or the canary finds that the leader appends nothing.
  * - `waiting`: an in-sync follower is down, so writes wait until the ISR shrinks.
  * - `rejected`: the partition is under min ISR.
@@ -63,6 +63,8 @@ export interface PartitionHealth {
   readonly unreachableIsr: number | undefined
   /** The in-sync followers that are down and not known to fetch, sorted by id. Writes with acks=all wait for them. */
   readonly blockingFollowers: readonly number[]
+  /** The in-sync followers that are down, and were seen to fetch too long ago, sorted by id. Absent if there are none. */
+  readonly unconfirmedFollowers?: readonly number[]
 }
 
 /** Evidence about writes that neither Metadata nor the probes show. */
@@ -76,6 +78,8 @@ export interface WriteEvidence {
   readonly misrouted?: ReadonlySet<number> | undefined
   /** The brokers that replicate although they are down for the exporter. */
   readonly fetching: ReadonlySet<number>
+  /** The brokers in `fetching` whose evidence has expired. Writes may or may not wait for them. */
+  readonly unconfirmed?: ReadonlySet<number> | undefined
   /** The brokers that run, although the exporter cannot connect to them. */
   readonly runningUnreachable: ReadonlySet<number>
   /** The brokers that are down, but may have handed over their partitions or have just started (undecided.ts). */
@@ -146,6 +150,10 @@ function withUndecidedBrokers(facts: HealthFacts): HealthFacts {
 
 function hasUndecidedMember({ partitions, evidence: { undecidedBrokers } }: HealthFacts, row: number): boolean {
   return undecidedBrokers.size > 0 && listOf(partitions.isr, row).some((id) => undecidedBrokers.has(id))
+}
+
+function hasUnconfirmedMember({ isr }: Partitions, { unconfirmedFollowers }: IsrFindings, row: number): boolean {
+  return unconfirmedFollowers.size > 0 && listOf(isr, row).some((id) => unconfirmedFollowers.has(id))
 }
 
 function judgeStates(
@@ -220,13 +228,21 @@ function trackWrites(
   { before, rowsBefore, wallMs }: PreviousHealth,
   state: Uint8Array,
   known: Uint8Array,
-): Pick<PartitionHealth, 'writes' | 'unwritableSince' | 'waiting' | 'unreachableIsr' | 'blockingFollowers'> {
+): Pick<
+  PartitionHealth,
+  'writes' | 'unwritableSince' | 'waiting' | 'unreachableIsr' | 'blockingFollowers' | 'unconfirmedFollowers'
+> {
   const { partitions, hasIsr } = facts
   const { stalls, refused, notWriting } = facts.evidence
   const writes = new Uint8Array(state.length)
   const unwritableSince = new Float64Array(state.length).fill(Number.NaN)
   const stalledSince = stalledSinceByRow(stalls, partitions.layout)
-  const isrs: IsrFindings = { blockedRows: 0, blockingFollowers: new Set(), isAnyUnknown: !hasIsr && state.length > 0 }
+  const isrs: IsrFindings = {
+    blockedRows: 0,
+    blockingFollowers: new Set(),
+    unconfirmedFollowers: new Set(),
+    isAnyUnknown: !hasIsr && state.length > 0,
+  }
   let waiting = 0
   for (let row = 0; row < state.length; row++) {
     if (isExemptCanary(facts, row)) continue
@@ -246,16 +262,19 @@ function trackWrites(
       // Nothing shows that the partition has recovered, so the start of its outage is kept.
       writes[row] = writeStates.unknown
       unwritableSince[row] = earlierUnwritableSince(before, rowsBefore, row)
-    } else if (state[row] === health.unjudged) {
+    } else if (state[row] === health.unjudged || hasUnconfirmedMember(partitions, isrs, row)) {
       writes[row] = writeStates.unknown
     }
   }
+  const unconfirmedFollowers = [...isrs.unconfirmedFollowers].sort((a, b) => a - b)
+  const isAnyUnknown = isrs.isAnyUnknown || unconfirmedFollowers.length > 0
   return {
     writes,
     unwritableSince,
     waiting,
-    unreachableIsr: isrs.isAnyUnknown && isrs.blockedRows === 0 ? undefined : isrs.blockedRows,
+    unreachableIsr: isAnyUnknown && isrs.blockedRows === 0 ? undefined : isrs.blockedRows,
     blockingFollowers: [...isrs.blockingFollowers].sort((a, b) => a - b),
+    ...(unconfirmedFollowers.length > 0 && { unconfirmedFollowers }),
   }
 }
 
@@ -276,6 +295,7 @@ function hasDownReplica({ partitions, reachOf, evidence }: HealthFacts, row: num
 interface IsrFindings {
   blockedRows: number
   readonly blockingFollowers: Set<number>
+  readonly unconfirmedFollowers: Set<number>
   isAnyUnknown: boolean
 }
 
@@ -294,9 +314,12 @@ function examineIsr(
     const reached = reachOf(id)
     if (reached === reach.unjudged) found.isAnyUnknown = true
     if (reached !== reach.down || reachOf(leader) !== reach.up) continue
-    if (!isStalled && evidence.fetching.has(id)) continue
-    isBlocked = true
-    found.blockingFollowers.add(id)
+    if (isStalled || !evidence.fetching.has(id)) {
+      isBlocked = true
+      found.blockingFollowers.add(id)
+    } else if (evidence.unconfirmed?.has(id) === true) {
+      found.unconfirmedFollowers.add(id)
+    }
   }
   if (isBlocked) found.blockedRows++
   return isBlocked

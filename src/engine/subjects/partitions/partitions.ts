@@ -74,7 +74,7 @@ export function nextPartitionVerdicts(
   )
   const adding = reassignments.adding.value
   const minIsr = nextMinIsr(before?.minIsr, partitions.layout, configs?.value, now.mono, inputs.restoredMinIsr)
-  const { stalls, notWriting, refused, misrouted, fetching, runningUnreachable, undecidedBrokers } =
+  const { stalls, notWriting, refused, misrouted, fetching, unconfirmed, runningUnreachable, undecidedBrokers } =
     inputs.writeEvidence ?? noWriteEvidence
   const raisedTopics = new Set(minIsr.raised.keys())
   const current = {
@@ -86,6 +86,7 @@ export function nextPartitionVerdicts(
     refused,
     misrouted,
     fetching,
+    unconfirmed,
     runningUnreachable,
     undecidedBrokers,
     raisedTopics,

@@ -24,6 +24,7 @@ import type { FactName, View } from '../../../model/view.ts'
 import { reach, reachOf, hasClosedPort, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
 import { judgeUnanswered } from '../brokers/unanswered.ts'
 import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
+import { awaitedSlowBrokers } from './late-commits.ts'
 import { neededInSync, type MinIsr } from './min-isr.ts'
 
 export interface Stalls {
@@ -80,6 +81,8 @@ export interface StallHistory {
   readonly refused: ReadonlyMap<number, number>
   /** The leaders with partitions that may be stalled unnoticed. May include `hiddenLeader`. */
   readonly unreadLeaders: readonly number[]
+  /** The slow brokers for which commits were late in the last poll (late-commits.ts). */
+  readonly awaitedSlowBrokers: readonly number[]
   /** Every poll so far had a suspected stall or an unread partition, so nothing shows yet that writes complete. */
   readonly isUndecided: boolean
   /**
@@ -101,6 +104,7 @@ export const noStallHistory: StallHistory = {
   stalls: undefined,
   refused: new Map(),
   unreadLeaders: [],
+  awaitedSlowBrokers: [],
   isUndecided: false,
   unprovenLeaders: new Map(),
   awaitsLeader: false,
@@ -174,12 +178,11 @@ function isReleasedByShrink(
 }
 
 /** The stalled partitions. Returns undefined instead of an empty list if a stall could go unnoticed. */
-export function judgeStalls(
-  { stalls, unreadLeaders, isUndecided, awaitsLeader }: StallHistory,
-  view: View,
-): Stalls | undefined {
+export function judgeStalls(history: StallHistory, view: View): Stalls | undefined {
   if (view.offsets === undefined || view.topology === undefined) return undefined
-  return stalls?.rows.length === 0 && (isUndecided || awaitsLeader || unreadLeaders.length > 0) ? undefined : stalls
+  const { stalls, unreadLeaders, isUndecided, awaitsLeader } = history
+  const isOpen = isUndecided || awaitsLeader || unreadLeaders.length > 0 || history.awaitedSlowBrokers.length > 0
+  return stalls?.rows.length === 0 && isOpen ? undefined : stalls
 }
 
 /** The partitions whose high watermark has stopped, but not yet for long enough to be a stall. */
@@ -292,7 +295,9 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brok
   )
   const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
   const suspectedAt = isSuspect ? now.mono : before.suspectedAt
-  return summarize({ ...before, isUndecided, unprovenLeaders, suspectedAt }, backlogs, unread, partitions.layout, now)
+  const awaited = awaitedSlowBrokers(backlogs, partitions, poll.slow, maxStandstillMs)
+  const polled = { ...before, isUndecided, unprovenLeaders, suspectedAt, awaitedSlowBrokers: awaited }
+  return summarize(polled, backlogs, unread, partitions.layout, now)
 }
 
 /** What a poll has shown so far. One object is updated in place, so that a healthy row allocates nothing. */
@@ -532,6 +537,7 @@ function summarize(
     stalls: hasSameRows && before.stalls?.layout === layout ? before.stalls : { layout, rows, since },
     refused: refusedRows(before.refused, unread, now),
     unreadLeaders: [...leaders].sort((a, b) => a - b),
+    awaitedSlowBrokers: before.awaitedSlowBrokers,
     isUndecided: before.isUndecided,
     unprovenLeaders: before.unprovenLeaders,
     awaitsLeader: before.awaitsLeader,

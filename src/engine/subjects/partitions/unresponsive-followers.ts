@@ -24,8 +24,8 @@ export type UnresponsiveFollowers = ReadonlyMap<number, Follower>
 export const noUnresponsiveFollowers: UnresponsiveFollowers = new Map()
 
 /**
- * How long a proof lasts while stalls cannot be seen or sessions cannot expire. At other times a proof needs no time
- * limit, because a follower that stops fetching again shows as a stall, or on idle partitions by its expired session.
+ * How long a proof lasts while stalls cannot be seen or sessions cannot expire. At other times it lasts until a
+ * stall refutes it, or until it expires into "not known" (`withExpiredProof` in commit-proofs.ts).
  */
 const maxProofAgeMs = 3_000
 

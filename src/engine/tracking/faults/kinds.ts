@@ -942,6 +942,21 @@ export const faultKinds = {
     detect: unknowns.brokersUndecided,
     forStop: { blocks: 'any', clause: 'a broker has just stopped or started, and the effect is not known yet' },
   },
+  probe_late: {
+    ...unknown,
+    detect: unknowns.probeLate,
+    runbook: 'KafkaBrokerDegraded',
+    forStop: { blocks: 'any', clause: 'a slow broker has not answered its last probe yet' },
+  },
+  follower_unconfirmed: {
+    ...unknown,
+    detect: unknowns.followersUnconfirmed,
+    runbook: 'KafkaBrokerDown',
+    forStop: {
+      blocks: 'other_brokers',
+      clause: 'an in-sync replica does not answer, and may have stopped replicating',
+    },
+  },
   partitions_unknown: {
     ...unknown,
     detect: unknowns.partitionsUnknown,

@@ -8,7 +8,7 @@ import { listLength } from '../../../model/helpers/int-lists.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
-import { probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
+import { isProbeLate, probeFailureIfRunning } from '../../subjects/brokers/brokers.ts'
 import { hasUnansweredOffsets } from '../../subjects/brokers/details.ts'
 import type { Unanswered } from '../../subjects/brokers/unanswered.ts'
 import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
@@ -42,7 +42,7 @@ function gapOf(
   if (reachable === undefined) return 'not_probed'
   if (reachable && sources.get('topology')?.overLimit !== undefined) return 'over_limit'
   if (!isClusterSeen(situation)) return undefined
-  if (situation.history.undecidedBrokers.size > 0) return 'unsettled'
+  if (situation.history.undecidedBrokers.size > 0 || lateBrokers(situation).length > 0) return 'unsettled'
   const areLeadersKnown =
     health !== undefined &&
     (leaderless !== undefined || !sources.has('offsets')) &&
@@ -97,6 +97,20 @@ export function leadersUnprobed(situation: Watched): readonly Detection[] {
 
 export function brokersUndecided({ history: { undecidedBrokers } }: Situation): readonly Detection[] {
   return undecidedBrokers.size === 0 ? [] : [{ ...present, brokers: [...undecidedBrokers.keys()] }]
+}
+
+function lateBrokers({ judgement }: Situation): readonly number[] {
+  return [...judgement.brokers].flatMap(([id, broker]) => (isProbeLate(broker) ? [id] : []))
+}
+
+export function probeLate(situation: Situation): readonly Detection[] {
+  const brokers = lateBrokers(situation)
+  return brokers.length === 0 ? [] : [{ ...present, brokers }]
+}
+
+export function followersUnconfirmed({ judgement: { health } }: Situation): readonly Detection[] {
+  const brokers = health?.unconfirmedFollowers ?? []
+  return brokers.length === 0 ? [] : [{ ...present, brokers }]
 }
 
 export function partitionsUnknown(situation: Watched): readonly Detection[] {
@@ -173,6 +187,8 @@ function omittedPartitions({ history: { stalls, topology }, judgement }: Situati
 interface UnprovenWrites {
   readonly areFewUnresponsive: boolean
   readonly omitted: SomePartitions | undefined
+  /** All offsets are read, but records wait for the fault's brokers, which are slow. */
+  readonly areCommitsLate?: true
 }
 
 /**
@@ -188,12 +204,17 @@ export function stallsUnwatched(situation: Watched): readonly Detection<'disable
 }
 
 /**
- * Stalls would go unnoticed, because some offsets are not read. If only a few leaders are unresponsive, the exporter
+ * Stalls would go unnoticed, because some offsets are not read, or a slow broker may explain late commits. If only a few leaders are unresponsive, the exporter
  * keeps up with the others, so the fault is in those brokers.
  */
 export function writesUnproven(situation: Watched): readonly Detection<UnprovenWrites>[] {
   if (writesGapOf(situation) !== 'unread') return []
   const brokers = situation.judgement.unreadLeaders
+  const { awaitedSlowBrokers } = situation.history.stalls
+  if (brokers.length === 0 && awaitedSlowBrokers.length > 0) {
+    const detail = { areFewUnresponsive: false, omitted: undefined, areCommitsLate: true } as const
+    return [{ holds: true, brokers: awaitedSlowBrokers, detail }]
+  }
   const areFewUnresponsive = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
   // Not shown if unanswered requests explain it, because `request_unanswered` then reports the uncertainty with its
   // cause.

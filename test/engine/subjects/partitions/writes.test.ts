@@ -66,6 +66,11 @@ describe('writes with acks=all, if a follower that does not answer', () => {
     ['stays in an ISR that commits now and then', [crashed, crashed, committing, ...times(20, crashed), committing, ...times(20, crashed)], 'ok', []],
     ['stays in an ISR that commits, without a controller', times(40, committing), 'ok', [], { controllerId: -1 }],
     ['stays in an ISR that commits again after a stall', [...times(5, stalled), ...times(12, committing)], 'ok', []],
+    ['took part in commits a minute ago', [...times(12, committing), ...times(61, crashed)], 'unknown', []],
+    ['was added to the ISR again a minute ago', [crashed, dropped, ...times(62, crashed)], 'unknown', []],
+    ['was added to the ISR again, which keeps committing', [crashed, dropped, ...times(70, committing)], 'ok', []],
+    ['takes part in a commit after idle minutes', [...times(12, committing), ...times(70, crashed), committing], 'ok', []],
+    ['stalls a partition after idle minutes', [...times(12, committing), ...times(70, crashed), ...times(5, stalled)], 'waiting', [3]],
     ['stays in an idle ISR', times(40, crashed), 'waiting', [3]],
     ['took part in commits only at first', [...times(3, committing), ...times(20, crashed)], 'waiting', [3]],
     ['took part in commits, and then a partition stalls', [...times(12, committing), ...times(5, stalled)], 'waiting', [3]],
@@ -77,8 +82,18 @@ describe('writes with acks=all, if a follower that does not answer', () => {
     const { health } = played(story, options).state.judgement
     expect([...(health?.writes ?? [])]).toEqual([writeStates[writes], writeStates[writes]])
     expect(health?.blockingFollowers).toEqual(blocking)
-    expect(health?.unreachableIsr).toBe(writes === 'ok' ? 0 : 2)
+    expect(health?.unreachableIsr).toBe(writes === 'unknown' ? undefined : 2 * blocking.length)
   })
+})
+
+it('does not say "Serving" once the commits of a follower that does not answer are a minute old', () => {
+  const summaryAfter = (idleSeconds: number): string =>
+    statusOf(played([...times(20, committing), ...times(idleSeconds, crashed)]).state, { version: '', changes: [] })
+      .summary
+  expect(summaryAfter(50)).toMatch(/^Serving, but broker 3 does not answer/)
+  expect(summaryAfter(61)).toBe(
+    'Not known whether writes with acks=all succeed: broker 3 does not answer, and no recent write shows that it still replicates.',
+  )
 })
 
 it.each([false, true])('a broker that is in the ISR before it answers is no outage (KRaft: %s)', (kraft) => {
