@@ -9,7 +9,7 @@ import { clientFilesOf } from '../../config/command-config/java-tools.ts'
 import type { Config } from '../../config/config.ts'
 import { addressText } from '../../model/helpers/address.ts'
 import { systemClock as clock } from '../../model/time/instant.ts'
-import { stretchedDeadlineMs } from '../../model/facts/response-times.ts'
+import { maxResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { FactName } from '../../model/sources.ts'
 import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
 import { Store, type State } from '../../engine/store.ts'
@@ -17,6 +17,7 @@ import { headlineOf } from '../../answers/status/findings.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
 import { longestResponseMs } from '../../engine/questions/brokers/response-times.ts'
+import { awaitsSlowProbe, isHangUnconfirmed } from '../../engine/questions/late-responses.ts'
 import { zookeeperOfBrokers } from '../../engine/questions/quorum/unlisted.ts'
 import { probeFailureIfRunning } from '../../engine/subjects/brokers/brokers.ts'
 import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
@@ -49,14 +50,18 @@ const maxIdleMs = 6_000
 /** Without --timeout, a check ends after this time even if facts are still arriving. */
 const defaultTimeoutMs = 60_000
 /**
- * The usual wait for a server's first response. A longer wait would delay the report of a hung server by the same
- * amount.
+ * The usual deadline for a server's first response. After it, the check reads the other servers, which may confirm that
+ * the server has failed.
  */
 const usualFirstResponseWaitMs = 7_500
 /** The wait for a first response under a short --timeout. With less, a long GC pause would be reported as a hang. */
 const minFirstResponseWaitMs = 6_000
 /** The time that a check needs after that wait to report a hung server. */
 const reportHangMs = 2_500
+/** How long a check waits for a hung server whose failure nothing confirms: a little longer than a client would. */
+const unconfirmedHangMs = maxResponseMs + 2_000
+/** That wait ends this long before the timeout, so that the hang is reported as a complete result. */
+const hangSpareMs = 500
 /**
  * How long a check watches a broker that has just become slow. A single pause makes a broker look slow until its next
  * three probes, so the check waits for those.
@@ -189,6 +194,10 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
     const mayGiveUp = options.until === undefined || late.every((name) => isRefusing(state, name))
     return late.length === 0 || (mayGiveUp && hasPassed(maxIdleMs, arrival.at))
   }
+  const awaitsLateResponse = (state: State): boolean => {
+    const hasTime = unblockedNow() - startedAt < unconfirmedHangMs && performance.now() + hangSpareMs < until
+    return awaitsSlowProbe(state) || (hasTime && isHangUnconfirmed(state))
+  }
   let lacksOnlyDetails = false
   let retryAfterMs = 0
 
@@ -215,7 +224,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<C
       // If the first response of a bootstrap server was slow, an unanswered probe suggests an overload and not a hang.
       // So keep waiting for that probe until the check's timeout.
       const isOnlySlow = paces.link.slowMs !== undefined && seemsHung(state)
-      const mayEnd = !isOutdated && !isOnlySlow && !isNewlySlow(state)
+      const mayEnd = !isOutdated && !isOnlySlow && !isNewlySlow(state) && !awaitsLateResponse(state)
       isDone = mayEnd && (hasAllFacts(state, progress) || isWaitOver(state, late))
       lacksOnlyDetails = mayEnd && hasAllFacts(withoutSecondarySources(state), progress)
       const isWatching = watchesReplicas && performance.now() < watchUntil && unexplainedFollowers(state).length > 0

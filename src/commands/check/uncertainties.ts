@@ -13,6 +13,8 @@ import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { findingsOfFaults, type NoticeKind } from '../../answers/status/notice-text.ts'
 import { asksAgain } from '../../answers/status/unanswered.ts'
 import { areAllTopicsHidden, possiblyIsolatedLeaders, watchReplicasMs } from '../../engine/questions/readiness.ts'
+import { longestResponseMs } from '../../engine/questions/brokers/response-times.ts'
+import { slowResponseMs } from '../../model/facts/response-times.ts'
 import { isClusterSeen } from '../../engine/questions/freshness.ts'
 import { factsText, refusedText } from './fact-text.ts'
 import { awaitsProofOfLife, seemsHung, type CheckObservation } from './observe.ts'
@@ -190,11 +192,12 @@ function slowKafkaClause({ state, slowLinkMs }: CheckObservation): string | unde
   const slow = [...state.judgement.brokers].flatMap(([id, { slowness }]) => (slowness ? [{ id, ...slowness }] : []))
   if (slow.length > 0)
     return capitalize(slowClause({ ids: slow.map(({ id }) => id), times: slow.map(({ times }) => times) }))
-  if (slowLinkMs === undefined) return undefined
-  return `Kafka responds slowly (${Math.round(slowLinkMs / 100) / 10} s for its first response)`
+  const firstMs = slowLinkMs ?? longestResponseMs(state)
+  if (firstMs <= slowResponseMs) return undefined
+  return `Kafka responds slowly (${Math.round(firstMs / 100) / 10} s for its first response)`
 }
 
-/** A check waits only a few seconds for a first response, so it cannot distinguish a hung broker from a very slow one. */
+/** A check's wait for a first response is limited, so it cannot distinguish a hung broker from a very slow one. */
 function withTimeoutAdvice(finding: TypedFinding, { state }: CheckObservation): TypedFinding {
   if (finding.kind !== 'no_access' || !seemsHung(state)) return finding
   return { ...finding, advice: `${finding.advice} To wait for an overloaded broker, use ${longerTimeout}.` }

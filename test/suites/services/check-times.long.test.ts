@@ -39,15 +39,37 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
   })
 
   it.each([
-    { flags: [], maxSeconds: 8.1 },
+    { flags: [], maxSeconds: 33 },
     { flags: ['--timeout=7s'], maxSeconds: 7 },
-    { flags: ['--timeout=2m'], maxSeconds: 25 },
-  ])('reports a hung broker within $maxSeconds s with $flags', async ({ flags, maxSeconds }) => {
+    { flags: ['--timeout=2m'], maxSeconds: 33 },
+  ])('reports a hung broker that Kafka still lists within $maxSeconds s with $flags', async ({ flags, maxSeconds }) => {
     const { exitCode, seconds, late } = await checked([1], Infinity, ...flags)
     expect(exitCode).toBe(2)
     expect(seconds).toBeLessThanOrEqual(maxSeconds)
     // The hung broker is the ZooKeeper cluster's controller, which alone lists the reassignments.
-    expect(late).toEqual(mode === 'zookeeper' ? ['reassignments'] : [])
+    expect(late.filter((name) => mode === 'kraft' || name !== 'reassignments')).toEqual([])
+  })
+
+  it('reports a hung broker as soon as Kafka has dropped it', async () => {
+    const cluster = await slowCluster(mode)
+    cluster.delay([1], () => Infinity)
+    // The broker leaves the metadata, and its port stays open.
+    cluster.mock.broker(1).kill = () => undefined
+    setTimeout(() => cluster.mock.killBrokers(1), 9_000)
+    const startedAt = performance.now()
+    expect((await cluster.check()).summary).toMatch(/broker 1 does not answer/i)
+    expect(performance.now() - startedAt).toBeLessThan(20_000)
+  })
+
+  it.each([
+    { ids: [1], delayMs: 8_000, exitCode: 1 },
+    { ids: [1], delayMs: 25_000, exitCode: 3 },
+    { ids: all, delayMs: 8_000, exitCode: 3 },
+    { ids: all, delayMs: 25_000, exitCode: 3 },
+  ])('calls brokers $ids slow if they need $delayMs ms', async ({ ids, delayMs, exitCode }) => {
+    const result = await checked(ids, delayMs)
+    expect(result.summary).toMatch(/responds? slowly/)
+    expect(result.exitCode).toBe(exitCode)
   })
 
   it('does not call a broker hung that needs 12 s, with --timeout=5m', async () => {
