@@ -20,12 +20,12 @@ import type { ConfigFiles, Valid } from './server/reload/config-files.ts'
 import { Reloader, watchIntervalMs, type Applied, type ReloaderDeps } from './server/reload/reloader.ts'
 import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
-import { portRules, rolesText, type AccessPolicy } from './outputs/web/http/access.ts'
+import { portRules, rolesText, type AccessPolicy, type WebhookAccess } from './outputs/web/http/access.ts'
 import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
 import { createWebPort, type WebPort } from './server/web-port.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
 import type { Authenticate, RenderOptions, WebDeps } from './outputs/web/contract.ts'
-import { onlyVerifiedCallers } from './outputs/web/evictions/eviction-callers.ts'
+import { onlyPermittedCallers } from './outputs/web/evictions/eviction-callers.ts'
 import { evictionWebhook, fleetEvictionWebhook, type WebhookDeps } from './outputs/web/evictions/evictions.ts'
 import { fleetRoutes } from './outputs/web/fleet-routes.ts'
 import { canJudge } from './outputs/web/evictions/pod-judges.ts'
@@ -246,7 +246,7 @@ function listeners(config: Config, logger: Logger, { server, service, ...handler
       listen: evictions.listen,
       option: 'evictions.listen-address',
       tls: serverTlsOf(evictions.tls),
-      handler: gated(evictions.tls.ca ? onlyVerifiedCallers(handlers.evictions(common)) : handlers.evictions(common)),
+      handler: gated(onlyPermittedCallers(handlers.evictions(common), () => webhookAccessOf(config, inUse))),
       onError,
     })
   return {
@@ -274,18 +274,29 @@ function listeners(config: Config, logger: Logger, { server, service, ...handler
       if (newest.evictions && newest.evictions.tls.clientAuth === evictions?.tls.clientAuth)
         webhook?.renew(serverTlsOf(newest.evictions.tls))
       if (!isSame(inUse.web.roles, newest.web.roles))
-        logger.info({ detail: rolesText(newest.web.roles) }, 'the roles have changed')
+        logger.info({ detail: rolesText(accessOf(config, newest)) }, 'the roles have changed')
       inUse = newest
     },
   }
 }
 
-function accessOf({ web, evictions }: Config, newest: Config): AccessPolicy {
+function accessOf(started: Config, newest: Config): AccessPolicy {
+  const { web, evictions } = started
   return {
     ...newest.web.roles,
+    token: newest.web.token,
     checksPasswords: web.users !== undefined,
     verifiesCertificates: verifiesClients(web),
-    webhook: evictions && (evictions.tls.ca ? 'verified' : 'open'),
+    webhook: evictions && webhookAccessOf(started, newest),
+  }
+}
+
+function webhookAccessOf(started: Config, newest: Config): WebhookAccess {
+  return {
+    // The webhook keeps listening if a reload removes its settings, so it must keep its token too.
+    token: (newest.evictions ?? started.evictions)?.token,
+    verifiesCertificates: started.evictions?.tls.ca !== undefined,
+    allowsRemoteChanges: newest.web.roles.allowsRemoteChanges,
   }
 }
 

@@ -22,6 +22,7 @@ import type { Validator } from './validator.ts'
 import { optionsWithPrefix } from './options.ts'
 import { groupLimitsConfig } from './values/group-limits.ts'
 import { rolesConfig } from './security/roles.ts'
+import { readToken } from './security/token.ts'
 import { saslConfig } from './security/sasl.ts'
 import { readCaCertificates, readPair } from './security/certificates.ts'
 import { reservedLabels } from './values/values.ts'
@@ -145,6 +146,7 @@ function processConfig(validator: Validator): ProcessConfig {
       externalUrl: settings['web.external-url'].replace(/\/+$/, '') || undefined,
       ...access,
       roles: rolesConfig(validator, access),
+      token: readToken(validator, 'web.token-file'),
     },
     kubernetes: {
       lease: settings['kubernetes.lease'] || undefined,
@@ -227,14 +229,17 @@ function evictionsConfig(validator: Validator): EvictionsConfig | undefined {
   const pair = keyPairOf(validator, 'evictions.')
   if (pair === undefined)
     validator.warnIfNotDefault(
-      ['evictions.listen-address', 'evictions.client-ca-file', 'evictions.service'],
+      ['evictions.listen-address', 'evictions.client-ca-file', 'evictions.token-file', 'evictions.service'],
       '--evictions.cert-file is not set',
     )
   const { 'evictions.listen-address': listen, 'evictions.service': service } = validator.settings
   const ca =
     pair && readCaCertificates(validator, 'evictions.client-ca-file', validator.settings['evictions.client-ca-file'])
+  const token = pair && readToken(validator, 'evictions.token-file')
   // The handshake must succeed without a certificate too: see outputs/web/evictions/eviction-callers.ts.
-  return pair && { listen, service, tls: { pair, ca, clientAuth: ca ? 'request' : 'none', minVersion: 'TLSv1.2' } }
+  return (
+    pair && { listen, service, token, tls: { pair, ca, clientAuth: ca ? 'request' : 'none', minVersion: 'TLSv1.2' } }
+  )
 }
 
 function alertsConfig(validator: Validator): AlertsConfig | undefined {

@@ -154,6 +154,8 @@ export interface WebConfig extends WebAccess {
   /** Without a trailing slash. */
   readonly externalUrl: string | undefined
   readonly roles: Roles
+  /** A client that sends this bearer token is an admin. */
+  readonly token: Secret | undefined
 }
 
 export interface KubernetesConfig {
@@ -168,6 +170,8 @@ export interface EvictionsConfig {
   readonly service: Address | undefined
   readonly listen: ListenAddress
   readonly tls: WebTls
+  /** The token with which the path of each call must end. */
+  readonly token: Secret | undefined
 }
 
 export interface AlertsConfig {

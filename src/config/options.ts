@@ -251,6 +251,14 @@ export const OPTIONS = {
     'URL of the exporter in the links of alerts. Default: its host name and port.',
   ),
   'web.config.file': web(text('FILE'), "TLS and basic auth in exporter-toolkit's format."),
+  'web.token-file': web(
+    text('FILE'),
+    'File with a token that lets a client on another host take and release turns, run failover tests and reload.',
+  ),
+  'web.allow-remote-changes': web(
+    toggle(),
+    'Let clients on other hosts make these changes without credentials, also through the eviction webhook.',
+  ),
   'web.admin': web(
     identities(),
     'user:NAME or cert:NAME that may take and release turns, run failover tests and reload. All other clients only read.',
@@ -277,6 +285,10 @@ export const OPTIONS = {
     'Server certificate (PEM). Enables the admission webhook for evictions of Kafka pods.',
   ),
   'evictions.key-file': evictions(text('FILE'), 'Private key (PEM, unencrypted).'),
+  'evictions.token-file': evictions(
+    text('FILE'),
+    "File with a token. Refuse all evictions unless the webhook's path ends with it.",
+  ),
   'evictions.client-ca-file': evictions(
     text('FILE'),
     'CA certificates (PEM). Refuse all evictions unless the API server sends a client certificate that one of them has signed.',

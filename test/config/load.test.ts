@@ -87,7 +87,7 @@ describe('loadConfig', () => {
       web: {
         listen: { host: undefined, port: 10308 },
         telemetryPath: '/metrics',
-        roles: { isReadOnly: false },
+        roles: { isReadOnly: false, allowsRemoteChanges: false },
         tls: undefined,
         users: undefined,
       },

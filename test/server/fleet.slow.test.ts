@@ -47,9 +47,7 @@ describe('a fleet', () => {
       ['b', 'http://exporter.test/clusters/b'],
     ])
     expect(new Set(messages.flatMap(({ groupKey, alerts }) => [groupKey, alerts[0]?.fingerprint])).size).toBe(4)
-    expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toMatchObject([
-      { msg: 'any client that reaches this port can take a turn to stop a server' },
-    ])
+    expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toEqual([])
     expect(exporter.lines).toContainEqual(
       expect.objectContaining({ kafka_cluster: 'b', journal: 'partitions_unavailable' }),
     )

@@ -13,6 +13,8 @@ const maxTimeoutSeconds = 600
 export const connectionHelp = `  --cluster=NAME       The cluster, if the exporter watches several. An exporter of one cluster must have this name
                        as its kafka_cluster label.
   --timeout=8          Request timeout in seconds.
+  --token-file=FILE    File with the token of the exporter's --web.token-file [or set EXPORTER_TOKEN]. To take or
+                       release a turn from another host, you need this token, a password or a certificate.
   --username=NAME      User for basic authentication [EXPORTER_USERNAME].
   --password-file=FILE File with the password on its first line [or set EXPORTER_PASSWORD]. There is no password
                        flag, because other users can see flags in the process list.
@@ -29,6 +31,7 @@ const text = { type: 'string' } as const
 const connectionOptions = {
   cluster: { ...text, multiple: true },
   timeout: { ...text, default: '8' },
+  'token-file': text,
   username: text,
   'password-file': text,
   'ca-file': text,
@@ -73,29 +76,14 @@ export function connectionOf(values: Flags, env: Readonly<Record<string, string 
   const [cluster, ...otherClusters] = new Set(values.cluster)
   // An empty name usually comes from an unset shell variable.
   if (cluster === '' || otherClusters.length > 0) throw new Error('--cluster takes the name of one cluster')
-  const username = values.username ?? env['EXPORTER_USERNAME']
-  const passwordFile = values['password-file']
-  const password =
-    passwordFile === undefined
-      ? env['EXPORTER_PASSWORD']
-      : (fileText(passwordFile, readSecretText).split(/\r?\n/)[0] ?? '')
-  if ((username === undefined) !== (password === undefined)) {
-    throw new Error(
-      'basic authentication requires --username and --password-file, or EXPORTER_USERNAME and EXPORTER_PASSWORD',
-    )
-  }
+  const authorization = authorizationOf(values, env)
   const ca = values['ca-file']
   const cert = values['cert-file']
   const key = values['key-file']
   return {
     cluster,
     timeoutMs: seconds * 1_000,
-    headers: {
-      Accept: 'application/json',
-      ...(username !== undefined && {
-        Authorization: `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`,
-      }),
-    },
+    headers: { Accept: 'application/json', ...(authorization !== undefined && { Authorization: authorization }) },
     tls: {
       rejectUnauthorized: values['insecure-skip-verify'] !== true,
       ...(ca !== undefined && { ca: fileText(ca) }),
@@ -103,6 +91,27 @@ export function connectionOf(values: Flags, env: Readonly<Record<string, string 
       ...(key !== undefined && { key: fileText(key) }),
     },
   }
+}
+
+/** The Authorization header. A token has precedence over a password, because it permits at least as much. */
+function authorizationOf(values: Flags, env: Readonly<Record<string, string | undefined>>): string | undefined {
+  const firstLineOf = (path: string | undefined): string | undefined =>
+    path === undefined ? undefined : (fileText(path, readSecretText).split(/\r?\n/)[0] ?? '')
+  // An empty variable counts as unset, and a flag has precedence over a variable.
+  const isInVariable = env['EXPORTER_TOKEN'] !== '' && values.username === undefined
+  const token = (firstLineOf(values['token-file']) ?? (isInVariable ? env['EXPORTER_TOKEN'] : undefined))?.trim()
+  if (token !== undefined) {
+    if (!/^[!-~]+$/.test(token)) throw new Error('the token must be one word of ASCII characters')
+    return `Bearer ${token}`
+  }
+  const username = values.username ?? env['EXPORTER_USERNAME']
+  const password = firstLineOf(values['password-file']) ?? env['EXPORTER_PASSWORD']
+  if ((username === undefined) !== (password === undefined)) {
+    throw new Error(
+      'basic authentication requires --username and --password-file, or EXPORTER_USERNAME and EXPORTER_PASSWORD',
+    )
+  }
+  return username === undefined ? undefined : `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`
 }
 
 /** Accepts the exporter's base URL, or the URL of its metrics or status JSON. A reverse proxy's path prefix is kept. */
@@ -219,7 +228,7 @@ function statusMessage(status: number, { pathname }: URL): string {
 }
 
 const statusMessages: Readonly<Record<number, string>> = {
-  401: 'authentication failed: check --username and --password-file',
+  401: 'authentication failed: check --username and --password-file, or the token',
   403: 'access is forbidden',
   405: 'method not allowed: is this an exporter of this version?',
   404: 'page not found: is this an exporter of this version?',

@@ -8,12 +8,13 @@ export function rolesConfig(validator: Validator, access: WebAccess): Roles {
   const { 'web.admin': admins, 'web.read-only': isReadOnly } = validator.settings
   const refuse = (text: string): void => validator.problem(['web.admin'], text)
   if (isReadOnly) {
-    validator.warnIfNotDefault(['web.admin', 'web.enable-lifecycle'], '--web.read-only is set')
-    return { isReadOnly, admins: undefined }
+    const unused = ['web.admin', 'web.allow-remote-changes', 'web.enable-lifecycle'] as const
+    validator.warnIfNotDefault(unused, '--web.read-only is set')
+    return { isReadOnly, admins: undefined, allowsRemoteChanges: false }
   }
-  // Refuse an empty list, so that an unset shell variable or an empty template cannot make every client an admin.
+  // Refuse an empty list, so that an unset shell variable or an empty template cannot make every user an admin.
   if (admins.length === 0 && validator.isGiven('web.admin'))
-    refuse('is empty: name an admin, set --web.read-only, or remove it to let every client make changes')
+    refuse('is empty: name an admin, set --web.read-only, or remove it')
   if (admins.some((name) => name.startsWith('user:')) && access.users === undefined)
     refuse('user:NAME requires basic_auth_users in --web.config.file')
   if (admins.some((name) => name.startsWith('cert:')) && !verifiesClients(access)) {
@@ -21,7 +22,10 @@ export function rolesConfig(validator: Validator, access: WebAccess): Roles {
       'cert:NAME requires verified client certificates: set --server.tls.mutual-auth-enabled, or client_auth_type VerifyClientCertIfGiven or RequireAndVerifyClientCert in --web.config.file',
     )
   }
-  return { isReadOnly, admins: admins.length === 0 ? undefined : admins }
+  if (admins.length === 0)
+    return { isReadOnly, admins: undefined, allowsRemoteChanges: validator.settings['web.allow-remote-changes'] }
+  validator.warnIfNotDefault(['web.allow-remote-changes'], '--web.admin is set')
+  return { isReadOnly, admins, allowsRemoteChanges: false }
 }
 
 export function verifiesClients({ tls }: WebAccess): boolean {

@@ -5,8 +5,10 @@
 export interface Roles {
   /** No client may make changes, whatever `admins` says. */
   readonly isReadOnly: boolean
-  /** The clients that may make changes. If undefined, every client that may read may also make changes. */
+  /** The clients that may make changes. If undefined, every local or authenticated client may. */
   readonly admins: readonly Identity[] | undefined
+  /** Whether clients on other hosts need no credentials. Never true beside `isReadOnly` or `admins`. */
+  readonly allowsRemoteChanges: boolean
 }
 
 /** A user of basic authentication, or a name in a client certificate. */

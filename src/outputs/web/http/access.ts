@@ -1,29 +1,45 @@
 /** Decides whether a client may make changes, and describes the rule for the log and the exporter's page. */
 import type { IncomingMessage } from 'node:http'
 import type { Roles } from '../../../model/settings/roles.ts'
-import { list, truncate } from '../../../model/text/text.ts'
+import { fullList, list, truncate } from '../../../model/text/text.ts'
 import { userOf } from './basic-auth.ts'
 import { namesIn, verifiedCertificate } from './client-certificate.ts'
+import { whyNotLocal } from './local-client.ts'
+import { bearerTokenOf, isToken, type Token } from './token.ts'
 
 /**
- * The roles, and how the web servers identify their clients. A reload changes only the roles. The other fields describe
- * the checks that the servers were started with, even if a reloaded configuration differs.
+ * The roles, and how the web servers identify their clients. A reload changes only the roles and the tokens. The other
+ * fields describe the checks that the servers were started with, even if a reloaded configuration differs.
  */
 export interface AccessPolicy extends Roles {
+  readonly token: Token | undefined
   readonly checksPasswords: boolean
   readonly verifiesCertificates: boolean
   /** undefined without the eviction webhook. */
-  readonly webhook: 'open' | 'verified' | undefined
+  readonly webhook: WebhookAccess | undefined
+}
+
+/** The credentials that the eviction webhook requires. Without any, only local clients pass, unless it is open. */
+export interface WebhookAccess extends Pick<Roles, 'allowsRemoteChanges'> {
+  readonly token: Token | undefined
+  readonly verifiesCertificates: boolean
 }
 
 const changes = 'take or release turns, run a failover test or reload'
 
 /** Why this client may only read; undefined if it may make changes. Its password must have been checked already. */
 export function whyForbidden(request: IncomingMessage, access: AccessPolicy | undefined): string | undefined {
-  if (access?.isReadOnly === true) return `this port is read-only (--web.read-only): no client may ${changes}.`
-  if (access?.admins === undefined) return undefined
+  if (access === undefined) return undefined
+  if (access.isReadOnly) return `this port is read-only (--web.read-only): no client may ${changes}.`
+  if (hasToken(request, access)) return undefined
   const user = access.checksPasswords ? userOf(request.headers.authorization) : undefined
   const certificate = access.verifiesCertificates ? verifiedCertificate(request) : undefined
+  if (access.admins === undefined) {
+    const isAllowed = user !== undefined || certificate !== undefined || access.allowsRemoteChanges
+    const why = isAllowed ? undefined : whyNotLocal(request)
+    if (why === undefined) return undefined
+    return `without credentials, only the exporter's own host may ${changes}, and this request ${why}. ${remedy(request, access)}`
+  }
   const names = [
     ...(user === undefined ? [] : [`user:${user}`]),
     ...(certificate === undefined ? [] : namesIn(certificate).map((name) => `cert:${name}`)),
@@ -31,6 +47,20 @@ export function whyForbidden(request: IncomingMessage, access: AccessPolicy | un
   if (access.admins.some((admin) => names.includes(admin))) return undefined
   const client = names.length === 0 ? 'is not authenticated' : `is ${list(names.map((name) => truncate(name)))}`
   return `only the clients in --web.admin may ${changes}. This client ${client}.`
+}
+
+export function hasToken(request: IncomingMessage, access: AccessPolicy | undefined): boolean {
+  return isToken(bearerTokenOf(request), access?.token)
+}
+
+function remedy(request: IncomingMessage, { token, verifiesCertificates }: AccessPolicy): string {
+  if (token !== undefined) {
+    return bearerTokenOf(request) === undefined
+      ? "Pass the token of the exporter's --web.token-file with --token-file or EXPORTER_TOKEN, or send it as a bearer token."
+      : "Its token is not the one in the exporter's --web.token-file."
+  }
+  if (verifiesCertificates) return 'Pass a client certificate with --cert-file and --key-file.'
+  return 'Use localhost on that host, or start the exporter with --web.token-file=FILE and pass that token with --token-file. To allow every client, start the exporter with --web.allow-remote-changes.'
 }
 
 export interface PortRule {
@@ -44,19 +74,30 @@ export interface PortRule {
 export function portRules(access: AccessPolicy): readonly PortRule[] {
   const web = {
     port: 'web',
-    isOpen: !access.isReadOnly && access.admins === undefined,
+    isOpen: access.allowsRemoteChanges && !access.checksPasswords,
     text: rolesText(access),
   } as const
-  if (access.webhook === undefined) return [web]
-  const isOpen = access.webhook === 'open'
-  const text = isOpen
-    ? 'Every client that reaches this port may take turns. To restrict that, use a network policy or --evictions.client-ca-file.'
-    : 'Only clients with a certificate from --evictions.client-ca-file may take turns.'
-  return [web, { port: 'evictions', isOpen, text }]
+  return access.webhook === undefined ? [web] : [web, { port: 'evictions', ...webhookRule(access.webhook) }]
 }
 
-export function rolesText({ isReadOnly, admins }: Roles): string {
-  if (isReadOnly) return `Read-only: no client may ${changes}.`
-  if (admins !== undefined) return `Only the clients in --web.admin may ${changes}.`
-  return 'Every client that may scrape may also take, force and release turns. To restrict that, set --web.admin or --web.read-only.'
+export function rolesText(access: AccessPolicy): string {
+  if (access.isReadOnly) return `Read-only: no client may ${changes}.`
+  const withToken = access.token === undefined ? [] : ['clients with the token of --web.token-file']
+  if (access.admins !== undefined)
+    return `Only ${fullList(['the clients in --web.admin', ...withToken])} may ${changes}.`
+  if (access.checksPasswords) return `Every user with a password may ${changes}. To restrict that, set --web.admin.`
+  if (access.allowsRemoteChanges) return `Every client may ${changes} (--web.allow-remote-changes).`
+  const withCertificate = access.verifiesCertificates ? ['clients with a verified certificate'] : []
+  return `Only ${fullList(["clients on the exporter's own host", ...withToken, ...withCertificate])} may ${changes}.`
+}
+
+function webhookRule({ token, verifiesCertificates, allowsRemoteChanges }: WebhookAccess): Omit<PortRule, 'port'> {
+  const required = [
+    ...(token === undefined ? [] : ['the token of --evictions.token-file']),
+    ...(verifiesCertificates ? ['a certificate from --evictions.client-ca-file'] : []),
+  ]
+  if (required.length > 0) return { isOpen: false, text: `Only clients with ${fullList(required)} may take turns.` }
+  return allowsRemoteChanges
+    ? { isOpen: true, text: 'Every client may take turns (--web.allow-remote-changes).' }
+    : { isOpen: false, text: "Only clients on the exporter's own host may take turns." }
 }

@@ -7,7 +7,7 @@ import express, {
   type RequestHandler,
   type Response,
 } from 'express'
-import { whyForbidden } from './access.ts'
+import { hasToken, whyForbidden } from './access.ts'
 import type { Authenticate, WebDeps } from '../contract.ts'
 import { refusal } from '../api/may-stop.ts'
 
@@ -66,7 +66,7 @@ export function appOf(
     if (page?.isPublic === true) await serve(page, request, response, next)
     else next()
   })
-  if (deps.auth) app.use(requireAuthentication(deps.auth))
+  if (deps.auth) app.use(requireAuthentication(deps.auth, deps.access))
   app.use(rejectMalformed)
   app.use(async (request, response, next) => {
     // Look the route up again, because a reload may have removed the cluster during the password check.
@@ -152,9 +152,9 @@ export function internalError(deps: Pick<WebDeps, 'onError'>): ErrorRequestHandl
 }
 
 /** Requires authentication for all routes that are registered after it. */
-function requireAuthentication(auth: Authenticate): RequestHandler {
+function requireAuthentication(auth: Authenticate, access: WebDeps['access']): RequestHandler {
   return async (request, response, next) => {
-    const answer = await auth(request.headers.authorization)
+    const answer = hasToken(request, access?.()) ? 'ok' : await auth(request.headers.authorization)
     if (answer === 'ok') {
       next()
     } else if (answer === 'denied') {

@@ -6,11 +6,12 @@ import { Forbidden, PermanentFailure, requestExporter } from '../../../../src/co
 import { runFailoverTest } from '../../../../src/commands/cli/failover-test.ts'
 import { runMayStop } from '../../../../src/commands/cli/may-stop.ts'
 import { loadConfig } from '../../../../src/config/load.ts'
+import { checkOutput } from '../../../../src/config/redacted.ts'
 import { httpText } from '../../../../src/collect/net/http-text.ts'
 import { ConfigFiles } from '../../../../src/server/reload/config-files.ts'
 import { Renewal } from '../../../../src/server/reload/renewal.ts'
 import { namesIn } from '../../../../src/outputs/web/http/client-certificate.ts'
-import { onlyVerifiedCallers } from '../../../../src/outputs/web/evictions/eviction-callers.ts'
+import { onlyPermittedCallers } from '../../../../src/outputs/web/evictions/eviction-callers.ts'
 import { routes } from '../../../../src/outputs/web/routes.ts'
 import { createWebServer } from '../../../../src/outputs/web/http/server.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from '../../../server/reload/running-app.ts'
@@ -41,13 +42,28 @@ function webFile(content: object): string {
   return file
 }
 
+const token = 'a-token-of-enough-letters'
+
+function tokenFile(content = token): string {
+  const file = join(temporaryDirectory(), 'token')
+  writeFileSync(file, `${content}\n`)
+  return file
+}
+
 interface Client {
   readonly user?: string
   readonly pair?: typeof deployer
+  readonly token?: string
+  /** Whether the request looks as if a proxy had forwarded it. */
+  readonly isRemote?: boolean
 }
 
-function send(url: string, method: string, { user, pair }: Client = {}, body = '') {
-  const headers = { 'Content-Type': 'application/json' }
+function send(url: string, method: string, { user, pair, token, isRemote }: Client = {}, body = '') {
+  const headers = {
+    'Content-Type': 'application/json',
+    ...(isRemote === true && { 'X-Forwarded-For': '192.0.2.1' }),
+    ...(token !== undefined && { Authorization: `Bearer ${token}` }),
+  }
   const options = { method, headers, body, auth: user && `${user}:secret`, tls: { ca, ...pair } }
   return httpText(url, { ...options, agent: false, maxBytes: 1e6, isAnswer: () => true })
 }
@@ -67,6 +83,7 @@ async function exporter(web: object, { isFleet = false, scheme = 'http' } = {}) 
   return {
     base,
     logged: running.logged,
+    lines: running.lines,
     /** The statuses of all requests for a change. */
     change: (client?: Client) =>
       Promise.all(changes.map(async ({ url, method }) => (await send(url, method, client)).status)),
@@ -94,14 +111,88 @@ describe.each([false, true])('roles (fleet: %s)', (isFleet) => {
     expect(logged(openPort)).toEqual([])
   })
 
-  it('allow everyone by default, which is logged once, and change with a reload', async () => {
-    const { change, base, logged, reload } = await exporter({}, { isFleet })
+  it('let only local clients make changes by default, and every client read', async () => {
+    const { change, base, logged } = await exporter({}, { isFleet })
     expect(await change()).toEqual(admitted)
-    expect((await send(`${base}/exporter`, 'GET')).text).toContain('set --web.admin')
+    expect(await change({ isRemote: true })).toEqual(forbidden)
+    expect(await change({ isRemote: true, user: 'alice' })).toEqual(forbidden)
+    expect(await change({ isRemote: true, token })).toEqual(forbidden)
+    expect((await send(`${base}/metrics`, 'GET', { isRemote: true })).status).toBe(200)
+    const { text } = await send(`${base}/api/v1/may-stop`, 'POST', { isRemote: true })
+    expect(text).toMatch(/--web\.token-file.*--web\.allow-remote-changes/)
+    expect(logged(openPort)).toEqual([])
+  })
+
+  it('allow everyone on request, which is logged once, and change with a reload', async () => {
+    const { change, base, logged, reload } = await exporter({ 'allow-remote-changes': true }, { isFleet })
+    expect(await change({ isRemote: true })).toEqual(admitted)
+    expect((await send(`${base}/exporter`, 'GET')).text).toContain('Every client may')
     expect(await reload({ 'read-only': true })).toMatchObject({ ok: true, needsRestart: [] })
     expect(await change()).toEqual(forbidden)
     expect((await send(`${base}/exporter`, 'GET')).text).toContain('Read-only')
     expect([logged(openPort).length, logged('the roles have changed').length]).toEqual([1, 1])
+  })
+
+  it('let a remote client make changes with the current token, and never show it', async () => {
+    const { change, base, reload, lines } = await exporter({ 'token-file': tokenFile() }, { isFleet })
+    expect(await change({ isRemote: true, token })).toEqual(admitted)
+    expect(await change({ isRemote: true, token: `${token}s` })).toEqual(forbidden)
+    expect(await change({ isRemote: true })).toEqual(forbidden)
+    expect(await change()).toEqual(admitted)
+    expect((await send(`${base}/metrics`, 'GET', { isRemote: true })).status).toBe(200)
+    await reload({ 'token-file': tokenFile(`${token}s`) })
+    expect(await change({ isRemote: true, token })).toEqual(forbidden)
+    expect(await change({ isRemote: true, token: `${token}s` })).toEqual(admitted)
+    expect(JSON.stringify([lines, await send(`${base}/exporter`, 'GET')])).not.toContain(token)
+  })
+})
+
+describe('a remote client', () => {
+  const open = { 'allow-remote-changes': true }
+  it.each([
+    ['with a password', users, {}, { user: 'alice' }, admitted],
+    ['with the token instead of a password', users, { admin: 'user:alice' }, { token }, admitted],
+    ['with a wrong token instead of a password', users, {}, { token: 'wrong' }, admitted.map(() => 401)],
+    ['with the token at a read-only port', users, { 'read-only': true }, { token }, forbidden],
+    ['with a verified certificate', verified, {}, { pair: deployer }, admitted],
+    ['without the optional certificate', verified, {}, {}, forbidden],
+    ['with a certificate that is not verified', unverified, {}, { pair: deployerOfOtherCa }, forbidden],
+    ['that is no admin, at an open port', verified, { ...open, admin: 'cert:deployer' }, {}, forbidden],
+  ])('%s', async (_, file, web, client, expected) => {
+    const settings = { config: { file: webFile(file) }, 'token-file': tokenFile(), ...web }
+    const { change } = await exporter(settings, { scheme: 'tls_server_config' in file ? 'https' : 'http' })
+    expect(await change({ isRemote: true, ...client })).toEqual(expected)
+  })
+})
+
+describe('a token', () => {
+  it.each(['', 'geheim', 'geheim geheim geheim'])('is refused without being shown: %j', (content) => {
+    const loaded = loadConfig([`--web.token-file=${tokenFile(content)}`], {})
+    const message = loaded.ok ? '' : loaded.message
+    expect(message).toContain('the file must hold 16 to')
+    expect(message).not.toContain('geheim')
+  })
+
+  it('is not in the output of --config.check', () => {
+    const pair = [`--evictions.cert-file=${server.cert}`, `--evictions.key-file=${server.key}`]
+    const loaded = loadConfig([...pair, `--web.token-file=${tokenFile()}`, `--evictions.token-file=${tokenFile()}`], {})
+    const output = loaded.ok ? checkOutput(loaded) : ''
+    expect(output.match(/token: <secret>/g)).toHaveLength(2)
+    expect(output).not.toContain(token)
+  })
+
+  it.each([
+    ['a file', () => [`--token-file=${tokenFile()}`], {}, 0],
+    ['a variable', () => [], { EXPORTER_TOKEN: token }, 0],
+    ['an empty variable', () => [], { EXPORTER_TOKEN: '' }, 3],
+    ['a variable with a line break', () => [], { EXPORTER_TOKEN: `${token}\n${token}` }, 3],
+  ])('is taken by may-stop from %s', async (_, flags, env, code) => {
+    const web = { config: { file: webFile(users) }, 'token-file': tokenFile() }
+    const { base } = await exporter(web)
+    let text = ''
+    const io = { write: (line: string) => (text += line), env }
+    await expect.poll(() => runMayStop(['1', '--release', `--url=${base}`, ...flags()], io)).toBe(code)
+    expect(text).not.toContain(token)
   })
 })
 
@@ -174,6 +265,8 @@ describe('a command without permission', () => {
       const access = {
         isReadOnly,
         admins: undefined,
+        allowsRemoteChanges: false,
+        token: undefined,
         checksPasswords: false,
         verifiesCertificates: false,
         webhook: undefined,
@@ -230,7 +323,10 @@ describe('--evictions.client-ca-file', () => {
     const webhook = createWebServer({
       listen: { host: '127.0.0.1', port: 0 },
       tls: { ...pem(server), ca, clientAuth: 'request' },
-      handler: onlyVerifiedCallers((_, response) => response.end('served')),
+      handler: onlyPermittedCallers(
+        (_, response) => response.end('served'),
+        () => ({ token: undefined, verifiesCertificates: true, allowsRemoteChanges: false }),
+      ),
       onError: () => undefined,
     })
     const url = `https://127.0.0.1:${(await webhook.start()).port}/api/v1/evictions`
