@@ -7,12 +7,11 @@ const ROOT = join(import.meta.dirname, '../..')
 const timeout = 600_000
 
 export const OLDEST_RELEASE = 'a03ee25'
-export const OLDEST_WITH_CHART = '7b0b74a'
 /** The commit of release 1.8.0. After each release, set this to that release's commit. */
 export const PREVIOUS_RELEASE = 'fd5b299'
 
 /** Unpacks the commit's sources into `directory/commit`, and returns that path. */
-export function unpackRelease(commit: string, directory: string): string {
+function unpackRelease(commit: string, directory: string): string {
   const cwd = join(directory, commit)
   mkdirSync(cwd)
   execFileSync('git', ['archive', `--output=${cwd}.tar`, commit], { cwd: ROOT, timeout })

@@ -158,6 +158,13 @@ export class World {
     return output
   }
 
+  /** The header with which a client outside the exporters' pods may make changes. */
+  async authorization(release = 'exporter'): Promise<{ readonly Authorization: string }> {
+    const path = `/api/v1/namespaces/${this.exporterNamespace}/secrets/${release}-kafka-ha-exporter-token`
+    const { data } = await this.plane.api.get<{ data: { token: string } }>(path)
+    return { Authorization: `Bearer ${Buffer.from(data.token, 'base64').toString()}` }
+  }
+
   async deployments(): Promise<readonly Deployment[]> {
     const path = `/apis/apps/v1/namespaces/${this.exporterNamespace}/deployments`
     return (await this.plane.api.get<{ items: readonly Deployment[] }>(path)).items

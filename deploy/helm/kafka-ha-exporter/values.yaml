@@ -43,9 +43,7 @@ replicas: 1
 kubernetes:
   # Whether the exporter uses the Kubernetes API. With the API, replicas share their turns (restart locks) in a Lease,
   # and watch the pods in evictions.namespaces.
-  # auto: true if evictions are enabled or there are several replicas, unless rbac.create is false. If the installed
-  #   release already runs that way without the API, helm upgrade leaves the API off. Argo CD and helm template cannot
-  #   see the installed release, so set true or false there (docs/topics/kubernetes.md#upgrades).
+  # auto: true if evictions are enabled or there are several replicas, unless rbac.create is false.
   enabled: auto
 podLogs:
   # The namespaces of the servers' pods, such as [kafka]. The exporter then reads their logs and states, and says why a
@@ -55,6 +53,11 @@ rbac:
   # Creates the Roles that the exporter needs for the Kubernetes API (SECURITY.md). To grant the permissions yourself,
   # set this to false and kubernetes.enabled to true.
   create: true
+
+# An existing Secret whose key `token` lets clients outside the pod take turns (docs/topics/access.md). By default the
+# chart generates NAME-token and reuses it, unless config.web sets admin, read-only or token-file. Argo CD and helm
+# template would generate a new token each time.
+tokenSecretName: ''
 
 # Environment variables. Take passwords from existing Secrets:
 #   - name: SASL_USER_PASSWORD
@@ -154,14 +157,13 @@ evictions:
   # namespaces. Choose Fail if no eviction may go unchecked.
   failurePolicy: Ignore
   # true: one webhook, on the Service NAME-webhook, calls any ready replica. false: Kubernetes calls every replica.
-  # auto: true if there are several replicas, failurePolicy is Fail, the exporter uses the Kubernetes API, and neither
-  #   image.tag nor secretName is set.
+  # auto: true if there are several replicas, failurePolicy is Fail, the exporter uses the Kubernetes API, and secretName
+  #   is not set.
   sharedWebhook: auto
   # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two
   # budgets, so the chart adds none if yours already covers the exporter. Argo CD and helm template cannot see your
   # budget: if you have one, set false there.
-  # auto: true, unless an upgrade leaves the Kubernetes API off (see kubernetes.enabled).
-  disruptionBudget: auto
+  disruptionBudget: true
   # How long Kubernetes waits for the exporter's response. The exporter takes up to 4 s, and more on a busy node. Set at
   # most 10: a replica that hangs delays an allowed eviction this long, and an unused turn ends after 12 s.
   timeoutSeconds: 8
@@ -169,6 +171,9 @@ evictions:
   #   - { name: kafka, expression: 'request.name.startsWith("kafka-")' }
   # Label selectors do not work here, because an Eviction object does not carry its pod's labels.
   matchConditions: []
+  # The secret that identifies the API server: 32 or more lower-case letters. By default the chart generates one and
+  # reuses it. With Argo CD or helm template, set the output of: LC_ALL=C tr -dc a-z </dev/urandom | head -c 40
+  token: ''
   # By default the chart generates a ten-year certificate and reuses it. Tools that only render the chart, such as Argo
   # CD, would generate a new certificate each time. For those tools, name a Secret with tls.crt and tls.key.
   # The certificate must list SERVICE.NAMESPACE.svc for each of the chart's Services.

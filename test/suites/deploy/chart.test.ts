@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, parseAllDocuments, stringify } from 'yaml'
 import { acceptableReasons } from '../../../src/engine/questions/what-if/objections.ts'
@@ -89,7 +89,7 @@ interface Container {
   readonly livenessProbe: unknown
   readonly readinessProbe?: unknown
   readonly ports: readonly unknown[]
-  readonly volumeMounts: readonly { readonly name: string }[]
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }
 
 function run(
@@ -127,6 +127,13 @@ function evaluate(pipeline: string, values: object, version = '1.37.0'): string 
 }
 
 const notesOf = (values: object): string => evaluate('include (print .Template.BasePath "/NOTES.txt") .', values)
+
+/** The token in the Secret of this name. */
+const tokenIn = (resources: readonly Resource[], name: string): string => {
+  const secret = resources.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)
+  return Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString()
+}
+const evictionsToken = /[./]a-token-[a-z-]+$/
 
 const containerOf = (resources: readonly Resource[]): Container => {
   const { spec } = resources.find(({ kind }) => kind === 'Deployment') as {
@@ -423,12 +430,12 @@ describe('what it installs', () => {
     const accept = ['single-replica', 'strict-min-isr']
     const resources = render({ config: { kafka }, evictions: { ...evictions, accept } })
     const { clientConfig, matchConditions } = webhookOf(resources) ?? {}
-    const path = '/api/v1/evictions/single-replica.strict-min-isr'
+    const path = `/api/v1/evictions/single-replica.strict-min-isr.${tokenIn(resources, 'kafka-ha-exporter-evictions-token')}`
     const service = { name: 'kafka-ha-exporter', namespace: 'default', port: 10309, path }
     expect(clientConfig?.service).toEqual(service)
     expect(matchConditions?.map(({ name }) => name)).toEqual(['not-the-exporter'])
     expect(containerOf(resources).ports).toContainEqual({ name: 'evictions', containerPort: 10309 })
-    const data = resources.find(({ kind }) => kind === 'Secret')?.data ?? {}
+    const data = resources.find(({ metadata }) => metadata.name === 'kafka-ha-exporter-evictions')?.data ?? {}
     const [certificate, authority] = [data['tls.crt'], clientConfig?.caBundle].map(
       (text = '') => new X509Certificate(Buffer.from(text, 'base64')),
     )
@@ -442,7 +449,11 @@ describe('what it installs', () => {
       webhooks: [
         { failurePolicy: 'Fail' },
         {
-          clientConfig: { service: { path: '/api/v1/evictions/exporter/kafka-ha-exporter' } },
+          clientConfig: {
+            service: {
+              path: `/api/v1/evictions/exporter/kafka-ha-exporter.${tokenIn(resources, 'kafka-ha-exporter-evictions-token')}`,
+            },
+          },
           namespaceSelector: { matchExpressions: [{ values: ['default'] }] },
           matchConditions: [{ expression: "request.name.startsWith('kafka-ha-exporter-')" }],
           failurePolicy: 'Ignore',
@@ -454,14 +465,14 @@ describe('what it installs', () => {
   it('accepts every reason that may-stop accepts', () => {
     const resources = render({ config: { kafka }, evictions: { ...evictions, accept: acceptableReasons } })
     expect(webhookOf(resources)?.clientConfig.service).toMatchObject({
-      path: `/api/v1/evictions/${acceptableReasons.join('.')}`,
+      path: `/api/v1/evictions/${acceptableReasons.join('.')}.${tokenIn(resources, 'kafka-ha-exporter-evictions-token')}`,
     })
   })
 
   it('uses an existing certificate Secret', () => {
     const annotations = { 'cert-manager.io/inject-ca-from': 'default/webhook' }
     const resources = render({ config: { kafka }, evictions: { ...evictions, secretName: 'mine', annotations } })
-    expect(resources.filter(({ kind }) => kind === 'Secret')).toEqual([])
+    expect(resources.filter(({ data }) => data?.['tls.crt'] !== undefined)).toEqual([])
     expect(webhookOf(resources)?.clientConfig.caBundle).toBeUndefined()
     expect(stringify(resources)).toContain('secretName: mine')
   })
@@ -497,7 +508,7 @@ describe('drain protection', () => {
     `${replica} /api/v1/evictions`,
     `${replica} /api/v1/evictions/exporter/${replica}`,
   ])
-  const image = { tag: '1.0.0' }
+  const image = { tag: release }
 
   it.each([
     ['the documented values', safe, shared, 'a pod in kafka.\n\n'],
@@ -513,8 +524,8 @@ describe('drain protection', () => {
       each,
       `add ${name}-webhook.default.svc`,
     ],
-    ['an image that may not share turns', { ...safe, image }, evictedLast, 'has the option --kubernetes.lease'],
-    ['the timeout of an earlier chart', withEvictions({ timeoutSeconds: 5 }), shared, 'timeoutSeconds=8'],
+    ['a pinned image', { ...safe, image }, shared, 'a pod in kafka.\n\n'],
+    ['a short timeout', withEvictions({ timeoutSeconds: 5 }), shared, 'timeoutSeconds=8'],
     ['no permissions', { ...safe, rbac: { create: false } }, evictedLast, 'do not share turns'],
     [
       "the user's permissions",
@@ -529,7 +540,11 @@ describe('drain protection', () => {
       'a pod in kafka.\n\n',
     ],
   ])('has the right webhooks and notes with %s', (_, values, calls, note) => {
-    expect(webhooksOf(values).map(({ clientConfig: { service } }) => `${service.name} ${service.path}`)).toEqual(calls)
+    expect(
+      webhooksOf(values).map(
+        ({ clientConfig: { service } }) => `${service.name} ${service.path.replace(evictionsToken, '')}`,
+      ),
+    ).toEqual(calls)
     expect(notesOf(values)).toContain(note)
   })
 
@@ -652,6 +667,62 @@ describe('drain protection', () => {
   })
 })
 
+describe('the tokens', () => {
+  const name = 'kafka-ha-exporter'
+  const secretsOf = (resources: readonly Resource[]): readonly string[] =>
+    resources.filter(({ data }) => data?.['token'] !== undefined).map(({ metadata }) => metadata.name)
+
+  it('are random, differ from each other, and are read by the exporter', () => {
+    const [first, second] = [render(safe), render(safe)]
+    const tokens = [first, second].flatMap((from) => secretsOf(from).map((secret) => tokenIn(from, secret)))
+    expect(new Set(tokens).size).toBe(4)
+    const { env, volumeMounts } = containerOf(first)
+    const variables = env.filter(({ name }) => name.endsWith('_TOKEN_FILE'))
+    expect(variables.map(({ value = '' }) => dirname(value))).toEqual(
+      volumeMounts.slice(-2).map(({ mountPath }) => mountPath),
+    )
+    const token = tokenIn(first, `${name}-token`)
+    const loaded = loadConfig([], { KAFKA_HA_WEB_TOKEN_FILE: variables[0]?.value }, () => Buffer.from(token))
+    expect(loaded.ok && loaded.config.web.token?.reveal()).toBe(token)
+  })
+
+  it('render the same twice if the values name them', () => {
+    const own = { token: 'x'.repeat(32), secretName: 'certificate' }
+    const values = { ...safe, tokenSecretName: 'mine', evictions: { ...safe.evictions, ...own } }
+    const resources = render(values)
+    expect(render(values)).toEqual(resources)
+    expect(secretsOf(resources)).toEqual([`${name}-evictions-token`, `${name}-2-evictions-token`])
+    expect(stringify(resources)).toContain('secretName: mine')
+    expect(notesOf(values)).toContain('default mine -o')
+    expect(notesOf(values)).not.toContain(own.token)
+  })
+
+  it('refuse a weak value without printing it', () => {
+    const { output } = helm(template('1.37.0'), { ...safe, evictions: { ...evictions, token: 'geheim' } })
+    expect(output).toContain('evictions.token must be')
+    expect(output).not.toContain('geheim')
+  })
+
+  it('begin with the 60 public characters that a replica of 1.8.0 prints', () => {
+    expect(tokenIn(render(safe), `${name}-webhook-evictions-token`)).toMatch(/^a-token-[a-z-]{52}-[a-z]{40}$/)
+  })
+
+  it.each([
+    ['by default', { config: { kafka } }, [`${name}-token`]],
+    ['in mode sidecar', valueSets['a sidecar'], [`${name}-token`]],
+    ['for groups', { groups }, [`${name}-token`]],
+    ['for a port that is not read-only', { config: { kafka, web: { 'read-only': 'false' } } }, [`${name}-token`]],
+    ['for a read-only port', { config: { kafka, web: { 'read-only': true } } }, []],
+    ['beside admins', { config: { kafka, web: { admin: 'user:alice' } } }, []],
+    ["beside the user's token file", { config: { kafka, web: { 'token-file': '/mine' } } }, []],
+    ['beside a client CA', { ...safe, config: { kafka, evictions: { 'client-ca-file': '/ca' } } }, [`${name}-token`]],
+  ])('are generated as needed %s', (_, values, expected) => {
+    const resources = render(values)
+    expect(secretsOf(resources)).toEqual(expected)
+    expect(stringify(resources).includes('_TOKEN_FILE')).toBe(expected.length > 0)
+  })
+})
+
 describe('the schema of config', () => {
   const withFlag = (flag: string) => [...template('1.37.0'), flag]
 
@@ -714,7 +785,9 @@ it.each(['y', 'null', '123', '1e3'])('keeps the name %s a string wherever it app
       '1.37.0',
     ])
   }
-  expect(renderAs(name)).toEqual(JSON.parse(JSON.stringify(renderAs('plainword')).replaceAll('plainword', name)))
+  const withoutTokens = (text: string): string =>
+    JSON.stringify(renderAs(text)).replaceAll(/"token":"[^"]+|a-token-[a-z-]+/g, '')
+  expect(withoutTokens(name)).toBe(withoutTokens('plainword').replaceAll('plainword', name))
 })
 
 describe('groups of clusters', () => {

@@ -154,6 +154,12 @@ httpGet: { path: {{ .path }}, port: metrics }
     {{- if include "exporter.handsOver" . }}
     - { name: KAFKA_HA_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
     {{- end }}
+    {{- if include "exporter.hasWebToken" . }}
+    - { name: KAFKA_HA_WEB_TOKEN_FILE, value: /etc/kafka-ha-exporter-token/token }
+    {{- end }}
+    {{- if include "exporter.hasEvictionsToken" . }}
+    - { name: KAFKA_HA_EVICTIONS_TOKEN_FILE, value: /etc/kafka-ha-exporter-evictions-token/token }
+    {{- end }}
     {{- with .Values.env }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -178,7 +184,7 @@ httpGet: { path: {{ .path }}, port: metrics }
     failureThreshold: {{ div 120 $period }}
   {{- $ready := include "exporter.probe" (dict "root" . "path" "/-/ready") }}
   {{- /* Only /-/ready shows whether the exporter can judge evictions yet. */}}
-  {{- if and .hasLease .Values.evictions.enabled (not (hasPrefix "httpGet" $ready)) }}
+  {{- if and .usesApi .Values.evictions.enabled (not (hasPrefix "httpGet" $ready)) }}
     {{- $ready = "httpGet: { path: /-/ready, port: evictions, scheme: HTTPS }" }}
   {{- end }}
   readinessProbe:
@@ -213,6 +219,12 @@ httpGet: { path: {{ .path }}, port: metrics }
     {{- if .Values.evictions.enabled }}
     - { name: kafka-ha-exporter-evictions, mountPath: /etc/kafka-ha-exporter-evictions, readOnly: true }
     {{- end }}
+    {{- if include "exporter.hasWebToken" . }}
+    - { name: kafka-ha-exporter-token, mountPath: /etc/kafka-ha-exporter-token, readOnly: true }
+    {{- end }}
+    {{- if include "exporter.hasEvictionsToken" . }}
+    - { name: kafka-ha-exporter-evictions-token, mountPath: /etc/kafka-ha-exporter-evictions-token, readOnly: true }
+    {{- end }}
     {{- with .Values.volumeMounts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -244,6 +256,14 @@ loses its pinned CPUs. A sidecar therefore has other defaults. 500m is the lowes
 {{- if .Values.evictions.enabled }}
 - name: kafka-ha-exporter-evictions
   secret: { secretName: {{ include "exporter.evictionsSecret" . | quote }} }
+{{- end }}
+{{- if include "exporter.hasWebToken" . }}
+- name: kafka-ha-exporter-token
+  secret: { secretName: {{ include "exporter.webTokenSecret" . | quote }} }
+{{- end }}
+{{- if include "exporter.hasEvictionsToken" . }}
+- name: kafka-ha-exporter-evictions-token
+  secret: { secretName: {{ include "exporter.evictionsTokenSecret" . | quote }} }
 {{- end }}
 {{- with .Values.volumes }}
 {{ toYaml . }}

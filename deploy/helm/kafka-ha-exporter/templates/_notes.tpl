@@ -19,9 +19,6 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 {{- else if and $isReplicated (not .webhookService) }}
 - Each replica has its own webhook, so evictions fail while any replica is down.
   {{- if .usesApi }} Set evictions.sharedWebhook=true.
-  {{- with .Values.image.tag }}
-  First check that the image with the tag {{ . }} has the option --kubernetes.lease.
-  {{- end }}
   {{- with $evictions.secretName }}
   First add {{ include "exporter.webhookServiceName" $ }}.{{ $.Release.Namespace }}.svc to the certificate in the Secret {{ . }}.
   {{- end }}
@@ -49,17 +46,13 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 {{- end }}
 {{- if and (not .usesApi) (or $evictions.enabled $isReplicated) }}
 
-{{ .job }} has no access to the Kubernetes API{{ if .staysWithoutApi }}, as before this upgrade{{ else }} (rbac.create, kubernetes.enabled){{ end }}:
+{{ .job }} has no access to the Kubernetes API (rbac.create, kubernetes.enabled):
 {{- if $isReplicated }}
 - The replicas do not share turns. Pass one --url for each replica to may-stop.{{ if $evictions.enabled }} A drain of several servers can hang.{{ end }}
 {{- end }}
 {{- if $evictions.enabled }}
 - A terminating pod counts as up, and servers that advertise IP addresses are not protected.
 - A turn stays held after an eviction that did not happen, as when a PodDisruptionBudget refuses it.
-{{- end }}
-{{- if .staysWithoutApi }}
-To share turns in a Lease and watch the pods, upgrade with --set kubernetes.enabled=true, as a user who may create Roles.
-The exporter must then be able to reach the API server. docs/topics/kubernetes.md#upgrades lists what to check first.
 {{- end }}
 {{- else if and .usesApi (not .createsRoles) }}
 
@@ -69,8 +62,5 @@ Grant the service account {{ include "exporter.serviceAccountName" . }} the perm
 
 {{ .job }} uses the Kubernetes API with the service account {{ include "exporter.serviceAccountName" . }}.
 If an egress policy blocks the API server, every stop is refused: allow that traffic, or set kubernetes.enabled=false.
-{{- if not .hasLease }}
-image.tag is set. If that image lacks the option --kubernetes.lease, turns are not shared and pods are not watched.
-{{- end }}
 {{- end }}
 {{- end }}

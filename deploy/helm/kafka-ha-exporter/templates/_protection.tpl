@@ -1,16 +1,11 @@
-{{/*
-How a group's replicas protect drains. `helm upgrade --reuse-values` ignores the defaults of values.yaml, so the values
-that an earlier chart lacked have their defaults here.
-*/}}
+{{/* How a group's replicas protect drains. */}}
 
 {{/*
-For the .Values, .job and .Release of a group, a JSON object:
+For the .Values and .job of a group, a JSON object:
   logNamespaces   where it reads the logs of pods
   hasToken        its pods get a token, for logNamespaces or usesApi
   usesApi         its pods keep their turns in a Lease and watch the servers' pods
-  staysWithoutApi a new release with these values would use the API, but the installed one does not
   createsRoles    the chart grants the permissions for that
-  hasLease        usesApi, with an image that is known to support it
   hasBudget       its pods have a PodDisruptionBudget
   webhookService  the Service of the one webhook for all replicas; empty if each replica has its own webhook
 */}}
@@ -18,49 +13,22 @@ For the .Values, .job and .Release of a group, a JSON object:
 {{- $values := .Values -}}
 {{- $evictions := $values.evictions -}}
 {{- $isReplicated := gt (int $values.replicas) 1 -}}
-{{- $createsRoles := dig "rbac" "create" true $values -}}
-{{- $usesApi := dig "kubernetes" "enabled" "auto" $values -}}
-{{- $isShared := dig "sharedWebhook" "auto" $evictions -}}
-{{- $staysWithoutApi := false -}}
+{{- $createsRoles := $values.rbac.create -}}
+{{- $usesApi := $values.kubernetes.enabled -}}
+{{- $isShared := $evictions.sharedWebhook -}}
 {{- if kindIs "string" $usesApi }}
   {{- $usesApi = and $createsRoles (or $evictions.enabled $isReplicated) }}
-  {{- /* The API needs permissions, egress and another service account, so an upgrade alone must not switch it on. */}}
-  {{- if and $usesApi (ne (toString $isShared) "true") }}
-    {{- if include "exporter.isInstalledWithoutApi" . }}{{ $usesApi = false }}{{ $staysWithoutApi = true }}{{ end }}
-  {{- end }}
 {{- else if and $usesApi (eq $values.mode "sidecar") }}{{ fail "kubernetes.enabled requires mode deployment" }}{{ end -}}
-{{- $hasLease := and $usesApi (not $values.image.tag) -}}
 {{- if kindIs "string" $isShared }}
   {{- /* Kubernetes does not retry a call. With Ignore, a killed replica behind a shared Service would allow evictions. */}}
-  {{- $isShared = and $hasLease $isReplicated (eq $evictions.failurePolicy "Fail") (not $evictions.secretName) }}
-{{- else if and $isShared $evictions.enabled }}
-  {{- if not $usesApi }}{{ fail "evictions.sharedWebhook requires turns in a Lease: set kubernetes.enabled=true" }}{{ end }}
-  {{- $hasLease = true }}
-{{- end -}}
+  {{- $isShared = and $usesApi $isReplicated (eq $evictions.failurePolicy "Fail") (not $evictions.secretName) }}
+{{- else if and $isShared $evictions.enabled (not $usesApi) }}{{ fail "evictions.sharedWebhook requires turns in a Lease: set kubernetes.enabled=true" }}{{ end -}}
 {{- $service := "" -}}
 {{- if and $isShared $evictions.enabled }}{{ $service = include "exporter.webhookServiceName" . }}{{ end -}}
-{{- $wantsBudget := dig "disruptionBudget" "auto" $evictions -}}
-{{- /* The chart without the API had no budget either. One needs a permission, and blocks the drain of a single node. */}}
-{{- if kindIs "string" $wantsBudget }}{{ $wantsBudget = not $staysWithoutApi }}{{ end -}}
-{{- $hasBudget := and $evictions.enabled $isReplicated $wantsBudget -}}
-{{- $logNamespaces := dig "podLogs" "namespaces" list $values | uniq -}}
+{{- $hasBudget := and $evictions.enabled $isReplicated (not (empty $evictions.disruptionBudget)) -}}
+{{- $logNamespaces := $values.podLogs.namespaces | default list | uniq -}}
 {{- if and $logNamespaces (eq $values.mode "sidecar") }}{{ fail "podLogs.namespaces requires mode deployment" }}{{ end -}}
-{{ toJson (dict "logNamespaces" $logNamespaces "hasToken" (or $usesApi (not (empty $logNamespaces))) "usesApi" $usesApi "staysWithoutApi" $staysWithoutApi "createsRoles" (and $usesApi $createsRoles) "hasLease" $hasLease "hasBudget" $hasBudget "webhookService" $service) }}
-{{- end }}
-
-{{/*
-Not empty if the group already runs with evictions or several replicas, but without a Lease. A forbidden lookup fails the
-release, so this reads only Deployments by name, as Helm itself does. A tool that only renders the chart finds none.
-*/}}
-{{- define "exporter.isInstalledWithoutApi" -}}
-{{- range lookup "apps/v1" "Deployment" .Release.Namespace .job | dig "spec" "template" "spec" "containers" list }}
-  {{- $names := list }}
-  {{- range concat (.env | default list) (.ports | default list) }}{{ $names = append $names .name }}{{ end }}
-  {{- if and (eq .name "kafka-ha-exporter") (not (regexMatch "_KUBERNETES_LEASE" (join " " $names))) }}
-    {{- if has "evictions" $names }}true
-    {{- else if lookup "apps/v1" "Deployment" $.Release.Namespace (print $.job "-2") }}true{{ end }}
-  {{- end }}
-{{- end -}}
+{{ toJson (dict "logNamespaces" $logNamespaces "hasToken" (or $usesApi (not (empty $logNamespaces))) "usesApi" $usesApi "createsRoles" (and $usesApi $createsRoles) "hasBudget" $hasBudget "webhookService" $service) }}
 {{- end }}
 
 {{- define "exporter.webhookServiceName" -}}

@@ -23,7 +23,7 @@ resources that its replicas share. Without groups and replicas the list has one 
   {{- if and $values.persistence.enabled $values.positionsVolume }}{{ fail "persistence and positionsVolume exclude each other" }}{{ end }}
   {{- $ofGroup := ternary (printf "-%s" $group) "" (ne $group "") }}
   {{- $job := print $release $ofGroup }}
-  {{- $common := include "exporter.protection" (dict "Values" $values "job" $job "Release" $.Release) | fromJson }}
+  {{- $common := include "exporter.protection" (dict "Values" $values "job" $job) | fromJson }}
   {{- $_ := set $common "servers" (include "exporter.serverLocations" $values | fromJson) }}
   {{- $_ := set $common "inheritsNamespaces" (not (dig "evictions" "namespaces" "" $own)) }}
   {{- with $common.webhookService }}{{ $_ := set $owners . . }}{{ end }}

@@ -124,14 +124,11 @@ spec:
 
 {{/*
 Server-side apply, as in Helm 4, cannot remove a rollingUpdate that the API server has filled in, and Recreate forbids that
-field. So the chart spells it out. A Deployment that still has the server's default first gets a rolling update without
-a surge, which is safe because its old pod has an emptyDir. The next upgrade then sets Recreate.
+field. So the chart spells it out.
 */}}
 {{- define "exporter.strategy" -}}
 {{- if not (include "exporter.runsAlone" .) -}}
 { type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
-{{- else if lookup "apps/v1" "Deployment" .Release.Namespace (include "exporter.fullname" .) | dig "spec" "strategy" "rollingUpdate" "maxSurge" "" | toString | eq "25%" -}}
-{ type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
 {{- else -}}
 { type: Recreate }
 {{- end -}}

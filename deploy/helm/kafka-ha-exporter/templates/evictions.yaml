@@ -41,6 +41,19 @@ data:
   {{- toYaml $data | nindent 2 }}
 ---
 {{- end }}
+{{- $token := "" }}
+{{- if include "exporter.hasEvictionsToken" $ }}
+{{- $token = include "exporter.evictionsToken" $ }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ include "exporter.evictionsTokenSecret" $ | quote }}
+  labels:
+    {{- include "exporter.labels" $ | nindent 4 }}
+data:
+  token: {{ b64enc $token | quote }}
+---
+{{- end }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -60,7 +73,7 @@ webhooks:
         namespace: {{ quote $.Release.Namespace }}
         port: 10309
         {{- /* On the shared route, a replica that does not share its turns allows no server's eviction. */}}
-        path: /api/v1/{{ if $.webhookService }}shared-{{ end }}evictions{{ with .accept }}/{{ join "." . }}{{ end }}
+        path: /api/v1/{{ if $.webhookService }}shared-{{ end }}evictions{{ with append (.accept | default list) $token | compact }}/{{ join "." . }}{{ end }}
       {{- with $ca }}
       caBundle: {{ nospace . | quote }}
       {{- end }}
@@ -91,7 +104,7 @@ webhooks:
     failurePolicy: {{ .failurePolicy }}
     timeoutSeconds: {{ .timeoutSeconds }}
   {{- /* Replicas with a Lease need no order: their budget keeps one of them running. */}}
-  {{- if not (and $.hasLease (gt (int $.Values.replicas) 1)) }}
+  {{- if not (and $.usesApi (gt (int $.Values.replicas) 1)) }}
   # Evicts the exporter's pod last in a drain. Once the exporter is gone, it can no longer refuse unsafe evictions.
   - name: exporter.{{ $name }}.{{ $.Release.Namespace }}
     clientConfig:
@@ -99,7 +112,7 @@ webhooks:
         name: {{ quote $service }}
         namespace: {{ quote $.Release.Namespace }}
         port: 10309
-        path: /api/v1/evictions/exporter/{{ $name }}
+        path: /api/v1/evictions/exporter/{{ $name }}{{ with $token }}.{{ . }}{{ end }}
       {{- with $ca }}
       caBundle: {{ nospace . | quote }}
       {{- end }}

@@ -11,7 +11,7 @@ metadata:
     {{- include "exporter.labels" . | nindent 4 }}
 automountServiceAccountToken: false
 {{- end }}
-{{- if and .isFirst (dig "rbac" "create" true .Values) }}
+{{- if and .isFirst .Values.rbac.create }}
 {{- $pods := dict "apiGroups" (list "") "resources" (list "pods") "verbs" (list "list" "watch") }}
 {{- $logs := dict "apiGroups" (list "") "resources" (list "pods/log") "verbs" (list "get") }}
 {{- range .logNamespaces }}

@@ -1,14 +1,12 @@
-/**
- * The chart on a real API server: upgrades from test/fixtures/earlier-chart, and the permissions that it grants.
- * EARLIER_CHECKOUT may name a built checkout of that chart's release. Otherwise this build also plays the earlier image.
- */
+/** The chart on a real API server: changes of its values, its tokens, and the permissions that it grants. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { httpText } from '../../../../src/collect/net/http-text.ts'
 import { FakeKafka } from '../../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields, KubeObject } from '../../../../testbed/kubernetes/objects.ts'
-import type { InstallOptions, World } from '../../../../testbed/kubernetes/world.ts'
+import type { World } from '../../../../testbed/kubernetes/world.ts'
 import { runOrThrow } from '../../../../testbed/helpers/run.ts'
 import {
   at,
@@ -17,6 +15,7 @@ import {
   expectProtection,
   judges,
   list,
+  mayStop,
   outputOf,
   protect,
   protectedKafka,
@@ -24,23 +23,21 @@ import {
   scenarioOptions,
   until,
   untilHeld,
+  urlOf,
   useWorlds,
 } from './scenario.ts'
 
 const createWorld = useWorlds()
-const earlierCheckout = process.env['EARLIER_CHECKOUT']
-const earlier = { chart: resolve('test/fixtures/earlier-chart'), checkout: earlierCheckout ?? resolve('.') }
-const chart = resolve('deploy/helm/kafka-ha-exporter')
 const NAME = 'exporter-kafka-ha-exporter'
 const flags = ['--reuse-values']
 const withApi = { kubernetes: { enabled: true } }
+const withoutApi = { kubernetes: { enabled: false } }
 const persistence = { enabled: true }
 /** For tests of the objects alone. Their worlds have no nodes, so no pod starts. */
 const unused = { bootstrap: ['127.0.0.1:1'] }
 
 function valuesFor(world: World, { bootstrap }: Pick<FakeKafka, 'bootstrap'>, own: Fields = {}) {
-  // --reuse-values would keep the earlier default of 5 s, which a busy machine can miss.
-  const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy: 'Fail', timeoutSeconds: 8, ...own }
+  const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy: 'Fail', ...own }
   return { replicas: 2, config: { kafka: { server: bootstrap } }, evictions }
 }
 
@@ -62,13 +59,8 @@ async function certificateFor(world: World, secretName: string, services: readon
 }
 
 /** As Argo CD does: renders without reading any object, and applies the result. */
-async function renderAndApply(
-  world: World,
-  values: object,
-  mode: string,
-  options: InstallOptions = {},
-): Promise<string> {
-  const output = await world.install(values, { ...options, flags: ['--dry-run=client', '--output=json'], wait: false })
+async function renderAndApply(world: World, values: object, mode: string): Promise<string> {
+  const output = await world.install(values, { flags: ['--dry-run=client', '--output=json'], wait: false })
   const { manifest } = JSON.parse(output) as { manifest: string }
   const objects = manifest.split(/^---$/m).flatMap((text) => (parse(text) as { metadata: Fields } | null) ?? [])
   const items = objects.map((object) => ({
@@ -87,7 +79,7 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
   it('that enables the API gives two replicas one webhook, and can be rolled back', async (context) => {
     const world = await createWorld(context, `upgrade-${helm}`)
     const kafka = await FakeKafka.start(world)
-    await world.install(valuesFor(world, kafka), { ...earlier, helm })
+    await world.install({ ...valuesFor(world, kafka), ...withoutApi }, { helm })
 
     await world.install(withApi, { helm, flags })
     expect(await judges(world)).toEqual([`${NAME}-webhook`])
@@ -102,28 +94,20 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
     await expectRefusal(world, 'kafka-1', /denied the request/)
   })
 
-  it.for([
-    ['at-once', earlier, false],
-    ['later', earlier, true],
-    ['new', {}, false],
-  ] as const)(
-    'enables persistence (%s), keeps the claim, and can be rolled back',
-    async ([name, first, hasStep], context) => {
-      const world = await createWorld(context, `claim-${name}-${helm}`, 0)
-      const values = { config: { kafka: { server: unused.bootstrap } } }
-      const options = { helm, wait: false }
-      await world.install(values, { ...first, ...options })
-      if (hasStep) await world.install(values, options)
-      await world.install({ ...values, persistence }, options)
-      const { uid } = at(await list(world, '/api/v1', 'persistentvolumeclaims'), 0).metadata
+  it('enables persistence, keeps the claim, and can be rolled back', async (context) => {
+    const world = await createWorld(context, `claim-${helm}`, 0)
+    const values = { config: { kafka: { server: unused.bootstrap } } }
+    const options = { helm, wait: false }
+    await world.install(values, options)
+    await world.install({ ...values, persistence }, options)
+    const { uid } = at(await list(world, '/api/v1', 'persistentvolumeclaims'), 0).metadata
 
-      await world.install({ ...values, persistence }, options)
-      expect(await world.deployments()).toMatchObject([{ spec: { strategy: { type: 'Recreate' } } }])
-      expect(await list(world, '/api/v1', 'persistentvolumeclaims')).toMatchObject([{ metadata: { uid } }])
-      await outputOf(world.helm(helm, 'rollback', 'exporter', '1'))
-      expect(await world.deployments()).toMatchObject([{ spec: { strategy: { type: 'RollingUpdate' } } }])
-    },
-  )
+    await world.install({ ...values, persistence }, options)
+    expect(await world.deployments()).toMatchObject([{ spec: { strategy: { type: 'Recreate' } } }])
+    expect(await list(world, '/api/v1', 'persistentvolumeclaims')).toMatchObject([{ metadata: { uid } }])
+    await outputOf(world.helm(helm, 'rollback', 'exporter', '1'))
+    expect(await world.deployments()).toMatchObject([{ spec: { strategy: { type: 'RollingUpdate' } } }])
+  })
 
   it("keeps the user's budget and pull secrets, and tolerates a namespace that does not exist", async (context) => {
     const world = await createWorld(context, `habits-${helm}`, 0)
@@ -132,10 +116,13 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
       exporterNamespace,
     } = world
     const options = { helm, wait: false }
-    await world.install(valuesFor(world, unused, { namespaces: [world.namespace, 'planned'] }), {
-      ...earlier,
-      ...options,
-    })
+    await world.install(
+      {
+        ...valuesFor(world, unused, { namespaces: [world.namespace, 'planned'], disruptionBudget: false }),
+        ...withoutApi,
+      },
+      options,
+    )
     const imagePullSecrets = [{ name: 'registry' }]
     await api.patch(`/api/v1/namespaces/${exporterNamespace}/serviceaccounts/default`, { imagePullSecrets })
     const budgets = `/apis/policy/v1/namespaces/${exporterNamespace}/poddisruptionbudgets`
@@ -148,7 +135,7 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
     const names = async () =>
       (await api.get<{ items: KubeObject[] }>(budgets)).items.map(({ metadata }) => metadata.name)
 
-    const notes = await world.install(withApi, { ...options, flags })
+    const notes = await world.install({ ...withApi, evictions: { disruptionBudget: true } }, { ...options, flags })
     expect(notes).toContain('The namespace planned does not exist')
     expect(notes).toContain('Your PodDisruptionBudget mine')
     expect(await names()).toEqual(['mine', 'other'])
@@ -163,24 +150,11 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
 })
 
 describe.concurrent('an upgrade', scenarioOptions, () => {
-  it('with a pinned image keeps a webhook for each replica, also from Helm 3 to Helm 4', async (context) => {
-    const world = await createWorld(context, 'pinned')
-    const kafka = await FakeKafka.start(world)
-    const values = { ...valuesFor(world, kafka), image: { tag: '1.0.0' } }
-    await world.install(values, { ...earlier, helm: 3, wait: false })
-    expect(await world.install({ ...values, ...withApi }, { ...earlier, chart })).toContain('image.tag is set')
-    expect(await judges(world)).toEqual([NAME, `${NAME}-2`])
-    await expectProtection(world, kafka)
-  })
-
-  // The earlier chart's pods have no preStop hook, so an eviction can pass while they are replaced (docs/upgrade.md).
-  it('with failurePolicy Ignore refuses evictions once the old pods are replaced, and throughout the next upgrade', async (context) => {
+  it('with failurePolicy Ignore refuses evictions throughout', async (context) => {
     const world = await createWorld(context, 'side-by-side')
     const kafka = await FakeKafka.start(world)
-    await world.install(valuesFor(world, kafka, { failurePolicy: 'Ignore' }), earlier)
+    await world.install(valuesFor(world, kafka, { failurePolicy: 'Ignore' }))
     await expectProtection(world, kafka)
-    await world.install(withApi, { flags })
-    await expectRefusal(world, 'kafka-1', /denied the request/)
 
     const old = new Set(world.exporters().map(({ metadata }) => metadata.uid))
     const codes = new Set<number>()
@@ -196,9 +170,13 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
   it('with a claim keeps a turn that is held', async (context) => {
     const world = await createWorld(context, 'held')
     const kafka = await FakeKafka.start(world)
-    await world.install({ ...valuesFor(world, kafka), replicas: 1, persistence }, earlier)
+    await world.install({ ...valuesFor(world, kafka), ...withoutApi, replicas: 1, persistence })
     const url = `http://${NAME}.${world.exporterNamespace}.svc:10308/api/v1/may-stop?broker=1&turn=1h`
-    await until('the turn', async () => (await fetch(url, { method: 'POST', signal: AbortSignal.timeout(20_000) })).ok)
+    const headers = await world.authorization()
+    await until(
+      'the turn',
+      async () => (await fetch(url, { method: 'POST', headers, signal: AbortSignal.timeout(20_000) })).ok,
+    )
     await world.install({ replicas: 2, ...withApi }, { flags })
     await untilHeld(world, ['broker 1'])
     await expectRefusal(world, 'kafka-1', /turn/)
@@ -212,8 +190,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
       evictions: valuesFor(world, eu).evictions,
       groups: { eu: { ...groupOf(eu), replicas: 2 }, us: groupOf(us) },
     }
-    await world.install(values, { ...earlier, wait: false })
-    await world.install(withApi, { flags })
+    await world.install(values)
     expect(await judges(world)).toEqual([`${NAME}-eu-webhook`, `${NAME}-us`])
     await expectProtection(world, us, 'us')
 
@@ -230,8 +207,9 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     const world = await createWorld(context, 'certificate')
     const kafka = await FakeKafka.start(world)
     const own = await certificateFor(world, 'first', [NAME, `${NAME}-2`])
-    await world.install(valuesFor(world, kafka, own), { ...earlier, wait: false })
-    expect(await world.install(withApi, { flags })).toContain(`add ${NAME}-webhook.${world.exporterNamespace}.svc`)
+    expect(await world.install(valuesFor(world, kafka, own))).toContain(
+      `add ${NAME}-webhook.${world.exporterNamespace}.svc`,
+    )
     await expectProtection(world, kafka)
 
     const renewed = await certificateFor(world, 'second', [`${NAME}-webhook`])
@@ -244,16 +222,53 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     const world = await createWorld(context, `rendered-${mode}`)
     const kafka = await FakeKafka.start(world)
     const values = valuesFor(world, kafka, await certificateFor(world, 'own', [NAME, `${NAME}-2`]))
-    await renderAndApply(world, values, mode, earlier)
     await renderAndApply(world, values, mode)
-    const manifest = await renderAndApply(world, { ...values, persistence }, mode)
-    expect(await renderAndApply(world, { ...values, persistence }, mode)).toBe(manifest)
+    await renderAndApply(world, { ...values, persistence }, mode)
     await world.waitForExporters()
+    // This rendering has new tokens, which the running pods must read.
+    await renderAndApply(world, { ...values, persistence }, mode)
+    await until(
+      'the new token',
+      async () => (await mayStop(world, at(world.exporters(), 0), 'DELETE', 'broker=1')) === 'none',
+    )
     await expectProtection(world, kafka)
   })
 })
 
 describe.concurrent('a new release', scenarioOptions, () => {
+  it('lets every client read, takes turns only with its tokens, and keeps and hides them', async (context) => {
+    const world = await createWorld(context, 'tokens')
+    const kafka = await protectedKafka(world)
+    const exporter = at(world.exporters(), 0)
+    const statusOf = async (path: string, method: string) =>
+      (await fetch(urlOf(exporter, path), { method, signal: AbortSignal.timeout(20_000) })).status
+    expect(await statusOf('/metrics', 'GET')).toBe(200)
+    expect(await statusOf('/api/v1/may-stop?broker=1&force', 'POST')).toBe(403)
+    const body = readFileSync('test/fixtures/kubernetes/eviction.json', 'utf8')
+    const { text } = await httpText(`https://${exporter.status.podIP ?? ''}:10309/api/v1/shared-evictions`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body,
+      tls: { rejectUnauthorized: false },
+      maxBytes: 10_000,
+      signal: AbortSignal.timeout(20_000),
+    })
+    expect(text).toMatch(/"allowed":false.*--evictions\.token-file/)
+    await until('the turn', async () => (await mayStop(world, exporter, 'POST', 'broker=1')) === 'yes')
+    expect(await mayStop(world, exporter, 'DELETE', 'broker=1')).toBe('released')
+
+    const tokens = async () =>
+      (await list<{ data: { token?: string } }>(world, '/api/v1', 'secrets')).flatMap(({ data }) =>
+        data.token === undefined ? [] : atob(data.token),
+      )
+    const before = await tokens()
+    const notes = await protect(world, kafka)
+    expect([before.length, await tokens()]).toEqual([2, before])
+    await expectProtection(world, kafka)
+    const printed = [notes, ...world.exporters().map((pod) => world.plane.kubelet.logOf(pod))].join()
+    for (const token of before) expect(printed).not.toContain(token.slice(-20))
+  })
+
   it('may use its own Lease and read the pods of the listed namespaces, and nothing else', async (context) => {
     const world = await createWorld(context, 'permissions', 0)
     await world.install(valuesFor(world, unused), { release: 'y', wait: false })

@@ -69,7 +69,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     const { uid } = podOf(world, 'kafka-0').metadata
 
     expect(await run()).toMatchObject({ code: 0 })
-    expect(await mayStop(at(world.exporters(), 0), 'POST', 'broker=2')).toBe('yes')
+    expect(await mayStop(world, at(world.exporters(), 0), 'POST', 'broker=2')).toBe('yes')
     await expect.poll(async () => (await run()).stderr, { timeout: DEADLINE_MS }).toContain('is held for broker 2')
     expect(podOf(world, 'kafka-0').metadata.uid).toBe(uid)
     expect(podOf(world, 'kafka-0').metadata.deletionTimestamp).toBeUndefined()
@@ -81,11 +81,11 @@ describe.concurrent('drains', scenarioOptions, () => {
     const exporters = world.exporters()
     for (let round = 0; round < 10; round++) {
       const answers = await Promise.all(
-        exporters.map((pod, index) => mayStop(pod, 'POST', `broker=${index + 1}&holder=caller${index}`)),
+        exporters.map((pod, index) => mayStop(world, pod, 'POST', `broker=${index + 1}&holder=caller${index}`)),
       )
       expect([...answers].sort()).toEqual(['no', 'yes'])
       const winner = answers.indexOf('yes')
-      expect(await mayStop(at(exporters, 1 - winner), 'DELETE', `broker=${winner + 1}`)).toBe('released')
+      expect(await mayStop(world, at(exporters, 1 - winner), 'DELETE', `broker=${winner + 1}`)).toBe('released')
       await untilHeld(world, [])
     }
   })
@@ -162,7 +162,7 @@ describe.concurrent('drains', scenarioOptions, () => {
       await world.deletePod('kafka-0')
 
       await expectRefusal(world, 'kafka-1', /terminating/)
-      for (const exporter of world.exporters()) expect(await mayStop(exporter, 'POST', 'broker=2')).toBe('no')
+      for (const exporter of world.exporters()) expect(await mayStop(world, exporter, 'POST', 'broker=2')).toBe('no')
       expect(await world.evict('kafka-0')).toMatchObject({ code: EVICTED })
       expect(kafka.lowestIsr).toBe(3)
 
@@ -234,7 +234,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     await replaceExporters(world)
     await expectSilence()
 
-    expect(await mayStop(at(world.exporters(), 0), 'DELETE', 'broker=1')).toBe('released')
+    expect(await mayStop(world, at(world.exporters(), 0), 'DELETE', 'broker=1')).toBe('released')
     const senders = () =>
       new Set(messages.filter(({ body }) => body.includes('KafkaBrokerDown')).map(({ from }) => from))
     await until('both replicas have alerted', () => senders().size === 2)
@@ -244,7 +244,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     const world = await createWorld(context, 'moved')
     const kafka = await protectedKafka(world, { replicas: 1 })
     const first = at(world.exporters(), 0)
-    expect(await mayStop(first, 'POST', 'broker=1&holder=alice&reason=disk&turn=30m')).toBe('yes')
+    expect(await mayStop(world, first, 'POST', 'broker=1&holder=alice&reason=disk&turn=30m')).toBe('yes')
     const before = at(await turnsAt(first), 0)
     await world.cordon(world.nodeOf(first.metadata.name))
     await replaceExporters(world)

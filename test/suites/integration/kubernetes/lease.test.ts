@@ -29,7 +29,8 @@ afterAll(() => plane.stop())
 async function textOf(replica: number, path: string, method = 'GET'): Promise<string> {
   const ip = world.exporters().filter(isReady)[replica]?.status.podIP
   if (ip === undefined) throw new Error(`replica ${replica} is not ready`)
-  return (await fetch(`http://${ip}:10308${path}`, { method, signal: AbortSignal.timeout(20_000) })).text()
+  const headers = await world.authorization()
+  return (await fetch(`http://${ip}:10308${path}`, { method, headers, signal: AbortSignal.timeout(20_000) })).text()
 }
 
 const mayStop = async (replica: number, method: string, query: string): Promise<string> =>

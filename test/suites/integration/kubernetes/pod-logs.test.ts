@@ -33,7 +33,7 @@ const shown = (world: World, pattern: RegExp, path = STATUS) => found(pattern, (
 const mayStopBroker = (world: World, id: number) =>
   until(
     `a yes for broker ${id}`,
-    async () => (await mayStop(exporterOf(world), 'GET', `broker=${id}&accept=open-fault`)) === 'yes',
+    async () => (await mayStop(world, exporterOf(world), 'GET', `broker=${id}&accept=open-fault`)) === 'yes',
     180_000,
   )
 
@@ -144,5 +144,5 @@ it('grants no RBAC permission by default, and shows a refusal with its remedy', 
     ),
   )
   await context.annotate(await shown(world, /^"Serving, but.*Grant get on pods\/log/))
-  expect(await mayStop(exporterOf(world), 'GET', 'broker=1')).toBe('yes')
+  expect(await mayStop(world, exporterOf(world), 'GET', 'broker=1')).toBe('yes')
 })

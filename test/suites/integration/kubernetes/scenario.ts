@@ -172,9 +172,15 @@ export function read(exporter: Pod, path: string): Promise<string> {
 }
 
 /** Returns the key `answer` of the response. */
-export async function mayStop(exporter: Pod, method: 'GET' | 'POST' | 'DELETE', query: string): Promise<string> {
+export async function mayStop(
+  world: World,
+  exporter: Pod,
+  method: 'GET' | 'POST' | 'DELETE',
+  query: string,
+): Promise<string> {
   const response = await fetch(urlOf(exporter, `/api/v1/may-stop?${query}`), {
     method,
+    headers: await world.authorization(),
     signal: AbortSignal.timeout(20_000),
   })
   return ((await response.json()) as { answer: string }).answer
