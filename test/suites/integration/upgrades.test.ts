@@ -1,7 +1,6 @@
 /**
- * Upgrades from the oldest release and from the previous one, and back, on a real cluster. The settings, the state file
- * and the release's rules in a real Prometheus stay the same throughout. The oldest release has only metrics and rules:
- * no state file, status, turns or direct alerts. The tests are the steps of one story, and run in order.
+ * Upgrades from the previous release, and back, on a real cluster. The settings, the state file and the release's plain
+ * rules in a real Prometheus stay the same throughout. The tests are the steps of one story, and run in order.
  */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -11,7 +10,7 @@ import { activeAlerts, seriesOf } from '../../../testbed/monitoring/alerts.ts'
 import { startMonitoring, type Monitoring } from '../../../testbed/monitoring/monitoring.ts'
 import { startWebhook, type Webhook } from '../../../testbed/monitoring/webhook.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
-import { buildRelease, OLDEST_RELEASE, PREVIOUS_RELEASE } from '../../../testbed/exporter/releases.ts'
+import { buildRelease, PREVIOUS_RELEASE } from '../../../testbed/exporter/releases.ts'
 import { createTestTopic } from '../../../testbed/clients/test-topic.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { DEADLINE_MS, patiently } from './deadline.ts'
@@ -41,7 +40,7 @@ class Site {
     this.monitoring = await startMonitoring({
       directory: this.#checkout,
       exporters: [`127.0.0.1:${this.#port}`],
-      ruleFile: join(this.#checkout, 'alerts/kafka-ha.rules.yaml'),
+      ruleFile: join(this.#checkout, 'alerts/plain/kafka-ha.rules.yaml'),
       webhook: this.webhook.url,
     })
   }
@@ -52,7 +51,7 @@ class Site {
     await this.#launch(build === 'old' ? mainOf(this.#checkout) : BUILT)
     const info = `kafka_ha_exporter_build_info{revision${build === 'old' ? '=' : '!='}"${this.#commit}"}`
     await expect.poll(() => seriesOf(this.#prometheus, `count_over_time(${info}[5s]) >= 5`), patiently).toBe(1)
-    if (this.#hasState) expect(await this.exporter.text('/metrics')).toContain('kafka_ha_state_file_up 1')
+    expect(await this.exporter.text('/metrics')).toContain('kafka_ha_state_file_up 1')
   }
 
   level = async () => ((await this.exporter.json('/api/v1/status')) as { level: string }).level
@@ -83,10 +82,6 @@ class Site {
     return new Set(matching.map(({ receiver }) => receiver))
   }
 
-  get #hasState(): boolean {
-    return this.#commit !== OLDEST_RELEASE
-  }
-
   get #prometheus(): string {
     if (this.monitoring === undefined) throw new Error('Prometheus is not installed')
     return this.monitoring.prometheus
@@ -97,92 +92,75 @@ class Site {
     const flags = [
       ...cluster.bootstrap.map((server) => `--kafka.server=${server}`),
       ...cluster.zookeepers.map(({ host, port }) => `--zookeeper.server=${host}:${port}`),
-      ...(this.#hasState ? state : []),
+      ...state,
     ]
     this.exporter = await Exporter.launch(flags, { command: commandOf(main), port: this.#port })
-    const isReady = async () =>
-      this.#hasState
-        ? (await this.level()) !== 'unknown'
-        : /^kafka_ha_leaderless_partitions /m.test(await this.exporter.text('/metrics'))
+    const isReady = async () => (await this.level()) !== 'unknown'
     await this.exporter.waitUntilReady(isReady, DEADLINE_MS)
   }
 }
 
 let cluster: Cluster
-const [oldest, previous] = [new Site(OLDEST_RELEASE), new Site(PREVIOUS_RELEASE)]
-const sites = [oldest, previous]
-const onEachSite = (play: (site: Site) => Promise<void>) => Promise.all(sites.map(play))
+const site = new Site(PREVIOUS_RELEASE)
 
 beforeAll(async () => {
   cluster = await startCluster({ kafka: '3.9.1', sessionTimeoutMs: 9_000, quickStart: true })
   await createTestTopic(cluster)
-  for (const site of sites) await site.install()
+  await site.install()
 }, timeout)
 
 afterAll(async () => {
-  // After a failed set-up, a site lacks some of its parts.
-  await Promise.allSettled(
-    sites.map(async ({ exporter, monitoring, webhook }) => {
-      webhook.stop()
-      await Promise.all([exporter.stop(), monitoring?.stop()])
-    }),
-  )
+  // After a failed set-up, the site lacks some of its parts.
+  const stops = [() => site.webhook.stop(), () => site.exporter.stop(), () => site.monitoring?.stop()]
+  await Promise.allSettled(stops.map(async (stop) => stop()))
   await cluster.destroy()
 })
 
 test('a healthy cluster keeps its metrics and its turn, and nobody is notified', { timeout }, async () => {
-  const mayStop = async (...args: string[]) => (await previous.exporter.command(['may-stop', ...args])).code
+  const mayStop = async (...args: string[]) => (await site.exporter.command(['may-stop', ...args])).code
   await expect.poll(() => mayStop('2', '--ask'), patiently).toBe(0)
   expect(await mayStop('1', '--holder=upgrade')).toBe(0)
 
-  await onEachSite(async (site) => {
-    await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{topic,partition}')
-    const metrics = await site.metrics()
-    for (const build of ['new', 'old'] as const) {
-      await site.switchTo(build)
-      await expect.poll(site.metrics, patiently).toEqual(expect.arrayContaining(metrics))
-      if (site === previous) expect(await mayStop('2', '--ask')).toBe(1)
-    }
-    expect(site.webhook.deliveries).toEqual([])
-  })
+  await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{topic,partition}')
+  const metrics = await site.metrics()
+  for (const build of ['new', 'old'] as const) {
+    await site.switchTo(build)
+    await expect.poll(site.metrics, patiently).toEqual(expect.arrayContaining(metrics))
+    expect(await mayStop('2', '--ask')).toBe(1)
+  }
+  expect(site.webhook.deliveries).toEqual([])
   expect(await mayStop('1', '--release', '--holder=upgrade')).toBe(0)
   await expect.poll(() => mayStop('2', '--ask'), patiently).toBe(0)
 })
 
 test('an outage keeps its incident and its alert', { timeout }, async () => {
   await Promise.all([cluster.act('kill', 'kafka1'), cluster.act('kill', 'kafka2')])
-  await expect.poll(() => previous.told('firing'), patiently).toEqual(new Set(['direct', 'page']))
-  await expect.poll(() => oldest.told('firing'), patiently).toEqual(new Set(['page']))
-  const incidents = await previous.incidents()
+  await expect.poll(() => site.told('firing'), patiently).toEqual(new Set(['direct', 'page']))
+  const incidents = await site.incidents()
   expect(incidents[0]).toMatchObject({ until: null })
 
-  await onEachSite(async (site) => {
-    for (const build of ['new', 'old', 'new'] as const) {
-      await site.switchTo(build)
-      expect(await site.firing()).toContain(OFFLINE)
-      if (site === oldest) continue
-      expect(await site.level()).toBe('critical')
-      expect(await site.incidents()).toEqual(incidents)
-    }
-    expect(site.told('resolved')).toEqual(new Set())
-  })
+  for (const build of ['new', 'old', 'new'] as const) {
+    await site.switchTo(build)
+    expect(await site.firing()).toContain(OFFLINE)
+    expect(await site.level()).toBe('critical')
+    expect(await site.incidents()).toEqual(incidents)
+  }
+  expect(site.told('resolved')).toEqual(new Set())
 })
 
 test(
-  'the new release resolves the alerts of the old ones, and the previous one reads the incident',
+  'the new release resolves the alerts of the previous one, which then reads the incident',
   { timeout },
   async () => {
     await Promise.all([cluster.act('start', 'kafka1'), cluster.act('start', 'kafka2')])
-    await onEachSite(async (site) => {
-      await expect.poll(site.level, patiently).toBe('ok')
-      await expect.poll(site.firing, patiently).not.toContain(OFFLINE)
-    })
-    await expect.poll(() => previous.told('resolved'), patiently).toContain('direct')
-    await expect.poll(async () => (await previous.incidents())[0]?.until, patiently).toBeTruthy()
-    const incidents = await previous.incidents()
+    await expect.poll(site.level, patiently).toBe('ok')
+    await expect.poll(site.firing, patiently).not.toContain(OFFLINE)
+    await expect.poll(() => site.told('resolved'), patiently).toContain('direct')
+    await expect.poll(async () => (await site.incidents())[0]?.until, patiently).toBeTruthy()
+    const incidents = await site.incidents()
 
-    await previous.switchTo('old')
-    await expect.poll(previous.level, patiently).toBe('ok')
-    expect(await previous.incidents()).toEqual(incidents)
+    await site.switchTo('old')
+    await expect.poll(site.level, patiently).toBe('ok')
+    expect(await site.incidents()).toEqual(incidents)
   },
 )

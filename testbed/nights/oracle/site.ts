@@ -1,5 +1,4 @@
 /** Sets up what a plan describes: the cluster, the clients, the exporter, its proxy and its alert receiver. */
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startCluster } from '../../cluster.ts'
 import type { Settings } from '../../servers/config-files.ts'
@@ -75,17 +74,11 @@ export async function openSite(
   flags.push(`--state.file=${join(directory, 'state.json')}`)
   if (setup.hasCanary === true) flags.push(`--canary.topic=${CANARY_TOPIC}`, '--canary.create-topic')
   if (setup.load === undefined)
-    flags.push(...judgedAlertsOf(build).map((name) => `--alert.wait=${name}=${waitSecondsOf(setup, name)}s`))
+    flags.push(...JUDGED_ALERTS.map((name) => `--alert.wait=${name}=${waitSecondsOf(setup, name)}s`))
   const logFile = join(directory, 'exporter.log')
   const options = { build, port: webPort, flags, logFile, ledger: cluster.directory, gid: slowLink?.gid }
   const exporter = new ObservedExporter(options, record)
   return { record, cluster, servers: new Servers(cluster, record), client, exporter, proxy, slowLink }
-}
-
-/** An older build refuses `--alert.wait` for an alert that it does not have. */
-function judgedAlertsOf(build: string): string[] {
-  const rules = readFileSync(join(build, 'alerts/kafka-ha.rules.yaml'), 'utf8')
-  return JUDGED_ALERTS.filter((name) => rules.includes(`alert: ${name}\n`))
 }
 
 /**
