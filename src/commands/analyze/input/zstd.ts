@@ -8,6 +8,12 @@ import { bytesText } from '../../../model/text/text.ts'
 const frameMagic = 0xfd2fb528
 const maxBlockBytes = 128 * 1024
 const rleBlock = 1
+/**
+ * The longest match distance that fzstd decodes correctly. Beyond it, fzstd returns wrong bytes without an error. A
+ * match reaches back at most to the start of the window, and at most to the start of the frame's content.
+ */
+const maxDistanceBytes = 2 ** 25
+const remedy = 'extract the file first (zstd -d --long=31)'
 
 /** A skippable frame has no content. pzstd writes one before each frame. */
 const isSkippable = (magic: number): boolean => magic >>> 4 === 0x184d2a5
@@ -27,13 +33,19 @@ export async function* unzstd(bytes: AsyncIterable<Uint8Array>, maxWindowBytes: 
 }
 
 async function* frame(input: ByteReader, magic: Buffer, maxWindowBytes: number): AsyncGenerator<Uint8Array> {
-  const { header, windowBytes, checksumBytes } = await frameHeader(input)
+  const { header, windowBytes, declaredBytes, checksumBytes } = await frameHeader(input)
   if (windowBytes > maxWindowBytes)
     throw new Error(
-      `its zstd window needs ${bytesText(windowBytes)} of memory, and the limit is ${bytesText(maxWindowBytes)}: extract the file first (zstd -d --long=31)`,
+      `its zstd window needs ${bytesText(windowBytes)} of memory, and the limit is ${bytesText(maxWindowBytes)}: ${remedy}`,
     )
   const out: Uint8Array[] = []
-  const decompress = new Decompress((chunk) => out.push(chunk))
+  let decodedBytes = 0
+  const decompress = new Decompress((chunk) => {
+    decodedBytes += chunk.length
+    if (Math.min(windowBytes, Math.max(declaredBytes, decodedBytes)) > maxDistanceBytes)
+      throw new Error(`its zstd window and its content both exceed ${bytesText(maxDistanceBytes)}: ${remedy}`)
+    out.push(chunk)
+  })
   for (let before = [magic, header], isLast = false; !isLast; before = []) {
     const blockHeader = await input.take(3)
     const bits = blockHeader.readUIntLE(0, 3)
@@ -53,11 +65,16 @@ async function frameHeader(input: ByteReader) {
   const sizeBytes = [Number(isSingleSegment), 2, 4, 8][flags >> 6] ?? 0
   const fields = await input.take(Number(!isSingleSegment) + dictionaryBytes + sizeBytes)
   const descriptor = fields.readUInt8()
+  // The size of the content is 0 if the compressor did not know it, as in a pipe.
+  const declaredBytes = fields.subarray(fields.length - sizeBytes).reduceRight((size, byte) => size * 256 + byte, 0)
   // A single segment has no window descriptor: its window is its whole content.
-  const windowBytes = isSingleSegment
-    ? fields.subarray(dictionaryBytes).reduceRight((size, byte) => size * 256 + byte, 0)
-    : 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8)
-  return { header: Buffer.from([flags, ...fields]), windowBytes, checksumBytes: (flags & 4) === 0 ? 0 : 4 }
+  const windowBytes = isSingleSegment ? declaredBytes : 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8)
+  return {
+    header: Buffer.from([flags, ...fields]),
+    windowBytes,
+    declaredBytes,
+    checksumBytes: (flags & 4) === 0 ? 0 : 4,
+  }
 }
 
 /** Reads exact numbers of bytes from a stream, and throws if it ends before them. */
