@@ -40,10 +40,10 @@ export function cautionsBeside(
 ): readonly Caution[] {
   const problems = problemsOf(situation)
   const ofSteps = (some: readonly Step[]) => some.flatMap((step) => wordsOf(step, situation).cautions)
-  const omittedStarts = steps.filter((step) => startsBrokers(step) && !shown.includes(step))
+  const omitted = steps.filter((step) => !shown.includes(step))
   const all = [
-    ...copyFirstText(omittedStarts, situation),
-    ...keepDiskText(omittedStarts),
+    ...copyFirstText(omitted.filter(startsBrokers), situation),
+    ...keepDiskText(omitted, situation),
     // Include each problem's own steps. The next steps omit the wait for a server that also has an action, but the
     // caution of that wait still applies.
     ...ofSteps([...steps, ...problems.flatMap((problem) => problem.steps)]),

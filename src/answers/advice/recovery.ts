@@ -196,8 +196,6 @@ export interface Step {
   readonly verb?: string
   /** Set if the reason is an exit cause: whether that cause made the target's last start fail. */
   readonly hasStartFailed?: boolean
-  /** The broker must keep its disk, because it holds records that no running broker has. */
-  readonly needsDisk?: boolean
   /** Targets that refuse connections although Kafka still lists them. They may be running behind a load balancer. */
   readonly unconfirmed?: readonly number[]
   /** The free space on the disk when the broker last answered. */
@@ -343,9 +341,27 @@ function startSteps(situation: Situation, ids: readonly number[], reason: StepRe
       }),
       ...(group.some((id) => downReasonOf(situation.judgement, id) === undefined) &&
         situation.judgement.reachable === true && { isUnprobed: true }),
-      needsDisk: (action !== 'resume' || hangs) && group.some((id) => surveyOf(situation).lastCopies.has(id)),
       unconfirmed: group.filter((id) => isOnlyRefusing(situation, id)),
     }
+  })
+}
+
+/**
+ * The brokers that are down and may have the last copy of a partition, whether or not a step names them yet. Leaves out
+ * a broker whose process runs or may only be paused, because an operator has no reason to replace its disk.
+ */
+export function disksToKeep(situation: Situation): readonly number[] {
+  const { brokers, degradation } = situation.judgement
+  return [...surveyOf(situation).lastCopies].filter((id) => {
+    const action = recoveryAction(reasonForSteps(situation, id))
+    const mayRun =
+      brokers.get(id)?.state === 'up' ||
+      action === 'check_settings' ||
+      (action === 'resume' && degradation?.stopped?.has(id) !== true) ||
+      isStarting(situation, id) ||
+      isUnreachableButRunning(situation, id) ||
+      sessionStateOf(situation, id).sessionAlive === true
+    return !mayRun
   })
 }
 

@@ -7,7 +7,7 @@ import { isQuorumSuspect } from '../../engine/questions/quorum/proof.ts'
 import { mayVote } from '../../engine/questions/what-if/processes.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
-import { idsOf, needsNoStart, type Step } from './recovery.ts'
+import { disksToKeep, idsOf, needsNoStart, startsBrokers, type Step } from './recovery.ts'
 import { caution, type Caution, type AdviceLine } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { hostsOf } from './host-steps.ts'
@@ -131,8 +131,15 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   return late === undefined ? [] : [unloggedStartAdvice(late)]
 }
 
-export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
-  const ids = starts.filter(({ needsDisk }) => needsDisk === true).flatMap(idsOf)
+/**
+ * If a step starts a broker or waits for its start, names every disk with a last copy. The steps may start one broker at
+ * a time, and an operator could meanwhile rebuild another.
+ */
+export function keepDiskText(steps: readonly Step[], situation: Situation): readonly Caution[] {
+  const isAboutStart = steps.some(
+    (step) => startsBrokers(step) || (step.kind === 'broker' && step.reason === 'starting'),
+  )
+  const ids = isAboutStart ? disksToKeep(situation) : []
   return ids.length === 0 ? [] : [keepDisks(ids)]
 }
 

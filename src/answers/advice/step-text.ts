@@ -83,7 +83,7 @@ function notesOn(steps: readonly Step[], state: Situation): readonly AdviceLine[
     ...roomSentences(steps, state),
     ...newDiskText(steps, state),
     ...steps.flatMap((step) => stillRunsText(step, state)),
-    ...keepDiskText(starts),
+    ...keepDiskText(steps, state),
     ...newIdText(starts, state),
     ...unconfirmedText(starts),
     ...earlierStartText(steps, state),

@@ -92,7 +92,8 @@ describe('what is known about the cluster', () => {
   })
 
   it('lets a caution name a single broker', () => {
-    expect(adviceOf([{ ...brokerStep('start', [3], 'all_down'), needsDisk: true }], oneDown)).toBe(
+    const lastCopyDown = onlyAnswering(running([rf3(3)]), [1, 2], [rf3(-1, [3])]).state
+    expect(adviceOf([brokerStep('start', [3], 'all_down')], lastCopyDown)).toBe(
       "Start broker 3. Keep broker 3's disk: an empty one can lose acknowledged records.",
     )
   })

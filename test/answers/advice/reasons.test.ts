@@ -64,8 +64,9 @@ it('replaces no disk while the ISRs are not known', () => {
 })
 
 it("says to keep a broker's disk even if the short advice omits the step that starts the broker", () => {
-  const steps = [...fullDisks, { ...brokerStep('start', [3], 'down'), needsDisk: true }]
-  expect(briefAdviceOf(state, { steps })).toContain("Keep broker 3's disk")
+  const steps = [...fullDisks, brokerStep('start', [3], 'down')]
+  const lastCopyDown = onlyAnswering(running([rf3(3)]), [1, 2], [rf3(-1, [3])]).state
+  expect(briefAdviceOf(lastCopyDown, { steps })).toContain("Keep broker 3's disk")
 })
 
 describe('a stall while the disk of its leader fills up', () => {

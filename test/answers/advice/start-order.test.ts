@@ -96,6 +96,26 @@ it('for any two partitions that allow unclean elections, following the steps los
   }
 })
 
+describe('the disks to keep in a total outage', () => {
+  /** Broker 1 has left every ISR. Broker 2 has the only complete copy of a partition that broker 3 does not hold. */
+  const outage = (): TestStore => allDown(running([pair(2, [1, 2]), pair(3, [2, 3]), pair(3, [3, 1])]))
+
+  it('are those with a last copy, even if no step starts their broker yet', () => {
+    const store = outage()
+    expect(stepsIn(store)).toEqual(['start 3 (newest_records)'])
+    const { advice, brief } = statusIn(store)
+    expect(advice).toContain('Keep the disks of brokers 2 and 3:')
+    expect(brief?.steps[0]?.why).toContain('Keep the disks of brokers 2 and 3:')
+  })
+
+  it('are still named while the first broker is starting', () => {
+    const store = outage()
+    store.pass(1_000).receives('liveness', liveness({ 1: down(), 2: down(), 3: down('hung') }))
+    expect(stepsIn(store)).toEqual(['wait 3 (starting)'])
+    expect(statusIn(store).advice).toContain("Keep broker 2's disk:")
+  })
+})
+
 describe('the last in-sync replica', () => {
   it('is started with its disk', () => {
     const store = onlyAnswering(running([rf3(2)]), [1], [rf3(-1, [2])])

@@ -203,8 +203,9 @@ it('mentions the turn of a broker that leaves the ISRs', () => {
 })
 
 it('names the broker whose disk must be kept after a step for another', () => {
-  const steps = [{ ...brokerStep('start', [3], 'down'), needsDisk: true }, brokerStep('wait', [2], 'maintenance')]
-  expect(adviceOf(steps, healthy().state)).toContain("Keep broker 3's disk:")
+  const steps = [brokerStep('start', [3], 'down'), brokerStep('wait', [2], 'maintenance')]
+  const lastCopyDown = onlyAnswering(running([rf3(3)]), [1, 2], [rf3(-1, [3])]).state
+  expect(adviceOf(steps, lastCopyDown)).toContain("Keep broker 3's disk:")
 })
 
 it('keeps the fallback for a hung server beside its step', () => {
