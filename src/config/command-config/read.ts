@@ -124,9 +124,10 @@ function translate(
     switchOf('sasl.enabled', protocol, given, properties),
   ]
   const verification = tls ? properties.setting('enable.ssl.certificate.verification') : undefined
+  const controllers = given.has('kafka.controller') ? undefined : properties.setting('bootstrap.controllers')
   const options: Options = {
     'kafka.server': needsServers ? bootstrapServers(properties, tls !== undefined) : undefined,
-    'kafka.controller': given.has('kafka.controller') ? undefined : properties.setting('bootstrap.controllers'),
+    'kafka.controller': controllers && withoutListenerNames(controllers),
     'tls.enabled': tls,
     'tls.insecure-skip-tls-verify':
       verification?.value.toLowerCase() === 'false' ? { ...verification, value: true } : undefined,
@@ -228,6 +229,11 @@ function bootstrapServers(properties: ClientProperties, hasTls: boolean): GivenV
   }
   if (!hasTls && /SSL:\/\//i.test(setting.value) && properties.findings.problems.length === 0)
     properties.problem(setting, 'names a listener with TLS, but security.protocol is neither SSL nor SASL_SSL')
+  return withoutListenerNames(setting)
+}
+
+/** Kafka's clients accept `NAME://HOST:PORT` in a list of addresses, and ignore the name. */
+function withoutListenerNames(setting: GivenValue & { readonly value: string }): GivenValue {
   const servers = setting.value.split(',').map((server) => server.trim().replace(listenerName, ''))
   return { ...setting, value: servers.join(',') }
 }

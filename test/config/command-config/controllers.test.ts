@@ -57,6 +57,15 @@ it('the file can name the controllers, but not the brokers', () => {
   ])
 })
 
+it("the controllers may have their listener's name, but must be addresses", () => {
+  const { controllers } = valid(withFile('bootstrap.controllers=CONTROLLER://c:1, d:2')).config.kafka
+  expect(controllers).toMatchObject([
+    { host: 'c', port: 1 },
+    { host: 'd', port: 2 },
+  ])
+  expect(() => valid(withFile('bootstrap.controllers=CONTROLLER://c:x'))).toThrow(/is not an address/)
+})
+
 it('certificates are read if only the controllers use TLS', () => {
   expect(valid(withFile('security.protocol=SSL', {}, '')).config.sources.certificates).toBe(true)
 })
