@@ -32,7 +32,7 @@ interface Interruption {
   readonly endedAt: number | undefined
   /** The cluster's count of unclean elections when the outage began. */
   readonly unclean: number
-  /** The topic's total of unwritable seconds when the outage began. */
+  /** The topic's `secondsOf` when the outage began. */
   readonly secondsBefore: number
 }
 
@@ -69,7 +69,7 @@ interface UnwritableTopics {
   /** The topics with an unwritable partition now, and at the previous judgement. */
   readonly affected: AffectedByName
   readonly affectedBefore: AffectedByName
-  /** A topic's total of unwritable seconds. */
+  /** The total of seconds in which a topic was unwritable, or in which that was not known. */
   readonly secondsOf: (topic: string) => number
 }
 

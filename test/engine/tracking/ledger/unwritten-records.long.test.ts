@@ -128,6 +128,35 @@ describe('records that clients did not write', () => {
     expect(estimate).toBeCloseTo(500)
   })
 
+  it.each([
+    ['dropped', 100, 8_600],
+    ['written', 0, 600],
+  ])(
+    'after a total outage, are right if records were %s while the brokers served no metadata',
+    (_, droppedWhileBlind, expected) => {
+      const store = new TestStore()
+      let end = 1_000_000
+      for (let second = -90; second < 200; second++) {
+        const [isDown, isBlind] = [second >= 0 && second < 6, second >= 6 && second < 86]
+        end += isDown ? 0 : isBlind ? 100 - droppedWhileBlind : 100
+        const probe = isDown ? down() : up()
+        store.receives('liveness', liveness({ 1: probe, 2: probe, 3: probe }))
+        if (!isDown && !isBlind && second % 2 === 0) {
+          store.receives('topology', topology({ topics: { orders: [led(-1, 0)] } }))
+          const { layout, leader } = store.state.view.topology?.value.partitions ?? topology().partitions
+          const [latest, earliest, observedAt] = [
+            Float64Array.of(end),
+            Float64Array.of(0),
+            Float64Array.of(store.now.mono),
+          ]
+          store.receives('offsets', { layout, latest, earliest, answeredBy: Int32Array.from(leader), observedAt })
+        }
+        store.tick(1_000)
+      }
+      expect(store.state.ledger.unwritten.records).toBeCloseTo(expected)
+    },
+  )
+
   it('are rarely reported by chance when no records are missing', () => {
     const estimates = Array.from(
       { length: 20 },
