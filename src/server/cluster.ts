@@ -53,7 +53,7 @@ import {
   type TurnEffects,
 } from '../answers/may-stop/turn-requests.ts'
 import { turnsOf, type TurnStatus } from '../answers/status/turns.ts'
-import { dataLossSection } from '../outputs/state-file/data-loss.ts'
+import { dataLossSection, saveLossesAtOnce } from '../outputs/state-file/data-loss.ts'
 import { StateFile, type Section } from '../outputs/state-file/file.ts'
 import { IncidentLog } from '../answers/incidents/incident-log.ts'
 import { incidentSection } from '../outputs/state-file/incidents-section.ts'
@@ -212,6 +212,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     config.stateFile === undefined
       ? undefined
       : new StateFile(config.stateFile, sections, { clock, clusterId, warn, disk })
+  if (stateFile !== undefined) saveLossesAtOnce(store, stateFile)
   const journal = new Journal()
   const changes = new ChangeLog()
   const record = (entries: readonly Entry[]): void => {

@@ -14,7 +14,7 @@ import { forEachSlot, noReplicaEpochs, replicaStates } from '../../engine/subjec
 import type { StoredEnds } from '../../engine/subjects/data-loss/truncation.ts'
 import { noEpoch, noWatermarks, type WatermarksDraft } from '../../engine/subjects/data-loss/watermarks.ts'
 import type { RowReader } from './file-reader.ts'
-import type { Section } from './file.ts'
+import type { Section, StateFile } from './file.ts'
 import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from '../../engine/store.ts'
 
@@ -43,6 +43,8 @@ const maxDowntimeForEpochEndsMs = 3_600_000
  * and alerts would be lost too.
  */
 const maxWatermarksCost = 64 * 1024 * 1024
+
+const saveDeadlineMs = 3_000
 
 export function dataLossSection(store: Store, clock: Clock, maxCost = maxWatermarksCost): Section {
   return {
@@ -76,6 +78,16 @@ export function dataLossSection(store: Store, clock: Clock, maxCost = maxWaterma
       store.restoreHistory({ epochHistory, dataLoss: eventsOf(saved, writtenAt, now) })
     },
   }
+}
+
+/**
+ * Saves each newly found loss without waiting for the next regular write. If the exporter were killed before that write,
+ * the next process would find the same loss again, and count it a second time.
+ */
+export function saveLossesAtOnce(store: Store, file: StateFile): void {
+  store.subscribe((after, before) => {
+    if (after.history.dataLoss.truncations !== before.history.dataLoss.truncations) void file.flush(saveDeadlineMs)
+  })
 }
 
 function isAtRisk({ judgement: { health, replication } }: State): boolean {

@@ -1,8 +1,8 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { dataLossSection } from '../../../src/outputs/state-file/data-loss.ts'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { dataLossSection, saveLossesAtOnce } from '../../../src/outputs/state-file/data-loss.ts'
 import { StateFile } from '../../../src/outputs/state-file/file.ts'
 import { outageSection } from '../../../src/outputs/state-file/snapshot.ts'
 import { topology } from '../../../testbed/scenes/facts.ts'
@@ -60,6 +60,24 @@ describe('after a restart of the exporter', () => {
     expect(log.poll().truncated).toBe(0)
     expect(log.store.state.history.dataLoss).toMatchObject({ truncations, uncleanElections })
     expect([truncations.length, uncleanElections.length]).toEqual([1, 1])
+  })
+
+  it('does not count a loss again if it was killed before its next regular write', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'data-loss-'))
+    onTestFinished(() => rm(directory, { recursive: true }))
+    const [log, path] = [divergedLogs(), join(directory, 'state.json')]
+    const file = fileOf(log.store, path)
+    saveLossesAtOnce(log.store.store, file)
+    await file.tick()
+    const flush = vi.spyOn(file, 'flush')
+    log.start(1).poll()
+    expect(flush).not.toHaveBeenCalled()
+    expect(log.elect(1).poll().truncated).toBe(500)
+    await flush.mock.results[0]?.value
+    const next = new TestStore()
+    log.store = next.pass(log.store.now.wall - next.now.wall + 20_000)
+    await fileOf(next, path).load()
+    expect([log.poll().truncated, next.state.history.dataLoss.truncations.length]).toEqual([0, 1])
   })
 
   it('predicts nothing for a replica that may have caught up meanwhile', async () => {
