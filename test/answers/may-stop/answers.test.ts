@@ -240,6 +240,28 @@ describe('the answer for brokers', () => {
     })
 
     it.each([
+      ['a tie-breaker, if the bootstrap servers show every host', 'kafka1 kafka2 tie', 'kafka3', 'yes'],
+      ['a tie-breaker, if they do not', 'kafka1 kafka2 tie', undefined, 'no only-copy'],
+      ['the only shared host, if it is a bootstrap server', 'zk1 zk2 spare', 'spare', 'no only-copy'],
+      ["the only shared host, if it is named like the brokers'", 'zk1 zk2 kafka3', undefined, 'no only-copy'],
+      ['a host of its own', 'zk1 zk2 spare', 'kafka3', 'yes'],
+    ])('answers for ZooKeeper on %s', (_, names, thirdBootstrap, expected) => {
+      const hosts = names.split(' ')
+      const servers = new Map([follows(), leads(2), follows()].map((server, i) => [`${hosts[i]}:2181`, server]))
+      const third = thirdBootstrap === undefined ? [] : [`${thirdBootstrap}:9092`]
+      const { state } = cluster(onlyOnThird, { ...withoutThird, minIsr: 1 })
+        .receives(
+          'liveness',
+          liveness({ 1: up(), 2: up(), ...Object.fromEntries(third.map((each) => [each, down()])) }),
+        )
+        .receives('zookeeper', { ...ensemble(), addresses: [...servers.keys()], servers })
+        .tick(10)
+      const bootstrapServers = ['kafka1:9092', 'kafka2:9092', ...third]
+      const { answer } = decideStop({ ...state, bootstrapServers }, new URLSearchParams(`host=${hosts[2]}`)) ?? {}
+      expect([answer?.answer, ...(answer?.reasons ?? [])].join(' ')).toBe(expected)
+    })
+
+    it.each([
       ['c', 'kafka', 'yes'],
       ['kafka', 'zk', 'no only-copy'],
     ])('in a migration, with controllers on %s1 to 3 and ZooKeeper on %s1 to 3: %s', (prefix, zookeeper, expected) => {

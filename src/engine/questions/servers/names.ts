@@ -1,7 +1,7 @@
 /** Lists the servers of the cluster with every name that each has, and decides whether that list is complete. */
 import type { SourceStatus } from '../../../model/source-status.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
-import type { Situation } from '../../situation.ts'
+import type { Situation, Watched } from '../../situation.ts'
 import { kraftVoters } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
 import { probedControllers } from '../../subjects/migration/memory.ts'
@@ -50,8 +50,10 @@ function controllerNames(situation: Situation): readonly NamedServer[] {
   return separate === voters.length || given.length <= separate ? [...byId, ...given] : byId
 }
 
+type Hosted = Pick<NamedServer, 'host'>
+
 /** Matches a host name: `kafka-2` also matches `kafka-2.kafka.svc`, and `[fd00::2]` matches `fd00::2`. */
-export function isAt({ host }: NamedServer, value: string): boolean {
+export function isAt({ host }: Hosted, value: string): boolean {
   return host !== '' && (host === value || `[${host}]` === value || host.startsWith(`${value}.`))
 }
 
@@ -126,20 +128,45 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
 }
 
 /**
- * The brokers whose host is not known, and that may run on `host`. Empty if `host` has a known broker. Also empty unless
- * its kind of server (ZooKeeper or controller) runs beside a broker elsewhere, so a cluster with a host or pod for each
- * server is not affected.
+ * The brokers whose host is not known, and that may run on `host`. Empty if `host` has a known broker. Otherwise the
+ * first rule that applies decides:
+ * 1. They may if `host` is that of a bootstrap server which is down.
+ * 2. They do not if the bootstrap servers show the host of every broker.
+ * 3. They may if the kind of server on `host` (ZooKeeper or controller) runs beside a broker elsewhere, or if `host` is
+ *    named like a broker's. So a cluster with a host or pod for each server is not affected.
  */
-export function brokersPossiblyOn(situation: Situation, host: string): readonly number[] {
+export function brokersPossiblyOn(situation: Watched, host: string): readonly number[] {
   const servers = serverNames(situation)
   const brokers = servers.filter(({ kind }) => kind === 'broker')
+  const unplaced = brokers.filter((broker) => broker.host === '').map(({ id }) => Number(id))
+  const placed = brokers.filter((broker) => broker.host !== '')
   const isBroker = ({ id }: NamedServer): boolean => brokers.some((broker) => broker.id === id)
-  const sharesHost = (server: NamedServer): boolean =>
-    !isBroker(server) && brokers.some((broker) => isAt(broker, server.host) || isAt(server, broker.host))
-  const sharingKinds = new Set(servers.filter(sharesHost).map(({ kind }) => kind))
+  const isBesideBroker = (server: Hosted): boolean => placed.some((broker) => shareHost(broker, server))
   const onHost = serversOn(servers, host)
-  if (onHost.some(isBroker) || !onHost.some(({ kind }) => sharingKinds.has(kind))) return []
-  return brokers.filter((broker) => broker.host === '').map(({ id }) => Number(id))
+  if (onHost.some(isBroker)) return []
+
+  const bootstrap = situation.bootstrapServers.map((address) => ({ ...parseAddressText(address), address }))
+  const unmatched = bootstrap.filter(
+    (server) => !isBesideBroker(server) && situation.history.liveness?.targets.get(server.address)?.up === false,
+  )
+  if (onHost.some((server) => unmatched.some((other) => shareHost(server, other)))) return unplaced
+  const listsPlaced = placed.every((broker) => bootstrap.some((server) => shareHost(broker, server)))
+  if (listsPlaced && unmatched.length === unplaced.length) return []
+
+  const sharingKinds = new Set(
+    servers.filter((each) => !isBroker(each) && isBesideBroker(each)).map(({ kind }) => kind),
+  )
+  const mayShare = (server: NamedServer): boolean =>
+    sharingKinds.has(server.kind) || placed.some((broker) => areNamedAlike(broker, server))
+  return onHost.some(mayShare) ? unplaced : []
+}
+
+const shareHost = (a: Hosted, b: Hosted): boolean => isAt(a, b.host) || isAt(b, a.host)
+
+/** Whether two host names differ only in their final number, as `kafka1` and `kafka3.example.com` do. */
+function areNamedAlike(a: Hosted, b: Hosted): boolean {
+  const stemOf = ({ host }: Hosted): string | undefined => /^([a-z][a-z_-]*)\d+(?:\.|$)/i.exec(host)?.[1]
+  return stemOf(a) !== undefined && stemOf(a) === stemOf(b)
 }
 
 /**
