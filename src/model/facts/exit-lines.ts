@@ -69,6 +69,8 @@ export const beforeLoggedStart = new RegExp(
 const failedStartOfServer =
   /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
 export const firstLineOfFailedStart = new RegExp(`${failedStartOfServer.source}|${failedLaunch.source}`)
+/** The exception with which a broker exits if a signal arrives during its start. */
+export const stillStarting = 'Kafka server is still starting up'
 /** The last line of a failed start. Another fatal line precedes it, but the exporter may not have read that one. */
 export const lastLineOfFailedStart = 'Exiting Kafka'
 
@@ -96,7 +98,7 @@ const jvmFatalLine =
 const zookeeperFatalLine = /, exiting|^Unable to load database/
 
 /** Whether the process exits after logging this event. */
-export function isFatalEvent({ event, text }: LogEvent): boolean {
+export function isFatalEvent({ event, text }: Pick<LogEvent, 'event' | 'text'>): boolean {
   if (failedLaunch.test(text)) return true
   return event === 'zk_fatal' ? zookeeperFatalLine.test(text) : fatalEvents.has(event) || jvmFatalLine.test(text)
 }

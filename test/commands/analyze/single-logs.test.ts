@@ -185,6 +185,24 @@ describe('a failure at INFO', () => {
     )
   })
 
+  const deleted = ['log', 'offset index', 'time index'].flatMap((file) =>
+    [5, 6, 7, 8].map((second) =>
+      line(second, `INFO Failed to delete ${file} /data/t-0/${second}.deleted because it does not exist.`),
+    ),
+  )
+
+  it('is not shown if it is routine', async () => {
+    const { verdict, repeatedFailures } = await analyzeInput(deleted.join('\n'))
+    expect([verdict, repeatedFailures]).toEqual(['No loss of a node found in these logs', []])
+  })
+
+  it('comes before more frequent failures if it is a refused client', async () => {
+    const others = deleted.map((text) => text.replace('it does not exist', 'it is busy'))
+    const { verdict, repeatedFailures } = await analyzeInput([...[2, 3, 4].map(refused), ...others].join('\n'))
+    expect(verdict).toContain('Failed authentication')
+    expect(repeatedFailures).toHaveLength(3)
+  })
+
   it('is not shown if it is rare', async () => {
     expect((await run(['-'], [2, 3].map(refused).join('\n'))).out).not.toContain('Failed authentication')
   })
@@ -250,4 +268,45 @@ it.each([
   const { out } = await run(['--summary', '-'], log.join('\n'))
   expect(out).toContain('Restart of broker 2')
   expect(out.includes('aintenance')).toBe(isMaintenance)
+})
+
+it("keeps the case of a partition's name in the verdict", async () => {
+  const text =
+    'WARN Unexpected exception thrown when cleaning log Log(). Marking its partition (userPrices-0) as uncleanable'
+  const { out } = await run(['--summary', '-'], `${started}\n${line(2, text, 'kafka.log.LogCleaner')}`)
+  expect(out).toContain('BROKER 2: the log cleaner marked userPrices-0 uncleanable')
+})
+
+it.each([
+  ['INFO [RaftManager id=1] Node 100 disconnected.', false],
+  ['INFO [MetadataLoader id=1] The loader is still catching up.', false],
+  ['INFO [ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Node 2 disconnected.', true],
+])('for the line "%s", a ZooKeeper log is missed: %s', async (text, isMissed) => {
+  const { out } = await run(['-'], line(1, text, 'org.apache.kafka.clients.NetworkClient'))
+  expect(out.includes('no ZooKeeper log')).toBe(isMissed)
+})
+
+it.each([
+  ['[BrokerLifecycleManager id=1] Shutting down because we were unable to register with the controller quorum.', true],
+  [
+    '[BrokerServer id=1] Received a fatal error while waiting for the controller to acknowledge that we are caught up',
+    true,
+  ],
+  ['[BrokerServer id=1] Received a fatal error while waiting for all of the authorizer futures to be completed', false],
+])('the error "%s" is a wait for the controllers: %s', async (text, isWait) => {
+  const { verdict } = await analyzeInput(line(1, `ERROR ${text}`, 'kafka.server.BrokerServer'))
+  expect(verdict).toMatch(isWait ? /^A starting node gave up waiting for the controllers/ : /^1 unrecognized error/)
+})
+
+it.each([
+  ['Kafka server is still starting up, cannot shut down!', 'failed to start: a signal ended its start'],
+  ['The scheduler is broken', 'exited: The scheduler is broken'],
+])('without the lines of the start, a shutdown that fails with "%s" is reported as "%s"', async (reason, title) => {
+  const log = [
+    line(3, 'INFO Terminating process due to signal SIGTERM'),
+    line(3, 'ERROR [KafkaServer id=2] Fatal error during KafkaServer shutdown.'),
+    `java.lang.IllegalStateException: ${reason}`,
+    line(3, 'ERROR Halting Kafka.'),
+  ]
+  expect(await titles(log.join('\n'))).toEqual([expect.stringContaining(title)])
 })

@@ -12,6 +12,8 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   // A group coordinator's partition moved during a write, as in each rolling restart.
   ['failed due to: For requests intended only for the leader', ''],
   ['Execution of FlushBatch failed', 'NotLeaderOrFollowerException'],
+  // A starting controller waited for the quorum to elect a leader. It sends the request again.
+  ['RegistrationResponseHandler: channel manager timed out', ''],
   // The active controller is shutting down.
   ['because the event queue is now closed', ''],
   // A producer was fenced, or its transaction timed out.

@@ -184,6 +184,11 @@ const disks: RuleTable = {
 
 /** Background tasks that fail while the broker keeps serving. The cleaner writes to log-cleaner.log. */
 const background: RuleTable = {
+  kafka_log_stray: disk.minor(
+    'The metadata does not assign a partition to the broker, which renamed its directory. Counted once a minute.',
+    ['Log in <name:.{1,500}> marked stray and renamed to '],
+    { by: [], withinMs: 60_000 },
+  ),
   kafka_partition_uncleanable: disk.major('The log cleaner gave up a partition, which now grows without compaction.', [
     'Unexpected exception thrown when cleaning log … Marking its partition (<partition>) as uncleanable\n…',
   ]),
@@ -352,6 +357,11 @@ const registrations: RuleTable = {
   kraft_registration_refused: lifecycle.minor('The broker failed to register with the controller.', [
     '[BrokerLifecycleManager id=…] Unable to register broker <self> because the controller returned error <reason:\\w{1,100}>',
     '[BrokerLifecycleManager id=…] Unable to register the broker because the RPC got timed out',
+  ]),
+  kraft_controller_wait_failed: lifecycle.major('A starting node gave up waiting for the controllers.', [
+    '[BrokerLifecycleManager id=…] Shutting down because we were unable to register with the controller quorum',
+    'Received a fatal error while waiting for <:the controller to|the initial broker metadata|the broker to be unfenced|controller quorum voters>',
+    'Timed out while waiting for <:the controller to|the initial broker metadata|the broker to be unfenced|controller quorum voters>',
   ]),
   kraft_broker_recovery: lifecycle.info('The broker caught up on metadata and is waiting to be unfenced.', [
     '[BrokerLifecycleManager id=…] The broker has caught up. Transitioning from STARTING to RECOVERY',

@@ -70,7 +70,7 @@ interface StoredEvent extends TimedEvent {
   repeats: number
 }
 
-/** The maximum number of events in memory, at about 500 bytes each. A typical outage has fewer. */
+/** How many of the newest events are kept, at about 500 bytes each. A typical outage has fewer. */
 const maxEvents = 250_000
 
 /** A line counts as a repeat if the same line was logged within this time. */
@@ -84,11 +84,8 @@ const maxOpenSeries = 10_000
  */
 const windowMarginMs = 10 * 60_000
 
-/**
- * A full store first drops the events that the report does not need. If the store is still fuller than this fraction of
- * its capacity, it also drops its older half.
- */
-const sufficientShare = 0.9
+/** The store may exceed its capacity by this fraction, so that it need not sort its events for each new one. */
+const slack = 0.2
 
 /**
  * After old events were dropped, the first minutes of the remaining period are also reported as incomplete, as a safety
@@ -99,7 +96,7 @@ const largestMarginShare = 0.25
 /**
  * Stores the events. When the store is full, it frees memory in two steps:
  * 1. It drops the `bulkEvents`, and the events outside the requested time range.
- * 2. If that is not enough, it drops the older half of the events.
+ * 2. If that is not enough, it drops the oldest events, down to its capacity.
  *
  * Age is decided by timestamp and not by arrival, because files are read one after another. That way, the most recent
  * period stays complete for every file.
@@ -162,7 +159,7 @@ export class EventStore {
     if (repeatingEvents.has(event.event) && !hasDuration && this.#isRepeat(row)) return
     this.#newest = Math.max(this.#newest, at)
     this.#events.push(row)
-    if (this.#events.length >= this.#capacity) this.#evict()
+    if (this.#events.length >= this.#capacity * (1 + slack)) this.#evict()
   }
 
   /** Sorted by time, and within one millisecond by file and line. */
@@ -196,14 +193,15 @@ export class EventStore {
     const events = this.#events
       .filter((row) => row.at <= this.#end && !bulkEvents.has(row.event) && this.#isRetained(row))
       .sort((a, b) => a.at - b.at)
-    const middle = events[events.length >>> 1]
-    if (middle === undefined || events.length <= this.#capacity * sufficientShare) {
+    const lastDropped = events.at(-this.#capacity - 1)
+    if (lastDropped === undefined) {
       this.#events = events
       return
     }
-    this.#cut = Math.max(this.#cut, middle.at + 1)
+    this.#cut = Math.max(this.#cut, lastDropped.at + 1)
     const left = events.filter((row) => this.#isRetained(row))
-    this.#events = left.length > this.#capacity * 0.75 ? left.slice(-this.#capacity / 2) : left
+    // Drop the old essential events too if they take more than half of the slack.
+    this.#events = left.length > this.#capacity * (1 + slack / 2) ? left.slice(-this.#capacity) : left
     this.dropped += this.#countRequested(events) - this.#countRequested(this.#events)
   }
 

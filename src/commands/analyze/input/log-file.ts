@@ -221,9 +221,10 @@ const startEvents: ReadonlySet<string> = new Set([
   'zk_started',
 ])
 /**
- * The line prefixes of a KRaft server. They identify KRaft mode even if a start fails before it logs any quorum event.
+ * The line prefixes of a KRaft server. They identify KRaft mode even in a log that has no quorum event.
  */
-const kraftServer = /^\[(?:BrokerServer|ControllerServer|KafkaRaftServer) /
+const kraftServer =
+  /\[(?:(?:Broker|Controller|KafkaRaft|Shared)Server|RaftManager|QuorumController|MetadataLoader) (?:id|nodeId)=/
 const maxPeers = 1000
 const isAboutPeer = ({ event, severity }: LogEvent): boolean => severity !== 'noise' && /^(kafka|kraft|zk)_/.test(event)
 
@@ -274,11 +275,12 @@ class LogPart {
     this.#begins.zookeeper ??= line.text.includes('.zookeeper.server.') ? line.at : undefined
     // Look for evidence of a client application only until a line has shown that this is a server's log.
     if (this.#begins.kafka === undefined) this.#hasClientMark ||= kafkaClientMark.test(line.text)
+    this.#isKraft ||= kraftServer.test(line.text)
     this.owner.line(line.text)
   }
 
   event(event: LogEvent): void {
-    if (event.event.startsWith('kraft_') || kraftServer.test(event.text)) this.#isKraft = true
+    if (event.event.startsWith('kraft_')) this.#isKraft = true
     this.#hasJournal ||= isJournalEvent(event)
     const { version, cluster_id: cluster } = event.facts ?? {}
     if (version !== undefined) this.owner.version = version

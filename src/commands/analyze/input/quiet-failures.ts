@@ -3,6 +3,8 @@ import type { ErrorLine, ReadLine } from '../../../collect/logs/parse/parser.ts'
 import type { LoggedError } from '../../../model/facts/log-errors.ts'
 
 const messageStart = /(?<=^|[\]:-] |INFO )Failed [a-z]/
+/** A file that was already gone. A healthy broker logs this for each segment that it compacts or deletes. */
+const routine = /^Failed to delete .* because it does not exist/
 const loggerAtEnd = / \([\w.$]{1,200}\)$/
 
 /**
@@ -12,7 +14,7 @@ const loggerAtEnd = / \([\w.$]{1,200}\)$/
 export function quietFailureIn({ level, text, at, line, source, component }: ReadLine): ErrorLine | undefined {
   if (level !== 'info' || component === 'exporter' || !text.includes('Failed ')) return undefined
   const start = text.search(messageStart)
-  if (start < 0) return undefined
+  if (start < 0 || routine.test(text.slice(start))) return undefined
   const quote = { message: text.slice(start).replace(loggerAtEnd, ''), exception: undefined, rootCause: undefined }
   return { at, line, source, component, level: 'warn', isTimeless: false, rule: undefined, ...quote }
 }

@@ -16,7 +16,10 @@ export interface RepeatedFailure extends ProofLine {
 const minCount = 3
 const maxShown = 3
 
-/** The first line of each kind, the most frequent kind first. */
+/** Kafka logs a refused client only at INFO, whereas most other failures at INFO are retried and pass. */
+const isRefusal = ({ text }: ProofLine): boolean => /^Failed (?:re-)?authentication/.test(text)
+
+/** The first line of each kind. Refused clients come first, and then the most frequent kinds. */
 export function repeatedFailuresOf({ quietFailures, record }: InputReading): readonly RepeatedFailure[] {
   const frequent = quietFailures.filter(({ count, isOverflow }) => count >= minCount && !isOverflow)
   if (frequent.length === 0) return []
@@ -31,6 +34,6 @@ export function repeatedFailuresOf({ quietFailures, record }: InputReading): rea
         .slice(0, 1)
         .map(({ file, line, firstAt: at, message: text }) => ({ file, line, at, text, count, meaning }))
     })
-    .sort((a, b) => b.count - a.count)
+    .sort((a, b) => Number(isRefusal(b)) - Number(isRefusal(a)) || b.count - a.count)
     .slice(0, maxShown)
 }

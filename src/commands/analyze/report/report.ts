@@ -150,10 +150,8 @@ function verdictOf(
   }
   const [error] = timeline.resourceErrors
   if (error !== undefined) {
-    // Keep the details in parentheses out of the head. Plain text prints the head in upper case, which would spoil a
-    // path or an exception.
-    const [head = ''] = error.text.split(' (', 1)
-    return { head: capitalize(head), rest: `${error.text.slice(head.length)}${noFailure('node')}` }
+    // Plain text prints the head in upper case, which would spoil a partition, a path or an exception.
+    return { head: capitalize(error.lead), rest: `${error.text.slice(error.lead.length)}${noFailure('node')}` }
   }
   const [worst] = incidents
   if (worst !== undefined) return { head: worst.incident.title, rest: incomplete ?? '' }

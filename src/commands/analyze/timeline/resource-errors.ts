@@ -46,8 +46,11 @@ export function resourceErrorsIn(
     )
     const isRepeat = before !== undefined && at - before < repeatMs
     if ((isPartOfFailover && error.isExitCause) || isRepeat) continue
-    const text = id === undefined ? `a server: ${error.text} (in ${event.file})` : `${writer}: ${error.text}`
-    errors.push({ at, text, proof: [event] })
+    const server = id === undefined ? 'a server' : writer
+    const text = `${server}: ${error.text}${id === undefined ? ` (in ${event.file})` : ''}`
+    // An exit cause has its details in parentheses. The text of an abandoned task may name a partition anywhere.
+    const [lead = server] = error.isExitCause ? text.split(' (', 1) : []
+    errors.push({ at, text, lead, proof: [event] })
   }
   return errors
 }

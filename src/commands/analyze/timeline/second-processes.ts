@@ -85,7 +85,7 @@ function findingOf({ error, isCertain }: SecondProcess): ResourceError {
   const what = isCertain
     ? 'a second process failed to start'
     : 'a start failed, and the server may have been running already'
-  return { at: error.at, text: `${what} (${error.file}: ${messageOf(error)})`, proof: [error] }
+  return { at: error.at, text: `${what} (${error.file}: ${messageOf(error)})`, lead: what, proof: [error] }
 }
 
 function secondProcessesIn(

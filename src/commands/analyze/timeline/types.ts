@@ -155,6 +155,8 @@ export interface LoggedFailover {
 export interface ResourceError {
   readonly at: number
   readonly text: string
+  /** The start of `text`, up to before any words from the log, such as a partition or a path. */
+  readonly lead: string
   readonly proof: readonly ProofLine[]
 }
 

@@ -8,6 +8,7 @@ import {
   mappedFileFault,
   mayBeFatalEvent,
   lastLineOfFailedStart,
+  stillStarting,
   transientCauses,
   wrongDirectory,
   type ExitCause,
@@ -239,6 +240,7 @@ function stillFull({ exit }: ExitEvidence, event: LogEvent, at: number): ServerE
 }
 
 function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEvidence {
+  if (event.fields.reason?.includes(stillStarting) === true) return interrupted(before, at)
   const [clue, recent] = [before.clue, before.exit].map((earlier) =>
     earlier !== undefined && at - earlier.at <= maxCauseAgeMs ? earlier : undefined,
   )

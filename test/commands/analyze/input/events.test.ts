@@ -54,8 +54,16 @@ describe('more events than fit into the store', () => {
     const kept = keptOf(store)
     expect(kept.slice(-reported.length)).toEqual(textsOf(reported).slice(-kept.length))
     expect(new Set(kept).size).toBe(kept.length)
-    expect(kept.length).toBeLessThanOrEqual(capacity)
+    expect(kept.length).toBeGreaterThanOrEqual(capacity - files.length)
+    expect(kept.length).toBeLessThan(1.2 * capacity)
     expect(dropped).toBe(all.length - kept.length)
+  })
+
+  it.each([201, 240, 241, 1000])('of %i events, at least the newest 200 are kept', (count) => {
+    const store = new EventStore(undefined, undefined, capacity)
+    const all = linesOf('a', count)
+    for (const item of all) store.add(item)
+    expect(keptOf(store).slice(-capacity)).toEqual(textsOf(all).slice(-capacity))
   })
 
   it('a moment whose events were partly dropped is not reported as complete', () => {
@@ -64,7 +72,7 @@ describe('more events than fit into the store', () => {
     for (let line = 1001; line <= 1010; line++) store.add(event('a', line, start + 60 * minute))
     expect(store.completeFrom).toBeGreaterThan(start)
     expect(keptOf(store).slice(-10)).toEqual(Array.from({ length: 10 }, (_, index) => `a ${1001 + index}`))
-    expect(store.inOrder().length).toBeLessThanOrEqual(capacity)
+    expect(store.inOrder().length).toBeLessThan(1.2 * capacity)
     expect(store.dropped).toBe(1010 - store.inOrder().length)
   })
 
