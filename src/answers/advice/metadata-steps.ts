@@ -76,6 +76,14 @@ export const metadataLogLostWords: Words = () => ({
   cautions: [lostLogCaution, keepIdentity],
 })
 
+export const strayLogsWords: Words = (step) => ({
+  instruction: `Save the *-stray directories of ${targetsText(step)}: copy them out of log.dirs.`,
+  details: [
+    'Unless you deleted or reassigned these partitions, check whether new controllers have formed their own quorum.',
+  ],
+  cautions: [caution('change', 'Do not delete the *-stray directories, or format their disk.')],
+})
+
 export function possibleLossCaution(quorum: QuorumKind): Caution {
   const loss =
     quorum === 'kraft'

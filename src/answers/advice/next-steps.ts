@@ -36,6 +36,7 @@ import { renewalSteps, withoutLockedOut } from './certificate-steps.ts'
 import { diskAdvice, stallingDirs, type Deferral, type DiskAdvice } from './disk-steps.ts'
 import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-steps.ts'
 import { withinEvidence } from './evidence.ts'
+import { exitingVoterSteps, withExitingVoters } from './exiting-voter-steps.ts'
 import { withHosts, withLookFromOutside } from './host-steps.ts'
 import { forService } from './managed-steps.ts'
 import { downBeforeSlow } from './problem-order.ts'
@@ -155,6 +156,8 @@ function together(stepsOf: (situation: Situation, brokers: BrokerIds) => readonl
  * clients, then those that only reduce redundancy.
  */
 const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
+  // This comes first, because a repair of the cluster may wipe the broker's disk.
+  stray_logs: { plan: together((_, brokers) => [brokerStep('repair', brokers, 'stray_logs')]), cautions: none },
   certificate_expired: { plan: together(renewalSteps), cautions: none },
   cluster_unreachable: {
     plan: together((situation, brokers) =>
@@ -189,6 +192,7 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
       }),
     cautions: ofLostQuorum,
   },
+  voters_exiting: { plan: together(exitingVoterSteps), cautions: none },
   zookeeper_standalone: {
     plan: (situation) => [{ quorum: 'zookeeper', brokers: [], steps: restoreServerList(situation) }],
     cautions: none,
@@ -268,7 +272,8 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
   const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan): Problem => {
-      const possible = withoutLockedOut(situation, withQuorumFirst(situation, withoutForecasts(situation, plan.steps)))
+      const needed = withQuorumFirst(situation, withoutForecasts(situation, plan.steps))
+      const possible = withoutLockedOut(situation, withExitingVoters(situation, needed))
       const ordered = withoutEarlyResumes(situation, inSafeOrder(situation, possible))
       const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation)) : ordered
       return {

@@ -18,7 +18,14 @@ import {
 } from './failover-text.ts'
 import { failedDirWords, loggedErrorText, outOfMemoryWords } from './exit-text.ts'
 import { providerWords } from './managed-steps.ts'
-import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWords } from './metadata-steps.ts'
+import {
+  strayLogsWords,
+  metadataLogLostWords,
+  metadataMissingWords,
+  wrongIdsWords,
+  znodesLostWords,
+} from './metadata-steps.ts'
+import { keepsExitingWords } from './exiting-voter-steps.ts'
 import { newVoterWords } from './new-disk-text.ts'
 import { overdueWaitWords } from './overdue-waits.ts'
 import { isStartedByKubernetes, podSentences } from './pod-text.ts'
@@ -321,6 +328,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
   },
   znodes_lost: { why: "ZooKeeper has lost the cluster's data.", words: znodesLostWords },
   metadata_log_lost: { why: 'The controllers have lost committed metadata.', words: metadataLogLostWords },
+  stray_logs: { why: 'They may be the only copies of these partitions.', words: strayLogsWords },
   metadata_missing: {
     why: "The exporter does not find this cluster's data in the quorum.",
     words: metadataMissingWords,
@@ -450,6 +458,7 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
       return { clause: `check that ${targetsText(step)} can reach ${quorum}`, cautions: [] }
     },
   },
+  keeps_exiting: { why: 'Another start would end with the same error.', words: keepsExitingWords },
   fatal_error: {
     why: 'The server logged a fatal error before it exited.',
     words: (step) => ({ clause: `read the fatal error of ${targetsText(step)}`, cautions: [] }),

@@ -131,6 +131,8 @@ export type StepReason =
   /** Only the exporter's own host responds, so that host may be the one that is cut off. */
   | 'own_host'
   | 'no_majority'
+  /** The same fatal error ends each process of this voter. */
+  | 'keeps_exiting'
   /** The ZooKeeper server runs on its own, beside other servers of its ensemble. */
   | 'standalone'
   /** Waiting has been the only step for longer than any wait should take. */
@@ -141,6 +143,8 @@ export type StepReason =
   | 'znodes_lost'
   /** The high watermark of the KRaft metadata log has fallen. */
   | 'metadata_log_lost'
+  /** The broker has renamed partitions to `*-stray`, because the quorum replaced its metadata. */
+  | 'stray_logs'
   /** The quorum that the exporter watches lacks the cluster's data. It has lost it, or is not the brokers' quorum. */
   | 'metadata_missing'
   | 'not_electing'

@@ -306,6 +306,8 @@ const asCause = {
   metadata_disputed: noCause,
   metadata_not_fetched: noCause,
   quorum_unstable: effect,
+  voters_exiting: ofServer,
+  stray_logs: effect,
   zookeeper_standalone: included,
   records_truncated: effect,
   canary_records_lost: effect,

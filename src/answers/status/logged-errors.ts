@@ -1,5 +1,6 @@
 /** Words the errors that are quoted from the followed logs. A rule that knows an error only adds its name and a step. */
 import { isBackground, shownErrors, type QuotedError } from '../../engine/questions/servers/logged-errors.ts'
+import { exitingVoters } from '../../engine/questions/quorum/exiting-voters.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { hasMessage } from '../../engine/subjects/brokers/exit-quotes.ts'
 import { quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
@@ -20,7 +21,9 @@ export function errorFindingsOf(situation: Situation, others: readonly TypedFind
   const advised = [...(situation.repeatedErrors?.values() ?? [])]
     .flatMap(({ line }) => line ?? [])
     .filter((line) => others.some(({ advice }) => advice.includes(repeatedErrorQuote(line))))
+  const exiting = exitingVoters(situation).map(({ error }) => error)
   const unsaid = shown
+    .filter(({ error }) => !exiting.some(({ kind }) => kind === error.kind))
     .filter(({ error }) => !advised.some(({ kind }) => kind === error.kind))
     .filter((quoted) => !given.some((step) => isQuotedBy(step, quoted)))
   const findings = unsaid.map((quoted, i): TypedFinding => {

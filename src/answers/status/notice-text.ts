@@ -25,6 +25,7 @@ import { canaryUnansweredText, unansweredText } from './unanswered.ts'
 import { crashLoopText } from './failovers.ts'
 import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
+import { exitingVoters } from '../../engine/questions/quorum/exiting-voters.ts'
 import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
@@ -110,11 +111,14 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       .filter((kind) => kind !== undefined)
       .map((kind) => ({
         text: `${quorumHas[kind]} had ${state.judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
-        advice: withQuote(
-          "Check the disks, the load and the network of the quorum's servers.",
-          state,
-          votersOf(state, kind),
-        ),
+        advice:
+          exitingVoters(state).length > 0
+            ? 'Fix the fatal error of the voters that keep exiting.'
+            : withQuote(
+                "Check the disks, the load and the network of the quorum's servers.",
+                state,
+                votersOf(state, kind),
+              ),
       })),
   voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperUnresponsiveText),

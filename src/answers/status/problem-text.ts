@@ -13,6 +13,7 @@ import { canaryFailures } from '../../engine/questions/partitions/stalled-writes
 import { sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { sessionAliveClause } from '../advice/failover-text.ts'
 import { textOf } from '../advice/sentences.ts'
+import { exitingVotersText } from '../advice/exiting-voter-steps.ts'
 import { adviceOf, runningText } from '../advice/step-text.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
 import { serversIn, serverListText } from '../../model/records/turns.ts'
@@ -286,6 +287,10 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const text = `${underReplicatedClause(situation)}.`
     return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }
   },
+  voters_exiting: (situation) => ({ text: exitingVotersText(situation) }),
+  stray_logs: (_, { brokers: ids }) => ({
+    text: `${capitalize(brokers(ids))} renamed partitions to *-stray, because the controllers no longer know them.`,
+  }),
   voters_missing: (situation, { quorum = 'zookeeper', steps }) => {
     const { judgement } = situation
     const text = missingVotersText(quorum, judgement.quorums.get(quorum))

@@ -82,7 +82,7 @@ function oncePerException(errors: readonly QuotedError[]): readonly QuotedError[
   return [...alike.values()].flatMap((same) => same.find(({ error }) => error.level === 'fatal') ?? same.slice(0, 1))
 }
 
-const endsStart = ({ level, message }: LoggedError): boolean =>
+export const endsStart = ({ level, message }: LoggedError): boolean =>
   level === 'fatal' && (firstLineOfFailedStart.test(message) || message.startsWith(lastLineOfFailedStart))
 /** The longest time between errors that belong to the same failed start. */
 const attemptMs = 10_000
@@ -103,7 +103,11 @@ function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
  * Whether the log belongs to another cluster: this cluster's server with that id runs elsewhere, and the host has none
  * of this cluster's servers of that program.
  */
-function isOfOtherCluster(situation: Situation, { id, isZookeeper }: LogWriter, host: string | undefined): boolean {
+export function isOfOtherCluster(
+  situation: Situation,
+  { id, isZookeeper }: LogWriter,
+  host: string | undefined,
+): boolean {
   const isOfProgram = ({ kind }: Process): boolean => (kind === 'zookeeper') === isZookeeper
   if (id === undefined || processesOn(situation, host).some(isOfProgram)) return false
   return allProcesses(situation).some(
@@ -186,7 +190,7 @@ function followsRestarts(situation: Situation, { firstAt, lastAt }: LoggedError)
 const startEvents = ['kafka_started', 'zk_following', 'zk_leading', 'zk_observing', 'zk_standalone']
 const signalEvents = ['kafka_signal']
 
-function lastTimeOf(events: readonly LogEvent[], names: readonly string[]): number {
+export function lastTimeOf(events: readonly LogEvent[], names: readonly string[]): number {
   return events.findLast(({ event }) => names.includes(event))?.at ?? -Infinity
 }
 

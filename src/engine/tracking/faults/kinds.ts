@@ -17,6 +17,7 @@ import * as consumers from './consumers.ts'
 import * as breaches from './group-breaches.ts'
 import * as hazards from './group-hazards.ts'
 import type { AlertRule, ResolveCondition, Firing, IfUnknown, Row, FaultSubject } from './fault.ts'
+import * as logged from './logged.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
 import type { Watched } from '../../situation.ts'
@@ -588,6 +589,14 @@ export const faultKinds = {
     shows: 'steps',
     forStop: { coveredBy: 'replicas' },
   },
+  voters_exiting: {
+    detect: logged.votersExiting,
+    severity: 'warning',
+    shows: 'steps',
+    forStop: { blocks: 'any', clause: 'a voter of the quorum keeps exiting' },
+    withoutBrokers: true,
+    runbook: 'KafkaControllerUnstable',
+  },
   quorum_unstable: {
     detect: redundancy.quorumUnstable,
     severity: 'warning',
@@ -627,6 +636,14 @@ export const faultKinds = {
       ...lossInTopic,
       isUrgent: true,
     }),
+  },
+  stray_logs: {
+    detect: logged.strayLogs,
+    severity: 'warning',
+    shows: 'steps',
+    forStop: { blocks: 'any', clause: 'the controllers do not know partitions that a broker had' },
+    withoutBrokers: true,
+    runbook: 'KafkaRecordsTruncated',
   },
   canary_records_lost: {
     detect: lostRecords.canaryRecordsLost,
