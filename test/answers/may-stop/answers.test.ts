@@ -258,7 +258,7 @@ describe('the answer for brokers', () => {
         .tick(10)
       const bootstrapServers = ['kafka1:9092', 'kafka2:9092', ...third]
       const { answer } = decideStop({ ...state, bootstrapServers }, new URLSearchParams(`host=${hosts[2]}`)) ?? {}
-      expect([answer?.answer, ...(answer?.reasons ?? [])].join(' ')).toBe(expected)
+      expect([answer?.answer, ...(answer?.reasons ?? []).map(({ reason }) => reason)].join(' ')).toBe(expected)
     })
 
     it.each([
