@@ -13,9 +13,8 @@ const nameOf = ({ kind, id }: ExitingVoter): string =>
 
 /** One step for each error. A target has the same id as in any other step: its address, if the exporter probes it. */
 export function exitingVoterSteps(situation: Situation): readonly Step[] {
-  const lives = [...situation.history.lives.values()]
   const targetOf = (voter: ExitingVoter): StepTarget => ({
-    id: lives.find(({ kind, nodeId }) => kind === voter.kind && nodeId === voter.id)?.id ?? String(voter.id),
+    id: voter.address ?? String(voter.id),
     name: nameOf(voter),
   })
   return [...groupBy(exitingVoters(situation), ({ error }) => error.kind).values()].flatMap((voters) =>

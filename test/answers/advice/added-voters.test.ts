@@ -62,7 +62,7 @@ describe('a controller that keeps exiting', () => {
     const { level, summary, brief } = statusIn(store)
     expect(stepsIn(store)).toEqual([repair])
     expect([level, summary]).toEqual(['warning', 'Controller 3002 keeps exiting with a fatal error.'])
-    expect(brief?.steps[0]?.why).toContain('Tried to change broker 1, but that broker was not registered')
+    expect(brief.steps[0]?.why).toContain('Tried to change broker 1, but that broker was not registered')
   })
 
   it.each(['09:41:50.5', '09:41:54', '09:41:58', '09:42:03', '09:42:20'])(

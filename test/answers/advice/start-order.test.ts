@@ -105,7 +105,7 @@ describe('the disks to keep in a total outage', () => {
     expect(stepsIn(store)).toEqual(['start 3 (newest_records)'])
     const { advice, brief } = statusIn(store)
     expect(advice).toContain('Keep the disks of brokers 2 and 3:')
-    expect(brief?.steps[0]?.why).toContain('Keep the disks of brokers 2 and 3:')
+    expect(brief.steps[0]?.why).toContain('Keep the disks of brokers 2 and 3:')
   })
 
   it('are still named while the first broker is starting', () => {

@@ -14,6 +14,8 @@ export interface ExitingVoter {
   readonly kind: 'controller' | 'zookeeper'
   /** The node id, or ZooKeeper's myid. */
   readonly id: number
+  /** The id of the voter's lifecycle. Undefined if the exporter cannot tell at which address the voter runs. */
+  readonly address: string | undefined
   readonly error: LoggedError
 }
 
@@ -61,5 +63,7 @@ function exitingVoterOf(situation: Situation, writer: LogWriter): ExitingVoter |
   const runs = own?.state === 'up' || lastTimeOf(writer.events, [...startedEvents]) > exitAt
   const runsSince = Math.max(exitAt, lastTimeOf(writer.events, [...startEvents]))
   if (runs && wall - runsSince > recoveredAfterMs) return undefined
-  return { kind: writer.isZookeeper ? 'zookeeper' : 'controller', id, error }
+  const kind = writer.isZookeeper ? 'zookeeper' : 'controller'
+  const lifecycle = [...situation.history.lives.values()].find((each) => each.kind === kind && each.nodeId === id)
+  return { kind, id, address: lifecycle?.id, error }
 }

@@ -25,6 +25,6 @@ it.each([
   const read = async (): Promise<undefined> => {
     for await (const some of unzstd(Readable.from([frame]), 128 * MiB)) length += some.length
   }
-  const failure = await read().catch((error: Error) => error.message)
+  const failure = await read().catch((error: unknown) => (error as Error).message)
   expect([length / MiB, failure]).toEqual([mebibytes, reason])
 })
