@@ -1,12 +1,11 @@
 /** Builds an earlier release from the git history. A shallow clone needs `git fetch --unshallow` first. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
+import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
 const timeout = 600_000
 
-export const OLDEST_RELEASE = 'a03ee25'
 /** The commit of release 1.8.0. After each release, set this to that release's commit. */
 export const PREVIOUS_RELEASE = 'fd5b299'
 
@@ -23,12 +22,6 @@ function unpackRelease(commit: string, directory: string): string {
 export function buildRelease(commit: string, directory: string): string {
   const cwd = unpackRelease(commit, directory)
   symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'))
-  const node = (...args: string[]) => execFileSync(process.execPath, args, { cwd, timeout, env: { REVISION: commit } })
-  if (existsSync(join(cwd, 'scripts/build.mjs'))) node('scripts/build.mjs')
-  else {
-    // The first two releases were not bundled.
-    node('node_modules/typescript/bin/tsc', '--project', 'tsconfig.build.json', '--noCheck')
-    node('scripts/write-build-info.mjs')
-  }
+  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd, timeout, env: { REVISION: commit } })
   return cwd
 }

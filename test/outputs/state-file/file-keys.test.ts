@@ -9,6 +9,7 @@ import { afterAll, expect, it } from 'vitest'
 import { StateFile } from '../../../src/outputs/state-file/file.ts'
 import { turnSection } from '../../../src/outputs/state-file/turns-section.ts'
 import { down, liveness, textOf } from '../../../testbed/scenes/facts.ts'
+import { watchedCluster } from '../../answers/incidents/watched-cluster.ts'
 import { divergedLogs } from '../../support/replicated-log.ts'
 import { Restarts } from '../../support/restarts.ts'
 import { scenes } from '../../../testbed/scenes/scenes.ts'
@@ -106,4 +107,11 @@ it('reads and writes a turn under its keys', async () => {
   rmSync(path)
   await file.close()
   expect(savedFile()).toEqual({ version: 1, writtenAt, turns: [turn] })
+})
+
+it('writes an unconfirmed failure with the keys that 1.8.0 needs after a rollback', async () => {
+  await watchedCluster().kill(3, 'timeout').pass(5).stateFile(path).close()
+  expect(savedFile()).toMatchObject({
+    incidentProgress: [{ draft: { doubt: { underReplicated: 0, wasAlive: false } } }],
+  })
 })

@@ -29,7 +29,10 @@ interface Saved extends Record<string, unknown> {
   readonly turns?: readonly { readonly servers: readonly object[] }[]
 }
 
-/** Each release wrote its file while it watched Kafka 4.4.0: broker 1 had crashed and returned, and broker 2 was down. */
+/**
+ * Each release wrote its file after broker 1 had crashed and returned, and while broker 2 was down. 1.8.0 watched the
+ * fake Kafka, and the others Kafka 4.4.0.
+ */
 const released = new URL('../../fixtures/state-of-releases/', import.meta.url)
 const read = (path: string | URL): Saved => JSON.parse(readFileSync(path, 'utf8')) as Saved
 const base = read(new URL('1.0.0-first.json', released))

@@ -112,7 +112,7 @@ beforeAll(async () => {
 afterAll(async () => {
   // After a failed set-up, the site lacks some of its parts.
   const stops = [() => site.webhook.stop(), () => site.exporter.stop(), () => site.monitoring?.stop()]
-  await Promise.allSettled(stops.map(async (stop) => stop()))
+  await Promise.allSettled(stops.map((stop) => Promise.resolve().then(stop)))
   await cluster.destroy()
 })
 
