@@ -26,6 +26,24 @@ it.each([4_500, 35_000])('reads metadata that takes %i ms, from the second reque
   expect([fake.count('Metadata'), fake.accepted]).toEqual([sent + 1, accepted])
 })
 
+it.each([
+  { probeMs: 1_500, closesAfterMs: 1_500, unanswered: 0 },
+  { probeMs: 1_500, closesAfterMs: 2_500, unanswered: 1 },
+  { probeMs: 0, closesAfterMs: 1_500, unanswered: 1 },
+])(
+  'with probes of $probeMs ms, a close after $closesAfterMs ms leaves $unanswered requests unanswered',
+  async ({ probeMs, closesAfterMs, unanswered }) => {
+    const { cluster, broker, gate, fake } = await slowBroker(0, probeMs)
+    fake.behaviours.every = ({ api, socket, correctResponse }) => {
+      if (api === 'ApiVersions') socket.write(correctResponse)
+      else setTimeout(() => socket.destroy(), closesAfterMs)
+    }
+    expect(await cluster.ask(broker, callOf('DescribeLogDirs'))).toMatchObject({ ok: false })
+    await cluster.pass(8)
+    expect(gate.unanswered).toHaveLength(unanswered)
+  },
+)
+
 it('serves six busy lanes of an overloaded broker, and neither reports nor repeats a request', async () => {
   const { cluster, address, gate, fake } = await slowBroker(12_000, 12_000)
   const apis: ApiName[] = ['ListOffsets', 'Metadata', 'ListGroups', 'DescribeConfigs', 'DescribeLogDirs', 'Produce']
