@@ -78,3 +78,18 @@ describe.each(['kraft', 'zookeeper'] as const)('with %s', (mode) => {
     expect(summary).toContain('broker 1 responds slowly')
   })
 })
+
+it('does not report a request as unanswered that a slow broker has refused', async () => {
+  const cluster = await slowCluster('kraft')
+  cluster.delay(all, ({ api, socket }) => {
+    if (api !== 'DescribeLogDirs') return 1_500
+    setTimeout(() => {
+      socket.destroy()
+      cluster.mock.activity++
+    }, 1_500)
+    return Infinity
+  })
+  const result = await cluster.check()
+  expect(result.summary).toMatch(/^Serving, but brokers 1, 2 and 3 respond slowly/)
+  expect(JSON.stringify(result)).not.toMatch(/unanswered|has not answered|Do not repeat/)
+})
