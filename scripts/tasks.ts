@@ -66,6 +66,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     detection: onBuild('bench/detection.ts', 'how soon faults of a real cluster are shown'),
     fleet: onBuild('bench/fleet.ts', 'one exporter for many small clusters'),
     groups: onBuild('bench/groups.ts', 'many consumer groups, compared with other exporters'),
+    heap: onSource('bench/heap.ts', "what each request allocates on a real broker's heap"),
     'without-read': onBuild('bench/without-read.ts', 'dating old lag with the ACL Describe alone'),
     sidecars: onBuild('bench/sidecars.ts', 'a sidecar, and an exporter with many of them'),
     idle: onBuild('bench/idle.ts', 'start-up time, CPU and memory on a small cluster'),
