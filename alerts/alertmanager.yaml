@@ -14,9 +14,6 @@ route:
       group_interval: 75s
       repeat_interval: 12h
       routes:
-        # Drops what the full rules send for 1.2.0's routes.
-        - matchers: ['alertname=~"KafkaNextStepsChanged|KafkaOutageWorsened"']
-          receiver: kafka-follow-ups
         # A critical alert opens its own incident.
         - matchers: ['severity="critical"']
           receiver: page
@@ -63,4 +60,3 @@ receivers:
             href: '{{ or .CommonAnnotations.group_url (index (or .Alerts.Firing .Alerts) 0).Annotations.status_url .ExternalURL }}'
           - text: Runbook
             href: '{{ or (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url .ExternalURL }}'
-  - name: kafka-follow-ups

@@ -18,14 +18,16 @@ import { findPrograms } from '../testbed/monitoring/programs.ts'
  * most often.
  */
 const [warmUpSeconds, measuredSeconds] = [Number(process.argv[2] ?? 300), 60]
-const files = { '1.0.0': resolve('test/fixtures/rules/1.0.0-last.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
+const files = { '1.8.0': resolve('test/fixtures/rules/1.8.0-full.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
 
 interface RuleFile {
   readonly groups: readonly { rules: readonly { expr: string; annotations?: Record<string, string> }[] }[]
 }
 
 for (const [name, file] of Object.entries(files)) {
-  const rules = (parse(readFileSync(file, 'utf8')) as RuleFile).groups.flatMap((group) => group.rules)
+  const rules = (parse(readFileSync(file, 'utf8'), { merge: true, maxAliasCount: -1 }) as RuleFile).groups.flatMap(
+    (group) => group.rules,
+  )
   const lengths = rules.map(({ expr }) => expr.trim().length).sort((a, b) => a - b)
   const annotations = rules.flatMap((rule) => Object.values(rule.annotations ?? {}))
   const queries = annotations.join('').match(/\bquery\b/g)?.length

@@ -4,11 +4,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'KafkaNoBrokerFailureMargin: fires once for both guarantees, resolves'
@@ -16,6 +12,8 @@ tests:
     input_series:
       - series: kafka_ha_alert_state{job="kafka-ha",instance="a",alertname="KafkaNoBrokerFailureMargin",agreement="all"}
         values: 0x3 1x19 2x7 0x30
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",alertname="KafkaNoBrokerFailureMargin"}
+        values: _x24 1x7 0x30
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaNoBrokerFailureMargin",alertstate="firing"} + 0
         eval_time: 5m45s
@@ -38,6 +36,8 @@ tests:
         values: 0x3 1x8 0x60
       - series: kafka_ha_alert_state{job="kafka-ha",instance="cut off",alertname="KafkaNoBrokerFailureMargin",agreement="all"}
         values: 1x19 2x40
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="cut off",alertname="KafkaNoBrokerFailureMargin"}
+        values: _x20 1x40
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaNoBrokerFailureMargin",alertstate="firing"} + 0
         eval_time: 3m
@@ -51,6 +51,8 @@ tests:
     input_series:
       - series: kafka_ha_alert_state{job="kafka",instance="a",alertname="KafkaControllerDisputed",agreement="any"}
         values: 0x3 1x11 2x7 0x30
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",alertname="KafkaControllerDisputed"}
+        values: _x16 1x7 0x30
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaControllerDisputed",alertstate="firing"} + 0
         eval_time: 3m45s
@@ -86,6 +88,10 @@ tests:
         values: _x3 1x19 2x10 0x4 stale
       - series: kafka_ha_alert_state{job="kafka",instance="a",address="c1:9093",problem="controller_port",alertname="KafkaAddressWrong",agreement="any"}
         values: _x3 1x19 2x10 0x4 stale
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",address="b1:9092",problem="advertised_unreachable",alertname="KafkaAddressWrong"}
+        values: _x23 1x10 0x4 stale
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",address="c1:9093",problem="controller_port",alertname="KafkaAddressWrong"}
+        values: _x23 1x10 0x4 stale
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaAddressWrong",alertstate="firing"} + 0
         eval_time: 5m30s
@@ -127,6 +133,10 @@ tests:
         values: 0x3 1x4 2x15 0x40
       - series: kafka_ha_alert_state{job="kafka-ha",instance="a",broker="1",log_dir="/data2",alertname="KafkaLogDirOffline",agreement="all"}
         values: '0x70'
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",broker="1",log_dir="/data1",alertname="KafkaLogDirOffline"}
+        values: _x9 1x15 0x40
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="b",broker="1",log_dir="/data1",alertname="KafkaLogDirOffline"}
+        values: _x9 1x15 0x40
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaLogDirOffline",alertstate="firing"} + 0
         eval_time: 2m
@@ -151,6 +161,8 @@ tests:
         values: 1x4 2x35
       - series: kafka_ha_alert_state{job="kafka-ha",instance="b",broker="2",log_dir="/data1",alertname="KafkaLogDirOffline",agreement="all"}
         values: '0x40'
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",broker="2",log_dir="/data1",alertname="KafkaLogDirOffline"}
+        values: _x5 1x35
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaLogDirOffline",alertstate="firing"} + 0
         eval_time: 3m
@@ -159,26 +171,13 @@ tests:
         eval_time: 8m
         exp_samples: []
 
-  - name: 'a normal restart raises no alert, even if another exporter has never reached that broker'
-    interval: 15s
-    input_series:
-      - series: kafka_ha_alert_state{job="k",instance="a",broker="3",alertname="KafkaBrokerDown",agreement="all"}
-        values: 0x20 1x1 0x37
-      - series: kafka_ha_alert_state{job="k",instance="cut off",broker="3",alertname="KafkaBrokerDown",agreement="all"}
-        values: 2x60
-    promql_expr_test:
-      - expr: ALERTS{alertname="KafkaBrokerDown",alertstate="firing"} + 0
-        eval_time: 5m15s
-        exp_samples: []
-      - expr: ALERTS{alertname="KafkaBrokerDown",alertstate="firing"} + 0
-        eval_time: 5m30s
-        exp_samples: []
-
   - name: 'KafkaBrokerCrashLooping: fires, outlasts a gap in the series, resolves'
     interval: 15s
     input_series:
       - series: kafka_ha_alert_state{job="kafka",instance="a",broker="3",alertname="KafkaBrokerCrashLooping",agreement="any"}
         values: 0x3 1 2x6 stale _x7 0x8
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",broker="3",alertname="KafkaBrokerCrashLooping"}
+        values: _x5 1x6 stale _x7 0x8
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaBrokerCrashLooping",alertstate="firing"} + 0
         eval_time: 45s

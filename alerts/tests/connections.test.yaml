@@ -5,11 +5,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'no_new_connections replaces KafkaBrokerDown, and needs every exporter to agree'
@@ -23,6 +19,10 @@ tests:
         values: 2x8 0x8
       - series: kafka_ha_alert_state{job="pay",instance="b",broker="3",alertname="KafkaBrokerNotAcceptingConnections",agreement="all"}
         values: '0x17'
+      - series: kafka_ha_alert_firing{job="pay",instance="a",broker="2",alertname="KafkaBrokerNotAcceptingConnections"}
+        values: 1x8 0x8
+      - series: kafka_ha_alert_firing{job="pay",instance="a",broker="3",alertname="KafkaBrokerNotAcceptingConnections"}
+        values: 1x8 0x8
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaBrokerNotAcceptingConnections",alertstate="firing"} + 0
         eval_time: 1m
@@ -49,6 +49,10 @@ tests:
         values: 2x8 0x8
       - series: kafka_ha_alert_state{job="pay",instance="b",broker="3",alertname="KafkaHaCannotConnect",agreement="all"}
         values: '0x17'
+      - series: kafka_ha_alert_firing{job="pay",instance="a",broker="2",alertname="KafkaHaCannotConnect"}
+        values: 1x8 0x8
+      - series: kafka_ha_alert_firing{job="pay",instance="a",broker="3",alertname="KafkaHaCannotConnect"}
+        values: 1x8 0x8
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaHaCannotConnect",alertstate="firing"} + 0
         eval_time: 1m

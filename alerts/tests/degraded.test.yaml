@@ -5,11 +5,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'both conditions of a stall are one alert'
@@ -19,6 +15,8 @@ tests:
         values: 2x4
       - series: kafka_ha_alert_state{job="k",instance="a",alertname="KafkaAcksAllWritesStalled",agreement="all"}
         values: 2x4
+      - series: kafka_ha_alert_firing{job="k",instance="a",alertname="KafkaAcksAllWritesStalled"}
+        values: 1x4
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaAcksAllWritesStalled",alertstate="firing"} + 0
         eval_time: 30s
@@ -42,6 +40,8 @@ tests:
         values: 2x2 stale _x2 2 0x4
       - series: kafka_ha_alert_state{job="k",instance="b",alertname="KafkaAcksAllWritesStalled",agreement="any"}
         values: '0x12'
+      - series: kafka_ha_alert_firing{job="k",instance="a",alertname="KafkaAcksAllWritesStalled"}
+        values: 1x2 stale _x2 1 0x4
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="KafkaAcksAllWritesStalled",alertstate="firing"})
         eval_time: 150s
@@ -71,37 +71,13 @@ tests:
         eval_time: 2m
         exp_samples: []
 
-  - name: 'healthy metadata resolves an unknown stall only if offsets are no longer monitored'
-    interval: 30s
-    input_series:
-      - series: 'kafka_ha_alert_all_checked{job="failing",instance="a",alertname="KafkaAcksAllWritesStalled"}'
-        values: '0x30'
-      - series: 'kafka_ha_alert_all_checked{job="disabled",instance="a",alertname="KafkaAcksAllWritesStalled"}'
-        values: '1x30'
-      - series: kafka_ha_alert_state{job="failing",instance="a",alertname="KafkaAcksAllWritesStalled",agreement="any"}
-        values: 2x2 stale
-      - series: kafka_ha_alert_state{job="failing",instance="a",alertname="KafkaAcksAllWritesStalled",agreement="all"}
-        values: '0x30'
-      - series: kafka_ha_alert_state{job="disabled",instance="a",alertname="KafkaAcksAllWritesStalled",agreement="any"}
-        values: 2x2 stale
-      - series: kafka_ha_alert_state{job="disabled",instance="a",alertname="KafkaAcksAllWritesStalled",agreement="all"}
-        values: '0x30'
-    promql_expr_test:
-      - expr: count by (job) (ALERTS{alertname="KafkaAcksAllWritesStalled",alertstate="firing"})
-        eval_time: 4m
-        exp_samples:
-          - { labels: '{job="failing"}', value: 1 }
-          - { labels: '{job="disabled"}', value: 1 }
-      - expr: count by (job) (ALERTS{alertname="KafkaAcksAllWritesStalled",alertstate="firing"})
-        eval_time: 12m
-        exp_samples:
-          - { labels: '{job="failing"}', value: 1 }
-
   - name: 'a degraded broker fires with its id'
     interval: 30s
     input_series:
       - series: kafka_ha_alert_state{job="k",instance="a",broker="3",alertname="KafkaBrokerDegraded",agreement="any"}
         values: 2x4
+      - series: kafka_ha_alert_firing{job="k",instance="a",broker="3",alertname="KafkaBrokerDegraded"}
+        values: 1x4
     promql_expr_test:
       - expr: count by (broker) (ALERTS{alertname="KafkaBrokerDegraded",alertstate="firing"})
         eval_time: 0s
@@ -126,6 +102,8 @@ tests:
         values: 1 2x2 stale _ 0
       - series: kafka_ha_alert_state{job="k",instance="a",broker="1",alertname="KafkaPartitionsUnderReplicated",agreement="any"}
         values: '0x6'
+      - series: kafka_ha_alert_firing{job="k",instance="a",broker="2",alertname="KafkaPartitionsUnderReplicated"}
+        values: _ 1x2 stale _ 0
     promql_expr_test:
       - expr: count by (broker) (ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})
         eval_time: 0s
@@ -154,6 +132,8 @@ tests:
         values: 1x6
       - series: kafka_ha_alert_state{job="k",instance="b",broker="2",alertname="KafkaPartitionsUnderReplicated",agreement="any"}
         values: 2x6
+      - series: kafka_ha_alert_firing{job="k",instance="b",broker="2",alertname="KafkaPartitionsUnderReplicated"}
+        values: 1x6
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})
         eval_time: 2m

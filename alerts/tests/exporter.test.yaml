@@ -4,11 +4,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'KafkaHaBlind: fires when brokers respond but the topology cannot be read, resolves'
@@ -16,6 +12,8 @@ tests:
     input_series:
       - series: kafka_ha_alert_state{job="kafka-ha",instance="a",source="topology",alertname="KafkaHaBlind",agreement="all"}
         values: 0x3 1x4 2x2 0x30
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",source="topology",alertname="KafkaHaBlind"}
+        values: _x9 1x2 0x30
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaHaBlind",alertstate="firing"} + 0
         eval_time: 2m
@@ -38,6 +36,8 @@ tests:
         values: 1x4 2x35
       - series: kafka_ha_alert_state{job="kafka-ha",instance="b",kafka_cluster="y",source="topology",alertname="KafkaHaBlind",agreement="all"}
         values: '0x40'
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",kafka_cluster="y",source="topology",alertname="KafkaHaBlind"}
+        values: _x5 1x35
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaHaBlind",alertstate="firing"} + 0
         eval_time: 5m
@@ -50,6 +50,8 @@ tests:
         values: 1x4 2x10
       - series: kafka_ha_alert_state{job="kafka-ha",instance="b",source="topology",alertname="KafkaHaBlind",agreement="all"}
         values: 1x15
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",source="topology",alertname="KafkaHaBlind"}
+        values: _x5 1x10
     promql_expr_test:
       - expr: count(ALERTS{alertname="KafkaHaBlind",alertstate="firing"})
         eval_time: 2m
@@ -86,8 +88,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka-ha, instance: a, source: sessions }
             exp_annotations:
               summary: An exporter's source is stale.
-              description: "Source sessions of a last returned usable data 2m 30s ago. The metrics that depend on it are absent. Check the exporter's log."
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahasourcestale
+              description: 'kafka-ha: The exporter at a has had no usable data from its source sessions for 2m 30s. The metrics that depend on it are absent. Its log has the error.'
       - { eval_time: 10m, alertname: KafkaHaSourceStale }
 
   - name: 'KafkaHaSourceStale: silent for sources that never worked, are fresh, or need a controller while there is none'
@@ -129,8 +130,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka, instance: a }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'The exporter at a (kafka) cannot be scraped. It responds even when Kafka is down, so check its process, host and network.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
+              description: 'The exporter at a (kafka) does not respond. Check its process, host and network.'
       - { eval_time: 4m, alertname: KafkaHaExporterDown }
       # The other exporter still watches the cluster.
       - { eval_time: 2m15s, alertname: KafkaHaNoExporter }
@@ -142,8 +142,8 @@ tests:
       - { series: 'up{job="monitoring/kafka-ha-exporter",namespace="monitoring",instance="b"}', values: '1x40' }
       - series: 'kafka_ha_cluster_reachable{job="monitoring/kafka-ha-exporter",namespace="monitoring",instance="b"}'
         values: '1x40'
-      - series: kafka_ha_alert_all_checked{job="monitoring/kafka-ha-exporter",namespace="monitoring",instance="b"}
-        values: 1x40
+      - series: kafka_ha_alert_firing_series{job="monitoring/kafka-ha-exporter",namespace="monitoring",instance="b"}
+        values: '0x40'
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -172,10 +172,13 @@ tests:
       - { series: 'kafka_ha_cluster_reachable{job="kafka",instance="pay-2",kafka_cluster="pay"}', values: '1x3 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="kafka",instance="web-1",kafka_cluster="web"}', values: '0x40' }
       # Without these, KafkaHaNoDecisions would fire first, and the description would list it.
-      - series: 'kafka_ha_alert_all_checked{job="kafka",instance="pay-1",kafka_cluster="pay"}'
-        values: '1x3 stale _x15 1x20'
-      - { series: 'kafka_ha_alert_all_checked{job="kafka",instance="pay-2",kafka_cluster="pay"}', values: '1x3 stale' }
-      - { series: 'kafka_ha_alert_all_checked{job="kafka",instance="web-1",kafka_cluster="web"}', values: '0x40' }
+      - series: 'kafka_ha_alert_firing_series{job="kafka",instance="pay-1",kafka_cluster="pay"}'
+        values: '0x3 stale _x15 0x20'
+      - {
+          series: 'kafka_ha_alert_firing_series{job="kafka",instance="pay-2",kafka_cluster="pay"}',
+          values: '0x3 stale',
+        }
+      - { series: 'kafka_ha_alert_firing_series{job="kafka",instance="web-1",kafka_cluster="web"}', values: '0x40' }
     alert_rule_test:
       - { eval_time: 3m45s, alertname: KafkaHaNoExporter }
       - eval_time: 4m
@@ -184,8 +187,7 @@ tests:
           - exp_labels: { severity: critical, component: exporter, job: kafka, kafka_cluster: pay }
             exp_annotations:
               summary: No exporter is watching the cluster.
-              description: 'Prometheus cannot scrape any exporter of pay, so its other alerts cannot begin or resolve. Start an exporter.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahanoexporter
+              description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
       - { eval_time: 6m, alertname: KafkaHaNoExporter }
 
   - name: 'KafkaHaNoExporter: fires once if no exporter of a job has ever responded'
@@ -198,16 +200,11 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="KafkaHaNoExporter",job="kafka-ha"}', value: 1 }]
 
-  - name: 'KafkaHaNoExporter: silent when pods are replaced, the job or cluster is renamed, or one exporter still responds'
+  - name: 'KafkaHaNoExporter: silent when pods are replaced, or one exporter still responds'
     interval: 15s
     input_series:
       - { series: 'kafka_ha_cluster_reachable{job="pods",instance="old"}', values: '1x3 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="pods",instance="new"}', values: '_x12 1x40' }
-      - { series: 'kafka_ha_cluster_reachable{job="old name",instance="a"}', values: '1x3 stale' }
-      - { series: 'kafka_ha_cluster_info{job="old name",instance="a",cluster_id="x"}', values: '1x3 stale' }
-      - { series: 'kafka_ha_cluster_reachable{job="new name",instance="a",kafka_cluster="pay"}', values: '_x4 1x60' }
-      - series: 'kafka_ha_cluster_info{job="new name",instance="a",kafka_cluster="pay",cluster_id="x"}'
-        values: '_x4 1x60'
       # The label comes from --kafka.labels cluster=pay, so Prometheus' own series `up` does not have it.
       - { series: 'up{job="two",instance="a"}', values: '1x3 0x60' }
       - { series: 'kafka_ha_cluster_reachable{job="two",instance="a",cluster="pay"}', values: '1x3 stale' }
@@ -232,7 +229,6 @@ tests:
             exp_annotations:
               summary: Several clusters have the same labels and hide each other's alerts.
               description: '2 clusters have the labels of kafka, so a healthy broker in one cluster hides a failed broker with the same id in another. Give each cluster its own name: --kafka.labels kafka_cluster=NAME.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaclustersmixed
       - { eval_time: 26m, alertname: KafkaHaClustersMixed }
 
   - name: 'KafkaHaClustersMixed: silent for several exporters of one cluster, and namespaces with a job of the same name'
@@ -258,8 +254,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter }
             exp_annotations:
               summary: Prometheus has these alert rules, but scrapes no kafka-ha-exporter.
-              description: 'This Prometheus has scraped no kafka-ha-exporter for 6 hours, so no Kafka alert can fire. Add the exporter to the scrape configuration. If this Prometheus is not meant to monitor Kafka, remove the rules.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaneverscraped
+              description: 'No Kafka alert can fire. Add the exporter to the scrape configuration.'
       - { eval_time: 41m, alertname: KafkaHaNeverScraped }
 
   - name: 'KafkaHaNeverScraped: silent while a known exporter is down'
@@ -282,6 +277,5 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka-ha, instance: a }
             exp_annotations:
               summary: An exporter cannot use its state file.
-              description: 'a does not save its state. After a restart in an outage it would not know which broker to start first. Its status page and its log show the file, the cause and the fix.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahastatefileunusable
+              description: 'kafka-ha: The exporter at a does not save its state, so a restart can end its alerts early. Its log has the error.'
       - { eval_time: 9m, alertname: KafkaHaStateFileUnusable }

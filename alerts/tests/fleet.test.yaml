@@ -5,11 +5,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'a healthy fleet raises no alert, although the target of its process has no cluster'
@@ -20,8 +16,8 @@ tests:
       - { series: 'up{job="k",instance="a",kafka_cluster="pay"}', values: '1x160' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="pay"}', values: '1x160' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}', values: '1x160' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x160
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: '0x160'
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[35m]))
         eval_time: 35m
@@ -64,14 +60,14 @@ tests:
       - { series: 'up{job="k",instance="b",kafka_cluster="logs"}', values: '1x80' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="logs"}', values: '1x80' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="logs"}', values: '1x80' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale _x23 1x20
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="shop"}
-        values: 1x3 stale _x23 1x20
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="logs"}
-        values: 1x3 stale _x23 1x20
-      - series: kafka_ha_alert_all_checked{job="k",instance="b",kafka_cluster="logs"}
-        values: 1x80
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale _x23 0x20
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
+        values: 0x3 stale _x23 0x20
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="logs"}
+        values: 0x3 stale _x23 0x20
+      - series: kafka_ha_alert_firing_series{job="k",instance="b",kafka_cluster="logs"}
+        values: '0x80'
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -86,11 +82,10 @@ tests:
       - eval_time: 5m
         alertname: KafkaHaExporterDown
         exp_alerts:
-          - exp_labels: { severity: warning, component: exporter, job: k, instance: a, scope: fleet }
+          - exp_labels: { severity: warning, component: exporter, job: k, instance: a }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'The exporter at a (k) cannot be scraped. It responds even when Kafka is down, so check its process, host and network. Clusters that it watched: 3.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
+              description: 'The exporter at a (k) does not respond. It watched logs, pay, shop. Check its process, host and network.'
 
   - name: 'a process whose targets vanish pages for each cluster'
     interval: 15s
@@ -103,10 +98,10 @@ tests:
       - { series: 'up{job="k",instance="a",kafka_cluster="shop"}', values: '1x3 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="shop"}', values: '1x3 stale' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="shop"}', values: '1x3 stale' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="shop"}
-        values: 1x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
+        values: 0x3 stale
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -143,10 +138,12 @@ tests:
         values: 1x80
       - series: kafka_ha_alert_state{job="k",instance="a",kafka_cluster="pay",alertname="KafkaPartitionsLeaderless",agreement="any"}
         values: 2x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="b",kafka_cluster="shop"}
+        values: '0x80'
+      - series: kafka_ha_alert_firing{job="k",instance="a",kafka_cluster="pay",alertname="KafkaPartitionsLeaderless"}
         values: 1x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="b",kafka_cluster="shop"}
-        values: 1x80
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -170,10 +167,10 @@ tests:
           series: 'kafka_ha_trouble_planned{job="k",instance="a",kafka_cluster="shop",trouble="broker_down",broker="1"}',
           values: '1x80',
         }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="shop"}
-        values: 1x80
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
+        values: '0x80'
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -187,8 +184,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a, kafka_cluster: pay }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'The exporter at a (k) cannot be scraped for pay. The process responds, so check its log for errors about this cluster.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
+              description: 'The exporter at a (k) does not respond for pay. Check its process, host and network.'
 
   - name: 'a cluster that Prometheus has no target for pages'
     interval: 15s
@@ -203,8 +199,7 @@ tests:
           - exp_labels: { severity: critical, component: exporter, job: k, kafka_cluster: pay }
             exp_annotations:
               summary: No exporter is watching the cluster.
-              description: 'Prometheus cannot scrape any exporter of pay, so its other alerts cannot begin or resolve. a is running and lists this cluster: check its log, and that Prometheus scrapes the targets of its /sd.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahanoexporter
+              description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
 
   - name: 'an added cluster raises no alert, whether its target comes 2 minutes early or late'
     interval: 15s
@@ -217,10 +212,10 @@ tests:
       - { series: 'up{job="k",instance="a",kafka_cluster="late"}', values: '_x8 1x80' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="a",kafka_cluster="late"}', values: '_x8 1x80' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="late"}', values: '1x80' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="early"}
-        values: _x8 1x80
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="late"}
-        values: _x8 1x80
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="early"}
+        values: _x8 0x80
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="late"}
+        values: _x8 0x80
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[10m]))
         eval_time: 10m
@@ -242,18 +237,18 @@ tests:
       - { series: 'up{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="shop"}', values: '_x21 1x80' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="shop"}
-        values: 1x20 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="b",kafka_cluster="shop"}
-        values: _x21 1x80
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
+        values: 0x20 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="b",kafka_cluster="shop"}
+        values: _x21 0x80
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[20m]))
         eval_time: 20m
         exp_samples: []
 
-  - name: 'the alerts of a removed cluster resolve'
+  - name: 'the alerts of a removed cluster resolve within 5 minutes'
     interval: 15s
     input_series:
       - series: up{job="k",instance="a"}
@@ -276,9 +271,11 @@ tests:
         values: 0x27 stale
       - series: kafka_ha_alert_state{job="k",instance="a",kafka_cluster="pay",alertname="KafkaPartitionsLeaderless",agreement="any"}
         values: 2x27 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="shop"}
-        values: 1x80
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="shop"}
+        values: '0x80'
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x27 stale
+      - series: kafka_ha_alert_firing{job="k",instance="a",kafka_cluster="pay",alertname="KafkaPartitionsLeaderless"}
         values: 1x27 stale
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
@@ -287,11 +284,7 @@ tests:
           - { labels: '{alertname="KafkaPartitionsLeaderless",kafka_cluster="pay"}', value: 1 }
           - { labels: '{alertname="KafkaHaStateFileUnusable",kafka_cluster="pay"}', value: 1 }
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
-        eval_time: 7m15s
-        exp_samples:
-          - { labels: '{alertname="KafkaHaStateFileUnusable",kafka_cluster="pay"}', value: 1 }
-      - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
-        eval_time: 11m
+        eval_time: 12m
         exp_samples: []
 
   - name: 'a cluster that was removed and added again pages when its process dies'
@@ -308,8 +301,8 @@ tests:
           series: 'kafka_ha_cluster_configured{job="k",instance="a",kafka_cluster="pay"}',
           values: '1x3 stale _x11 1x7 stale',
         }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale _x11 1x7 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale _x11 0x7 stale
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (count_over_time(ALERTS{alertstate="firing"}[6m]))
         eval_time: 6m
@@ -332,17 +325,17 @@ tests:
       - { series: 'up{job="k",instance="b",kafka_cluster="pay"}', values: '_x4 1x1 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="k",instance="b",kafka_cluster="pay"}', values: '_x4 1x1 stale' }
       - { series: 'kafka_ha_cluster_configured{job="k",instance="b",kafka_cluster="pay"}', values: '_x4 1x1 stale' }
-      - series: kafka_ha_alert_all_checked{job="k",instance="a",kafka_cluster="pay"}
-        values: 1x3 stale
-      - series: kafka_ha_alert_all_checked{job="k",instance="b",kafka_cluster="pay"}
-        values: _x4 1x1 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="a",kafka_cluster="pay"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing_series{job="k",instance="b",kafka_cluster="pay"}
+        values: _x4 0x1 stale
     promql_expr_test:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertstate="firing"})
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="KafkaHaNoExporter",kafka_cluster="pay"}', value: 1 }
 
-  - name: 'KafkaHaConfigReloadFailed: fires once for the process, lasts while it is down, resolves'
+  - name: 'KafkaHaConfigReloadFailed: fires once for the process, outlasts a restart, resolves'
     interval: 15s
     input_series:
       - { series: 'up{job="k",instance="a"}', values: '1x29 0x13 1x20' }
@@ -353,7 +346,7 @@ tests:
         eval_time: 5m45s
         exp_samples: []
       - expr: count by (alertname) (ALERTS{alertname="KafkaHaConfigReloadFailed",alertstate="firing"})
-        eval_time: 10m30s
+        eval_time: 9m
         exp_samples:
           - { labels: '{alertname="KafkaHaConfigReloadFailed"}', value: 1 }
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaHaConfigReloadFailed",alertstate="firing"})
@@ -366,8 +359,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a }
             exp_annotations:
               summary: An exporter could not reload its configuration.
-              description: 'The exporter at a (k) rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
+              description: 'k: The exporter at a rejected its new configuration, and may not start with it. Its log has the error.'
 
   - name: 'KafkaHaConfigReloadFailed: names the cluster if the exporter has only one'
     interval: 15s
@@ -380,8 +372,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a, kafka_cluster: pay }
             exp_annotations:
               summary: An exporter could not reload its configuration.
-              description: 'The exporter at a (pay) rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
+              description: 'pay: The exporter at a rejected its new configuration, and may not start with it. Its log has the error.'
 
   - name: 'an alert about one cluster resolves although the scrape of another cluster fails'
     interval: 15s
@@ -430,8 +421,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a, kafka_cluster: pay }
             exp_annotations:
               summary: An exporter cannot read log files.
-              description: "a (pay) cannot read some of the log files that it follows: 1 (/pay.log). Correct the path or the permissions. The exporter's log has the error."
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahalognotread
+              description: 'pay: The exporter at a cannot read a log file that it follows. Its status page has the path and the error.'
 
   - name: 'KafkaHaSourceStale: resolves although the same source of another cluster has never worked'
     interval: 15s
@@ -470,134 +460,3 @@ tests:
       - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaHaSourceStale",alertstate="firing"})
         eval_time: 6m
         exp_samples: []
-
-  - name: 'KafkaBrokerDown: lasts while the topology of only another cluster is known'
-    interval: 15s
-    input_series:
-      - series: kafka_ha_source_up{job="k",instance="a",kafka_cluster="pay",source="topology"}
-        values: 1x80
-      - series: kafka_ha_broker_expected{job="k",instance="a",kafka_cluster="pay",broker="1"}
-        values: 1x3 stale
-      - series: kafka_ha_broker_expected{job="k",instance="a",kafka_cluster="shop",broker="1"}
-        values: 1x80
-      - series: kafka_ha_alert_state{job="k",instance="a",kafka_cluster="pay",broker="1",alertname="KafkaBrokerDown",agreement="all"}
-        values: 2x3 stale
-    promql_expr_test:
-      - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaBrokerDown",alertstate="firing"})
-        eval_time: 10m
-        exp_samples:
-          - { labels: '{alertname="KafkaBrokerDown",kafka_cluster="pay"}', value: 1 }
-
-  - name: 'the deprecated retention_used: a group and a topic of the same name in another cluster neither hide nor cause it'
-    interval: 1m
-    input_series:
-      - {
-          series: 'kafka_consumergroup_members{job="k",instance="a",kafka_cluster="pay",consumergroup="g"}',
-          values: '1x90',
-        }
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_retention_used_ratio{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t",partition="0"}',
-          values: '0.9x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_lag_seconds{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t",partition="0"}',
-          values: '9000x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="pay",topic="t",partition="0"}',
-          values: '9000x90',
-        }
-      - {
-          series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",kafka_cluster="pay",topic="t",partition="0"}',
-          values: '100x90',
-        }
-      - {
-          series: 'kafka_consumergroup_members{job="k",instance="a",kafka_cluster="prompt",consumergroup="g"}',
-          values: '1x90',
-        }
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="prompt",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_retention_used_ratio{job="k",instance="a",kafka_cluster="prompt",consumergroup="g",topic="t",partition="0"}',
-          values: '0.9x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_lag_seconds{job="k",instance="a",kafka_cluster="prompt",consumergroup="g",topic="t",partition="0"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="prompt",topic="t",partition="0"}',
-          values: '9000x90',
-        }
-      - {
-          series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",kafka_cluster="prompt",topic="t",partition="0"}',
-          values: '100x90',
-        }
-      - {
-          series: 'kafka_consumergroup_members{job="k",instance="a",kafka_cluster="undeleted",consumergroup="g"}',
-          values: '1x90',
-        }
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="undeleted",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_retention_used_ratio{job="k",instance="a",kafka_cluster="undeleted",consumergroup="g",topic="t",partition="0"}',
-          values: '0.9x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_lag_seconds{job="k",instance="a",kafka_cluster="undeleted",consumergroup="g",topic="t",partition="0"}',
-          values: '9000x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="undeleted",topic="t",partition="0"}',
-          values: '9000x90',
-        }
-      - {
-          series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",kafka_cluster="undeleted",topic="t",partition="0"}',
-          values: '0x90',
-        }
-    promql_expr_test:
-      - expr: count by (kafka_cluster) (kafka_ha:consumergroup_topic:retention_used)
-        eval_time: 25m
-        exp_samples:
-          - { labels: '{kafka_cluster="pay"}', value: 1 }
-
-  - name: 'the deprecated never_committed: records in a topic of the same name in another cluster do not cause it'
-    interval: 1m
-    input_series:
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_uncommitted_records{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t",partition="0"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="pay",topic="t",partition="0"}',
-          values: '0+10x90',
-        }
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="idle",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_uncommitted_records{job="k",instance="a",kafka_cluster="idle",consumergroup="g",topic="t",partition="0"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="idle",topic="t",partition="0"}',
-          values: '5x90',
-        }
-    promql_expr_test:
-      - expr: count by (kafka_cluster) (kafka_ha:consumergroup_topic:never_committed)
-        eval_time: 70m
-        exp_samples:
-          - { labels: '{kafka_cluster="pay"}', value: 1 }

@@ -4,14 +4,10 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
-  - name: 'KafkaHaLogNotRead: fires for the exporter whose files are not read, says how many, resolves'
+  - name: 'KafkaHaLogNotRead: fires for the exporter whose files are not read, resolves'
     interval: 15s
     input_series:
       - { series: 'kafka_ha_log_file_up{job="kafka-ha",instance="a",file="/1.log"}', values: '1x3 0x24 1x30' }
@@ -26,8 +22,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka-ha, instance: a }
             exp_annotations:
               summary: An exporter cannot read log files.
-              description: "a cannot read some of the log files that it follows: 2 (/1.log, /2.log). Correct the path or the permissions. The exporter's log has the error."
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahalognotread
+              description: 'kafka-ha: The exporter at a cannot read a log file that it follows. Its status page has the path and the error.'
       - { eval_time: 11m30s, alertname: KafkaHaLogNotRead }
 
   - name: 'KafkaHaLogNotRead: silent while a file is rotated, and where no logs are followed'
@@ -55,8 +50,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka-ha, instance: a }
             exp_annotations:
               summary: An exporter cannot keep up with the logs that it follows.
-              description: 'a has 12MiB of unread logs. Events are counted late, and are lost if rotation deletes them first. Give the exporter more CPU, or find out what fills the logs.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahalogsbehind
+              description: 'kafka-ha: The exporter at a has 12MiB of unread logs. Events are counted late, and are lost if rotation deletes them first. Give the exporter more CPU, or find out what fills the logs.'
       - { eval_time: 11m30s, alertname: KafkaHaLogsBehind }
 
   - name: 'KafkaHaLogsBehind: silent while a backlog is read'
@@ -74,6 +68,8 @@ tests:
       - { series: 'kafka_ha_log_file_up{job="k",instance="a",file="h:1:/a.log",log_origin="h:1"}', values: '0x10' }
       - series: kafka_ha_alert_state{job="k",instance="a",address="h:1",alertname="KafkaHaRemoteLogsNotRead",agreement="any"}
         values: '2x7 0x3'
+      - series: kafka_ha_alert_firing{job="k",instance="a",address="h:1",alertname="KafkaHaRemoteLogsNotRead"}
+        values: 1x7 0x3
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertname=~"KafkaHaLogNotRead|KafkaHaRemoteLogsNotRead",alertstate="firing"})
         eval_time: 7m

@@ -4,11 +4,7 @@ group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
   - kafka-ha-consumers
-  - kafka-ha-batched
-  - kafka-ha-disks
-  - kafka-ha-targets
   - kafka-ha-exporter
-  - kafka-ha-deprecated
 
 tests:
   - name: 'KafkaQuorumNoFailureMargin: fires at 2 of 3, resolves'
@@ -16,6 +12,8 @@ tests:
     input_series:
       - series: kafka_ha_alert_state{job="kafka-ha",instance="a",kind="zookeeper",alertname="KafkaQuorumNoFailureMargin",agreement="all"}
         values: 0x3 1x7 2x3 0x30
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",kind="zookeeper",alertname="KafkaQuorumNoFailureMargin"}
+        values: _x12 1x3 0x30
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaQuorumNoFailureMargin",alertstate="firing"} + 0
         eval_time: 2m45s
@@ -40,6 +38,8 @@ tests:
         values: '0x60'
       - series: kafka_ha_alert_state{job="kafka-ha",instance="cut off",kafka_cluster="five",kind="kraft",alertname="KafkaQuorumNoFailureMargin",agreement="all"}
         values: 1x7 2x52
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="cut off",kafka_cluster="five",kind="kraft",alertname="KafkaQuorumNoFailureMargin"}
+        values: _x8 1x52
     promql_expr_test:
       - expr: ALERTS{alertname="KafkaQuorumNoFailureMargin",alertstate="firing"} + 0
         eval_time: 2m

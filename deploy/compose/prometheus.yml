@@ -5,7 +5,7 @@ scrape_configs:
   - job_name: kafka-ha
     static_configs:
       - targets: [exporter:10308]
-rule_files: [alerts/plain/kafka-ha.rules.yaml]
+rule_files: [alerts/kafka-ha.rules.yaml]
 alerting:
   alertmanagers:
     - static_configs:

@@ -4,7 +4,7 @@ import { parseDuration } from '../../src/model/time/instant.ts'
 import { alertNames } from '../../src/engine/tracking/faults/alerts.ts'
 import { waitOf, waitText } from '../../src/outputs/rules/waits.ts'
 import { table, withParts } from './markdown.ts'
-import { printedRules, withDefaultSeverity, type Rule } from './printed-rules.ts'
+import { chartRule, printedRules, withDefaultSeverity, type Rule } from './printed-rules.ts'
 
 /**
  * The alert rules as the `rules` command prints them. The files in alerts/ are not read, because they may be stale
@@ -59,7 +59,7 @@ function tableOf(listed: readonly Rule[]): string {
 }
 
 export function alertsPage(current: string): string {
-  const all = [...alertsOf(), ...alertsOf('--canary-slo')]
+  const all = [...alertsOf(), ...alertsOf('--canary-slo'), chartRule]
   const critical = all.filter(({ labels }) => labels['severity'] === 'critical')
   const first = critical.filter(({ alert }) => pageFirst.has(alert))
   const missing = [...pageFirst].filter((name) => !first.some(({ alert }) => alert === name))

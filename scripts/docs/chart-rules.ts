@@ -1,23 +1,21 @@
 /** Generates the table from which the Helm chart renders its rules. */
 import { stringify } from 'yaml'
 import { replicaLabels } from '../../src/model/settings/alerts.ts'
-import { allAlerts, canarySloGroups, mainGroups } from '../../src/outputs/rules/groups.ts'
+import { allAlerts, canarySloGroups, chartGroups } from '../../src/outputs/rules/groups.ts'
 import { extraAnnotations } from '../../src/outputs/rules/lookups.ts'
-import { plainGroups } from '../../src/outputs/rules/plain.ts'
 import { printOptions, templateOf } from '../../src/outputs/rules/rule-file.ts'
 import { defaultSettings, labelsUsedByAlerts } from '../../src/outputs/rules/settings.ts'
 
 export function chartRules(): string {
-  const { runbookUrl, clusterLabels, interval, canaryObjective } = defaultSettings
+  const { clusterLabels, interval, canaryObjective } = defaultSettings
   const table = {
-    defaults: { runbookUrl, clusterLabels, interval, canaryObjective },
+    defaults: { clusterLabels, interval, canaryObjective },
     reservedLabels: labelsUsedByAlerts,
     replicaLabels,
     extraAnnotations,
     alerts: allAlerts.map(({ alert }) => alert),
     groups: {
-      'kafka-ha': templateOf(mainGroups),
-      plain: templateOf(plainGroups),
+      'kafka-ha': templateOf(chartGroups),
       'canary-slo': templateOf(canarySloGroups),
     },
   }

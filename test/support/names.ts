@@ -1,5 +1,4 @@
 import { fleetFamilies, reloadFamilies } from '../../src/outputs/metrics/exporter.ts'
-import { replicaLabels } from '../../src/model/settings/alerts.ts'
 import { labelsOf, typeOf } from './families.ts'
 import { namesUsedBy } from './promql.ts'
 
@@ -13,24 +12,8 @@ const ofPrometheus: ReadonlyMap<string, ReadonlySet<string>> = new Map([
     'ALERTS',
     new Set(['alertname', 'alertstate', 'severity', 'component', 'source', 'broker', 'kind', 'consumergroup']),
   ],
-  ...['state', 'active', 'firing', 'labels', 'deferred_since'].map(
-    (name) => [`kafka_ha:alert:${name}`, labelsOf('kafka_ha_alert_state') ?? new Set<string>()] as const,
-  ),
   ['kafka_ha:canary_objective:ratio', new Set<string>()],
   ['kafka_ha:canary_burn_rate:5m', new Set<string>()],
-  ['kafka_ha:consumergroup_in_use:timestamp_seconds', new Set(['consumergroup'])],
-  ['kafka_ha:consumergroup_last_use:timestamp_seconds', new Set(['consumergroup'])],
-  ...['given_up', 'retention_used', 'beyond_end', 'never_committed'].map(
-    (name) => [`kafka_ha:consumergroup_topic:${name}`, new Set(['consumergroup', 'topic'])] as const,
-  ),
-  ['kafka_ha:consumergroup_topic:labels', new Set(['consumergroup', 'topic', 'routing_id'])],
-  ['kafka_ha:cluster:removed', new Set<string>()],
-  ['kafka_ha:cluster:retired', new Set<string>()],
-  ['kafka_ha:cluster:unwatched', new Set<string>()],
-  ['kafka_ha:exporter:down', new Set(['scope'])],
-  ['kafka_ha:fleet:down', new Set<string>()],
-  ['kafka_ha:replica:expected', new Set(['service'])],
-  ['kafka_ha:runbooks:info', new Set(['url'])],
 ])
 
 /** The families of the process, which are not in a cluster's catalogue. */
@@ -52,7 +35,6 @@ export function bucketLabelsOf(metric: string): ReadonlySet<string> | undefined 
 export function unknownNames(expression: string): readonly string[] {
   const { metrics, grouping } = namesUsedBy(expression)
   const known = new Set(targetLabels)
-  const dropped = expression.includes(`without (${replicaLabels.join(', ')})`) ? replicaLabels : []
   const wrong: string[] = []
   for (const [metric, matched] of metrics) {
     const labels = labelsOf(metric) ?? bucketLabelsOf(metric) ?? ofProcess.get(metric) ?? ofPrometheus.get(metric)
@@ -62,7 +44,6 @@ export function unknownNames(expression: string): readonly string[] {
       if (labels?.has(label) === false && !targetLabels.has(label)) wrong.push(`${metric} has no label ${label}`)
     }
   }
-  for (const label of grouping)
-    if (!known.has(label) && !dropped.includes(label)) wrong.push(`nothing here has a label ${label}`)
+  for (const label of grouping) if (!known.has(label)) wrong.push(`nothing here has a label ${label}`)
   return wrong
 }

@@ -111,7 +111,7 @@ export class KafkaChanges {
 
 /** Families that the timeline omits: the exporter's own resource use and timings, and counters that always grow. */
 const IGNORED =
-  /^(process_|nodejs_|kafka_ha_log_)|_requests_total$|_errors_total$|_seconds_total$|canary_(records|failures)_total$|duration|last_success|build_info|advice_info|broker_config$/
+  /^(process_|nodejs_|kafka_ha_log_)|_requests_total$|_errors_total$|_seconds_total$|canary_(records|failures)_total$|duration|last_success|build_info|broker_config$/
 
 /** A scrape with more changes is summarized in one line. Only a start-up causes that many, never a failover. */
 const MAX_LINES = 40

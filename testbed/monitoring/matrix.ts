@@ -31,7 +31,7 @@ import { redundantNotifications, type Delivery, type Webhook } from './webhook.t
 const HELP = `npm run trial -- alerts [options] SCENARIO... | all
 
 Breaks a real cluster as the drill of that name does, and keeps it broken for some minutes. Reports which alerts fired, which
-receivers were notified, and whether all alerts resolved. Uses the full rules and the shipped routes, with a scrape interval of 15 s.
+receivers were notified, and whether all alerts resolved. Uses the shipped rules and routes, with a scrape interval of 15 s.
 Needs root on Linux.
 
   --kafka VERSION    Default: 2.6.0.
@@ -48,8 +48,7 @@ npm run trial -- alerts [--beside DIR]... [--out DIR] STORY... | stories
 npm run trial -- alerts --judge DIR
 
 Plays an outage until up to seven minutes after its repair. Prints and judges the messages that PagerDuty, Slack and a webhook would
-show, by each route: the recommended rules, the same with a stock Alertmanager, the full rules,
-the direct webhook, and direct alerts. Needs no root.
+show, by each route: the shipped rules, the same with a stock Alertmanager, the direct webhook, and direct alerts. Needs no root.
 
   --beside DIR  Let this built checkout watch the same cluster. Its result does not change the exit code.
   --out DIR     Where the logs, deliveries and transcripts go. Default: a new temporary directory.
@@ -339,9 +338,6 @@ function differences({ expected }: Outage, fired: readonly FiredAlert[]): readon
   return [
     ...missing.map((name) => `${name} did not fire`),
     ...fired.flatMap(({ alert, firedS, notifiedS }) => {
-      // These follow-ups fire for the routes of released Alertmanager files. The shipped routes drop them.
-      if (/^(?:KafkaNextStepsChanged|KafkaOutageWorsened)\b/.test(alert))
-        return notifiedS.size > 0 ? [`${alert} was sent`] : []
       const wanted = expected[alert]
       if (wanted === undefined) return [`${alert} fired`]
       const to = [...notifiedS.keys()].join(' and ') || 'muted'

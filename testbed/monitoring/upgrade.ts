@@ -21,7 +21,7 @@ import { startSidecar } from '../exporter/sidecar.ts'
 
 const HELP = `npm run trial -- upgrade --from DIR [--local-logs]
 
-DIR is a built checkout of an earlier release. Its rules, Alertmanager file, dashboards and sidecars stay in use throughout,
+DIR is a built checkout of an earlier release. Its plain rules, Alertmanager file, dashboards and sidecars stay in use throughout,
 and both exporters get the same flags and state file. Takes about 10 minutes.
 
   --local-logs  the exporter follows the log files itself, as it must before 1.4.0
@@ -38,7 +38,7 @@ const HOLD_MS = 120_000
  */
 const requiredSeries = {
   'the exporter does not fire the alert': 'kafka_ha_alert_state{alertname="KafkaPartitionsLeaderless"} == 2',
-  'the rules find no text for the alert': 'kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"} > 0',
+  'the rules find no text for the alert': 'kafka_ha_alert_firing_text_id{alertname="KafkaPartitionsLeaderless"} > 1',
   'the state file is not in use': 'kafka_ha_state_file_up == 1',
 }
 
@@ -123,7 +123,7 @@ async function play(
     files: directory,
     exporters: [`127.0.0.1:${port}`],
     every: '15s',
-    ruleFile: join(earlier, 'alerts/kafka-ha.rules.yaml'),
+    ruleFile: join(earlier, 'alerts/plain/kafka-ha.rules.yaml'),
     routing: stringify({ ...shipped, receivers: shipped.receivers.map((each) => redirected(each, receivers.url)) }),
   })
   if (monitoring?.alertmanager === undefined) throw new MissingTool('Install Prometheus and Alertmanager.')

@@ -76,8 +76,8 @@ export async function drawReadmePictures(
 
 /** Writes the rules that the manual recommends, so that the picture shows their alerts. */
 async function plainRules(directory: string): Promise<string> {
-  const { code, stdout, stderr } = await runSubcommand(['rules', '--plain'])
-  if (code !== 0) throw new Error(`no plain rules: ${stderr}`)
+  const { code, stdout, stderr } = await runSubcommand(['rules'])
+  if (code !== 0) throw new Error(`no rules: ${stderr}`)
   const file = join(directory, 'plain.rules.yaml')
   writeFileSync(file, stdout)
   return file

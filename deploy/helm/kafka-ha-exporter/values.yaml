@@ -114,11 +114,8 @@ rules:
   # The URL of your copy of docs/runbooks.md, to which each alert links. The exporter serves a copy at /runbook.
   runbooks: ''
   # The next settings are those of `kafka-ha-exporter rules` (docs/alerts.md#adapting-the-rules).
-  # true is recommended for one replica with persistence, and needed for Thanos, Mimir and vmalert. false gives the full
-  # rules, which are for several exporters on one cluster (docs/alerts.md).
+  # true leaves out the two lines of each rule by which a second exporter can veto an alert.
   plain: false
-  # false leaves out the recording rules that no alert reads.
-  deprecated: true
   # false keeps only the summary, the description and the links, which halves an alert's queries.
   extraAnnotations: true
   # Restricts the rules to the exporters with these target labels, as in 'namespace="kafka",job=~"pay.*"'.
@@ -129,7 +126,7 @@ rules:
   alertLabels: {}
   # Changes an alert's severity or disables it, as in { KafkaBrokerDown: critical, KafkaHaLogsBehind: 'off' }.
   severities: {}
-  # How often the rules for outages run, from 5s to 60s.
+  # How often the rules about Kafka run, from 5s to 60s.
   interval: 5s
   # Also record the series of kafka-lag-exporter and klag-exporter (docs/migration.md).
   lagExporters: false

@@ -75,7 +75,6 @@ export function adviceWithCautions(situation: Situation, shown: readonly Step[],
 interface Brevity {
   readonly maxLength?: number
   readonly steps?: readonly Step[]
-  readonly omitsCommands?: boolean
   readonly omitsReasons?: boolean
   /** The cautions besides those of the steps. By default, those of the alerts. */
   readonly cautions?: readonly Caution[]
@@ -103,7 +102,6 @@ export function briefAdviceOf(
   {
     maxLength = maxNotificationAdvice,
     steps = nextSteps(situation),
-    omitsCommands = false,
     omitsReasons = false,
     cautions,
     pointer = 'The status page has the further steps.',
@@ -119,7 +117,7 @@ export function briefAdviceOf(
     const whole = [...opening, ...withEachCautionOnce(advice), ...more].map(sentence)
     const sentences = omitsReasons ? whole.map(withoutReason) : whole
     const [full, plain] = [textOf(sentences), textWithoutCommands(sentences)]
-    if (full.length <= maxLength && !omitsCommands) return full
+    if (full.length <= maxLength) return full
     if (plain.length <= maxLength || kept <= 1) return plain
   }
 }

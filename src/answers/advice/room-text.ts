@@ -63,7 +63,7 @@ const remedies: Readonly<Record<Storage, DiskSpaceRemedy>> = {
 
 /**
  * Says how to make room on the disks of these steps. The text has no sizes, and sorts topics by name, because each new
- * text is a new series of kafka_ha_advice_info.
+ * text is a new series of kafka_ha_alert_description.
  */
 export function roomSentences(steps: readonly Step[], situation: Situation): readonly string[] {
   const { isManaged, reassignments } = situation.judgement.service

@@ -16,21 +16,17 @@ import {
 export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 
 Prints Prometheus alert rules for your settings. It needs no cluster and no running exporter.
-By default it prints the full rules, for several exporters on one cluster. If each cluster has one exporter, add --plain.
 
-  --plain                   Print the plain rules, recommended for one exporter with a state file for each cluster.
-                            They also suit Thanos, Mimir and vmalert.
-  --no-deprecated           Leave out the recording rules that no alert reads.
   --no-extra-annotations    Keep only the summary, the description and the links, which halves an alert's queries.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
-                            Without it, the plain rules link to the exporter, and the full rules to example.com.
+                            Without it, the alerts about Kafka link to the exporter.
   --selector=MATCHERS       Only the exporters with these target labels, such as 'env="prod",job=~"kafka.*"'.
   --cluster-labels=NAMES  + The labels that distinguish clusters. kafka_cluster is always one of them.
                             Default: ${defaultSettings.clusterLabels.join(',')}.
   --labels=NAME=VALUE     + Add this label to every alert.
   --severity=ALERT=VALUE  + Change an alert's severity. The value off leaves the alert out.
-  --interval=TIME           How often the rules for outages, or all plain rules about Kafka, run:
-                            from 5s (default) to 60s.
+  --interval=TIME           How often the rules about Kafka run: from 5s (default) to 60s.
+  --plain                   Leave out the two lines of each rule by which a second exporter can veto an alert.
   --canary-slo              Print the optional rules for the canary's error budget instead.
   --canary-objective=RATIO  Their objective. Default: ${defaultSettings.canaryObjective}.
   --format=FORMAT           rules (default), prometheusrule, or alertmanager for an example configuration.
@@ -45,7 +41,7 @@ waits: see its --alert.wait and --alert.wait-in-rules.
 Exit code: 0, or 2 for a wrong setting. Nothing is printed then.
 
 Examples:
-  kafka-ha-exporter rules --plain > kafka-ha.rules.yaml
+  kafka-ha-exporter rules > kafka-ha.rules.yaml
   kafka-ha-exporter rules --runbook-url=https://ops.example.com/kafka/runbook > kafka-ha.rules.yaml
   kafka-ha-exporter rules --labels=team=streaming --severity=KafkaBrokerDown=critical,KafkaHaLogsBehind=off
   kafka-ha-exporter rules --format=prometheusrule --metadata-labels=release=kube-prometheus-stack --interval=30s
@@ -57,18 +53,18 @@ const formats = ['rules', 'prometheusrule', 'alertmanager'] as const
 export interface RulesOptions {
   readonly format: (typeof formats)[number]
   readonly isCanarySlo: boolean
-  readonly isPlain: boolean
-  readonly hasDeprecated: boolean
   readonly settings: RuleSettings
   readonly resource: Resource
 }
 
 const singleFlags = ['runbook-url', 'selector', 'interval', 'canary-objective', 'format', 'name', 'namespace']
 const listFlags = ['cluster-labels', 'labels', 'severity', 'metadata-labels']
-const switches = ['canary-slo', 'plain', 'no-deprecated', 'no-extra-annotations']
+const switches = ['canary-slo', 'plain', 'no-extra-annotations']
 const flags = [...singleFlags, ...listFlags, ...switches]
 
 export const knownSeverities = ['critical', 'warning', 'off']
+
+const removedAlerts = ['KafkaNextStepsChanged', 'KafkaOutageWorsened', 'KafkaHaExporterOutdated']
 
 const labelName = /^(?!__)[a-zA-Z_]\w*$/
 
@@ -96,6 +92,7 @@ export function parseRulesOptions(argv: readonly string[]): {
   }
   const clusterLabels = read('cluster-labels', defaultSettings.clusterLabels, clusterLabelsOf)
   const settings = {
+    isPlain: given.has('plain'),
     runbookUrl: read('runbook-url', defaultSettings.runbookUrl, urlOf),
     selector: read('selector', [], matchersOf),
     clusterLabels,
@@ -115,9 +112,8 @@ export function parseRulesOptions(argv: readonly string[]): {
   for (const flag of ['name', 'namespace', 'metadata-labels'])
     if (given.has(flag) && format !== 'prometheusrule') problems.push(`--${flag}: needs --format=prometheusrule`)
   if (given.has('canary-objective') && !isCanarySlo) problems.push('--canary-objective: needs --canary-slo')
-  const [isPlain, hasDeprecated] = [given.has('plain'), !given.has('no-deprecated')]
-  if (isPlain && isCanarySlo) problems.push('--canary-slo: needs recording rules, so it has no --plain form')
-  return { options: { format, isCanarySlo, isPlain, hasDeprecated, settings, resource }, problems }
+  if (settings.isPlain && isCanarySlo) problems.push('--canary-slo: needs recording rules, so it has no --plain form')
+  return { options: { format, isCanarySlo, settings, resource }, problems }
 }
 
 function valuesOf(argv: readonly string[], problems: string[]): ReadonlyMap<string, readonly string[]> {
@@ -127,7 +123,9 @@ function valuesOf(argv: readonly string[], problems: string[]): ReadonlyMap<stri
     if (token.kind === 'positional') problems.push(`${JSON.stringify(token.value)}: unexpected argument`)
     if (token.kind !== 'option') continue
     const { name, rawName, value = '' } = token
-    if (!flags.includes(name)) problems.push(`${rawName}: unknown flag${didYouMean(name, flags)}`)
+    if (name === 'no-deprecated')
+      problems.push(`${rawName}: removed in 2.0.0 with the deprecated series. Leave it out.`)
+    else if (!flags.includes(name)) problems.push(`${rawName}: unknown flag${didYouMean(name, flags)}`)
     else if (switches.includes(name) !== (value === ''))
       problems.push(`${rawName}: ${value === '' ? 'needs a value' : 'takes no value'}`)
     else if (values.has(name) && !listFlags.includes(name)) problems.push(`${rawName}: given more than once`)
@@ -207,6 +205,7 @@ function severitiesOf(text: string): RuleSettings['severities'] {
   const names = allAlerts.map(({ alert }) => alert)
   const pairs = pairsOf(text, 'KafkaBrokerDown=critical')
   for (const [name, value] of pairs) {
+    if (removedAlerts.includes(name)) refuse(`the alert ${name} was removed in 2.0.0. Leave it out.`)
     if (!names.includes(name)) refuse(`there is no alert ${name}${didYouMean(name, names)}`)
     if (!/^[\w-]+$/.test(value)) refuse(`the severity of ${name} must be one word, such as critical, warning or off`)
     const meant = value === 'false' ? 'off' : nearest(value, knownSeverities)

@@ -1,9 +1,7 @@
 /** Keeps what Prometheus' rules read from the exporter: the decision on each alert, and the texts of those that fire. */
 import { createHash } from 'node:crypto'
-import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
-import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
-import { deferralsOf, type AlertDeferral } from '../../engine/tracking/alert-lifecycle/deferrals.ts'
+import { limited } from '../../engine/tracking/alert-lifecycle/limits.ts'
 import {
   alertKeyOf,
   withInherited,
@@ -11,24 +9,26 @@ import {
   type InheritedAlert,
 } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { HeldAlerts, type ReportedAlert } from '../../engine/tracking/alert-lifecycle/held.ts'
-import { memoize } from '../../model/helpers/memoize.ts'
 import { alertSection } from '../state-file/alerts-section.ts'
 import type { State } from '../../engine/store.ts'
-import { alertRules, isAboutGroup, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
+import { isAboutGroup, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { areProbesCurrent } from '../../engine/situation.ts'
 import { alertTextOf, isFixedByNextSteps } from './alert-text.ts'
 import { affectedOf, briefOf, type AlertBrief } from './brief.ts'
 import { chatSafe } from './chat-safe.ts'
 import { groupUrlOf, type RuleLinks } from './links.ts'
-import type { Parts } from './outgoing-alerts.ts'
 
-export interface RuleText extends AlertSubject, Parts {
+export interface RuleText extends AlertSubject {
   /**
    * Identifies this version of the text, and changes with the content. The id keeps the pieces of two versions apart: a
    * series that ends while Prometheus restarts stays visible for 5 minutes, and its piece of the old text would
    * otherwise become part of the new one.
    */
   readonly id: number
+  /** The parts of the description whose change gives the text a new version. */
+  readonly problem: string
+  readonly advice: string
+  readonly affected: string
   readonly brief: AlertBrief
   readonly incidentUrl: string
   /** The page of the consumer group, or the one with the current steps. */
@@ -37,12 +37,6 @@ export interface RuleText extends AlertSubject, Parts {
   readonly runbookUrl: string
   /** When all figures in the text were last accurate (Unix ms). */
   readonly trueAt: number
-}
-
-/** The current next steps, if they have changed since the alerts began. `id` is the same on every exporter. */
-export interface NewSteps {
-  readonly id: number
-  readonly text: RuleText
 }
 
 interface Worded {
@@ -66,8 +60,8 @@ interface Retired {
  */
 const intervalMs = 5_000
 /**
- * How long a replaced text is still exported. A rule may look up an id that another rule group recorded one evaluation
- * earlier.
+ * How long a replaced text is still exported. An alert's annotations may be looked up after the scrape that replaced
+ * its id.
  */
 const keepReplacedMs = 60_000
 const maxReplaced = 3
@@ -83,8 +77,6 @@ const keepFiguresMs = (alerts: number): number => Math.min(Math.max(60_000, 3_00
  * this time, because the worst partition of a slow group changes with every poll.
  */
 const maxKeepGroupTextMs = 120_000
-
-const stepsOf = memoize((state: State) => chatSafe(steadyAdviceOf(state)))
 
 /**
  * Masks the counts and durations in a text, so that only their number of digits remains. The ids of servers, offsets
@@ -117,18 +109,12 @@ export class AlertsForRules {
   readonly #waits: () => ReadonlyMap<string, number>
   #decisions = noDecisions
   #decided: State | undefined
-  #deferrals: readonly AlertDeferral[] | undefined
   #texts: ReadonlyMap<string, Worded> = new Map()
-  /**
-   * The texts of the alerts on which the decision is `firing`. The plain rules can keep further alerts firing, whose
-   * texts are not in this list.
-   */
-  #firingTexts: readonly RuleText[] = []
+  /** The alerts that fired when the texts were last built, including those without a text. */
+  #firingKeys: ReadonlySet<string> = new Set()
   /** The links that the last scrape used. Undefined before the first scrape, when no text is needed. */
   #links: RuleLinks | undefined
   #ofResolved: readonly Retired[] = []
-  #firstSteps: number | 'changed' | undefined
-  #newSteps: NewSteps | undefined
   /**
    * The state for which the texts were last built. The reference is weak, because an old state holds the offsets of all
    * groups.
@@ -155,7 +141,7 @@ export class AlertsForRules {
     this.decisions(state)
     // Build the text of a new alert now, because its notification needs one. By the next scrape its fault may be
     // unknown again, as in a coordinator's failover.
-    const isNew = (alert: ReportedAlert): boolean => alert.isFiring && !this.#texts.has(alertKeyOf(alert))
+    const isNew = (alert: ReportedAlert): boolean => alert.isFiring && !this.#firingKeys.has(alertKeyOf(alert))
     if (this.#links !== undefined && this.held.reported.some(isNew)) this.#update(state, this.#links)
   }
 
@@ -172,32 +158,14 @@ export class AlertsForRules {
       ? nextDecisions(this.#decisions, state, this.#waits())
       : { ...this.#decisions, known: noDecisions.known, unchecked: noDecisions.unchecked }
     this.#decided = state
-    this.#deferrals = undefined
-    this.held.take(this.#decisions, () => this.deferrals(state), state.at.mono)
+    this.held.take(this.#decisions, state.at.mono)
     return this.#decisions
   }
 
-  deferrals(state: State): readonly AlertDeferral[] {
-    const decisions = this.decisions(state)
-    const decided = this.#decided ?? state
-    return (this.#deferrals ??= areProbesCurrent(decided) ? deferralsOf(decided, decisions, this.#waits()) : [])
-  }
-
-  /** The texts of the alerts on which the decision is `firing`. */
-  texts(state: State, links: RuleLinks = {}): readonly RuleText[] {
-    this.#update(state, links)
-    return this.#firingTexts
-  }
-
-  /** The texts of all alerts that the plain rules keep firing, by `alertKeyOf`. They include the result of `texts`. */
-  heldTexts(state: State, links: RuleLinks = {}): ReadonlyMap<string, { readonly text: RuleText }> {
+  /** The texts of the firing alerts, by `alertKeyOf`. An alert beyond the limit of limits.ts has none. */
+  texts(state: State, links: RuleLinks = {}): ReadonlyMap<string, { readonly text: RuleText }> {
     this.#update(state, links)
     return this.#texts
-  }
-
-  /** The next steps if they have changed since the alerts began, as of the last call of `texts`. */
-  get newSteps(): NewSteps | undefined {
-    return this.#newSteps
   }
 
   /** The texts that were replaced or resolved within `keepReplacedMs`, as of the last call of `texts`. */
@@ -215,14 +183,16 @@ export class AlertsForRules {
     const decisions = this.decisions(state)
     const decided = this.#decided ?? state
     if (decided === this.#worded?.deref()) return
-    const firing = firingAlerts(decisions)
-    const alerts = [...keyed([...undecidedAlerts(this.held, decisions, decided), ...firing]).values()]
+    const firing = keyed([...undecidedAlerts(this.held, decisions, decided), ...firingAlerts(decisions)])
+    const alerts = limited(
+      [...firing.values()],
+      [...this.#texts.values()].map(({ text }) => text),
+    )
+    this.#firingKeys = new Set(firing.keys())
     const keepMs = keepFiguresMs(alerts.length)
     const before = this.#texts
     this.#texts = new Map(alerts.map((alert) => [alertKeyOf(alert), this.#word(alert, decided, links, keepMs)]))
     this.#retire(before, decided.at.mono)
-    this.#firingTexts = [...keyed(firing).keys()].flatMap((key) => this.#texts.get(key)?.text ?? [])
-    this.#newSteps = this.#compareSteps(decided)
     this.#worded = new WeakRef(decided)
   }
 
@@ -260,23 +230,6 @@ export class AlertsForRules {
     const replaced = earlier.filter((each) => each.text.id !== id).slice(0, maxReplaced)
     return { text, gist, at, lastSeen, replaced }
   }
-
-  /**
-   * Returns the next steps if they have changed since the alerts began. Only actions are compared, because a changed
-   * wait or caution is not worth a notification.
-   */
-  #compareSteps(state: State): NewSteps | undefined {
-    const withSteps = this.#firingTexts.filter(({ todo }) => todo !== '')
-    const text = withSteps.find(({ name }) => alertRules[name].isUrgent) ?? withSteps[0]
-    if (text === undefined) {
-      this.#firstSteps = undefined
-      return undefined
-    }
-    const actions = nextSteps(state).filter(({ action }) => action !== 'wait')
-    const id = idOf(actions.map((step) => [step.action, step.kind, step.targets.map((target) => target.id)]))
-    this.#firstSteps = (this.#firstSteps ?? id) === id ? id : 'changed'
-    return this.#firstSteps === 'changed' && actions.length > 0 ? { id, text } : undefined
-  }
 }
 
 type Content = Omit<RuleText, keyof AlertSubject | 'id' | 'trueAt'>
@@ -296,7 +249,6 @@ function contentOf(alert: Alert, state: State, links: RuleLinks, lastSeen?: stri
     problem: chatSafe(words.text),
     advice: chatSafe(words.advice),
     affected: hasSteps ? affectedOf(state) : '',
-    todo: hasSteps ? stepsOf(state) : '',
     brief: briefOf(alert, words, state),
     incidentUrl: isFixedByNextSteps(name) ? incidentUrl : '',
     pageUrl: (isAboutGroup(name) ? groupUrlOf(clusterUrl, labels['consumergroup']) : statusUrl) ?? '',
@@ -321,7 +273,7 @@ function firingAlerts({ known, alerts }: Decisions): readonly Alert[] {
 }
 
 /**
- * Builds an `Alert` for each alert that the plain rules keep firing, even if this process has not decided on `firing`.
+ * Builds an `Alert` for each alert that the rules keep firing, even if this process has not decided on `firing`.
  * A new process may already see the fault while its own wait is still running.
  */
 function undecidedAlerts(held: HeldAlerts, { known, alerts }: Decisions, { at }: State): readonly Alert[] {

@@ -124,32 +124,6 @@ export const calmSummary: StatusSummary = {
   cautions: [],
 }
 
-/** What an alert says. Each part but the problem can be empty. */
-export interface Parts {
-  readonly problem: string
-  /** The alert's own advice, which comes before the cluster's steps. */
-  readonly advice: string
-  readonly affected: string
-  readonly todo: string
-}
-
-/** The long text that the rules up to 1.3.0 print as the description, with the annotation that repeats each part. */
-export function descriptionParts({
-  problem,
-  advice,
-  affected,
-  todo,
-}: Parts): readonly (readonly [annotation: 'description' | 'affected' | 'steps', text: string])[] {
-  const steps = [advice, todo].filter((text) => text !== '').join(' ')
-  // Earlier releases' Alertmanager templates look for "Affected:" and "To do:".
-  return [
-    ['description', `${problem}${affected && ' Affected: '}`],
-    ['affected', affected],
-    ['description', steps && ' To do: '],
-    ['steps', steps],
-  ]
-}
-
 /** The texts about the whole cluster. They are memoized, because a hundred alerts may need them at once. */
 const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'> => {
   const findings = findingsOf(state)
@@ -232,9 +206,9 @@ function wordsOf(alert: Alert, state: State, context: AlertContext): AlertTexts 
   // Use the steps of the whole cluster. Narrowing them to the alert's broker would drop the brokers that have to start
   // before it.
   const { affected, todo } = hasClusterSteps(alert) ? clusterTextsOf(state) : calmSummary
-  const parts = descriptionParts({ problem: chatSafe(text), advice: chatSafe(advice), affected, todo })
-  const ownAnnotations = [...parts, ['caution', textOf(cautionsOfAlert(state, name))] as const].filter(
-    ([annotation, part]) => annotation !== 'description' && part !== '',
+  const steps = [chatSafe(advice), todo].filter((part) => part !== '').join(' ')
+  const ownAnnotations = Object.entries({ affected, steps, caution: textOf(cautionsOfAlert(state, name)) }).filter(
+    ([, part]) => part !== '',
   )
   const clusterId = state.judgement.clusterId
   const groupUrl = groupUrlOf(externalUrl, alert.labels['consumergroup'])

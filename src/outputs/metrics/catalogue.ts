@@ -26,7 +26,7 @@ import { timestampFamilies } from './timestamps.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
-import { adviceFamily, nextStepFamily, restartCautionFamily } from './next-steps.ts'
+import { nextStepFamily, restartCautionFamily } from './next-steps.ts'
 import { heldBack, transactionFamilies } from './transactions.ts'
 import { omittedMntrValues, zookeeperFamilies } from './zookeeper.ts'
 import { migrationFamilies } from './migration.ts'
@@ -63,7 +63,6 @@ export function catalogue({
     ...heldAlertFamilies(exporterState),
     nextStepFamily,
     restartCautionFamily,
-    adviceFamily,
     maintenanceFamily,
     ...podFamilies,
     ...marginFamilies,

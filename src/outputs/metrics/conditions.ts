@@ -1,6 +1,6 @@
 /**
- * Families for earlier releases' rules and for users' own: how long each condition has lasted. The exporter measures this itself, so the scrape
- * interval does not matter.
+ * Families for dashboards and users' own rules: how long each condition has lasted. The exporter measures this itself,
+ * so the scrape interval does not matter.
  */
 import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import { faultsOf, type Fault } from '../../engine/tracking/faults/faults.ts'
@@ -25,17 +25,8 @@ function seriesOf({ kind: trouble, subject: { broker = '', kind = '' } }: Fault,
 
 export const conditionFamilies: readonly Family[] = [
   gauge(
-    'kafka_ha_trouble_overdue',
-    `1 if the condition has lasted longer than a normal failover, election or restart and should alert, otherwise 0. Conditions: ${alerting.join(', ')}. ${aggregationOfConditions}`,
-    ['trouble', 'broker', 'kind'],
-    (state) =>
-      faultsOf(state, alerting).flatMap((fault) =>
-        fault.isOverdue === undefined ? [] : [seriesOf(fault, Number(fault.isOverdue))],
-      ),
-  ),
-  gauge(
     'kafka_ha_trouble_seconds',
-    `How long the condition has held without interruption (for partitions and groups, the longest); 0 if it does not hold. Has the conditions of kafka_ha_trouble_overdue, plus leaderless_redundant (partitions with several replicas) and under_min_isr_several_missing. ${aggregationOfConditions}`,
+    `How long the condition has held without interruption (for partitions and groups, the longest); 0 if it does not hold. Conditions: ${alerting.join(', ')}, plus leaderless_redundant (partitions with several replicas) and under_min_isr_several_missing. ${aggregationOfConditions}`,
     ['trouble', 'broker', 'kind'],
     (state) =>
       faultsOf(state, conditionNames).flatMap((fault) => {

@@ -1,4 +1,4 @@
-/** The families that the plain rules read. */
+/** The families of the firing alerts, which the rules pass on. */
 import { alertKeyOf } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
@@ -29,10 +29,10 @@ export function heldAlertFamilies(exporterState: () => ExporterState = () => ({}
     ),
     gauge(
       'kafka_ha_alert_firing_text_id',
-      `For each series of kafka_ha_alert_firing, the text_id of the alert's annotations, or 0 once it is over. ${aggregation.none}`,
+      `For each series of kafka_ha_alert_firing, the text_id of the alert's annotations, 1 if it has no text, or 0 once it is over. ${aggregation.none}`,
       labelNames,
       (state) => {
-        const texts = exporterState().forRules?.heldTexts(state, exporterState())
+        const texts = exporterState().forRules?.texts(state, exporterState())
         // The value of a firing alert is the id of its text. Fall back to 1 if the text is missing, because the rules
         // fire only on a value above 0.
         const idOf = (alert: AlertSubject): number => texts?.get(alertKeyOf(alert))?.text.id ?? 1
@@ -41,7 +41,7 @@ export function heldAlertFamilies(exporterState: () => ExporterState = () => ({}
     ),
     scalarGauge(
       'kafka_ha_alert_firing_series',
-      `The number of series of kafka_ha_alert_firing that are 1. Its presence shows that the exporter supports the plain rules. ${aggregation.max}`,
+      `The number of series of kafka_ha_alert_firing that are 1. Its presence shows that the exporter decides alerts. ${aggregation.max}`,
       (state) => reported(state)?.filter(({ isFiring }) => isFiring).length,
     ),
   ]

@@ -1,15 +1,13 @@
 /** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
-import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
+import { alertNames, alertRules } from '../../engine/tracking/faults/alerts.ts'
 import { namingLabels, singleBraces } from './placeholders.ts'
 import type { RuleSettings } from './settings.ts'
-
-const named = (names: readonly string[]): string => `alertname=~"${names.join('|')}"`
 
 /**
  * The alerts that open an incident of their own at the pager. An urgent alert must page even if an incident is already
  * open. A data loss alert fires for an hour, and must not keep another incident open.
  */
-const withOwnIncident = [...urgentOutages, ...dataLossAlerts]
+const withOwnIncident = alertNames.filter((name) => alertRules[name].isUrgent ?? alertRules[name].isAboutDataLoss)
 
 const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
 const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }}`
@@ -47,9 +45,6 @@ route:
       group_interval: ${outlastingResends(evaluationSeconds, 10)}
       repeat_interval: 12h
       routes:
-        # Drops what the full rules send for 1.2.0's routes.
-        - matchers: ['${named([stepsChanged.alert, outageWorsened.alert])}']
-          receiver: kafka-follow-ups
         # A critical alert opens its own incident.
         - matchers: ['severity="critical"']
           receiver: page
@@ -96,6 +91,5 @@ receivers:
             href: '{{ or .CommonAnnotations.group_url ${firstAlert}.Annotations.status_url .ExternalURL }}'
           - text: Runbook
             href: '{{ or ${firstAlert}.Annotations.runbook_url .ExternalURL }}'
-  - name: kafka-follow-ups
 `
 }

@@ -1,159 +1,122 @@
-/** The rules for the alerts that the exporter decides. They are derived from the table of faults. */
+/**
+ * The rules that pass on the alerts that the exporter decides. They are derived from the table of faults. No rule reads
+ * the result of another, so they do not depend on how a ruler stores, labels or delays its own series.
+ */
 import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
-import { adviceWithoutSteps, conditionOf, isFixedByNextSteps } from '../alerts/alert-text.ts'
-import {
-  alertingKinds,
-  alertRules,
-  isAboutGroup,
-  subjectLabels,
-  type AlertName,
-} from '../../engine/tracking/faults/alerts.ts'
+import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
+import { alertingKinds, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
-import { ofGroup } from './consumers.ts'
+import { adviceWithoutSteps, conditionOf } from '../alerts/alert-text.ts'
 import { descriptionOf, lookups } from './lookups.ts'
-import { cluster, group, logDir } from './placeholders.ts'
-import { alertLabelsRule, firingWithLabels } from './routing.ts'
-import type { Alerting, PrometheusRule } from './rule.ts'
+import { cluster, group, logDir, replica, withDefaultLabels } from './placeholders.ts'
+import type { Alerting } from './rule.ts'
 import { waitOf } from './waits.ts'
 
-/** Alert -> the metric with the time of its last event. Each of these alerts fires for an hour after the event. */
-const eventTimes: Readonly<Partial<Record<AlertName, string>>> = {
-  KafkaRecordsTruncated: 'kafka_ha_last_truncation_timestamp_seconds',
-  KafkaCanaryRecordsLost: 'kafka_ha_last_canary_loss_timestamp_seconds',
-  KafkaUncleanLeaderElection: 'kafka_ha_last_unclean_election_timestamp_seconds',
+/** The labels that identify an alert: those of the cluster, and those of the alert's subject. */
+const identityOf = (name: AlertName): string => [cluster, ...(alertRules[name].by ?? [])].join(', ')
+
+/**
+ * The label names that targets and entries of `group.limits` most often share. A collision of any other name needs
+ * `honor_labels`.
+ */
+const ownerLabels = ['team', 'owner']
+
+/** Prometheus renames a series' label to exported_NAME if the target has a label of that name. This undoes that. */
+function withEntryLabels(expr: string): string {
+  return ownerLabels.reduce(
+    (inner, name) => `label_replace(${inner}, "${name}", "$1", "exported_${name}", "(.+)")`,
+    expr,
+  )
+}
+
+/** The alerts that any exporter fires. The value is the id of an exporter's text, or 1 while no exporter has one. */
+function firing(name: AlertName): string {
+  const ofAlert = `{alertname="${name}"}`
+  const series = `\n  kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])\n`
+  // Aggregate with `without` and not with `by`, because the names of the labels from group.limits are not known here.
+  return isAboutGroup(name)
+    ? `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(series))}) > 0`
+    : `max by (${identityOf(name)}) (${series}) > 0`
 }
 
 /**
- * Additional expressions for what the exporter cannot decide. An exporter whose probes have stalled decides nothing, so
- * Prometheus has to notice the stall.
+ * The subjects whose fault the exporters refute.
+ * - `all`: an exporter's own network could cause the fault, so one exporter that sees no fault refutes it.
+ * - `any`: Kafka reports the fault, so no exporter may see it. An exporter that saw it still counts after a missed scrape.
+ *
+ * An alert with faults of both kinds is refuted only if each of them is.
  */
-export const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
-  KafkaHaBlind: `0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
+function refuted(name: AlertName): string {
+  const alerts = alertingKinds.map((kind) => faultKinds[kind].alert).filter((alert) => alert.name === name)
+  const agreements = [...new Set(alerts.map(({ agreement }) => agreement))]
+  const isMixed = agreements.length > 1
+  const parts = agreements.map((agreement) => {
+    const state = `kafka_ha_alert_state{alertname="${name}"${isMixed ? `,agreement="${agreement}"` : ''}}`
+    return agreement === 'all'
+      ? `min by (${identityOf(name)}) (${state}) == 0`
+      : `max by (${identityOf(name)}) (${state} or last_over_time(${state}[2m]) > 0) == 0`
+  })
+  return isMixed ? `(${parts.join(' and ')})` : parts.join('')
+}
+
+/**
+ * The subjects whose fault an exporter explains by maintenance, unless that exporter fires the alert itself. The
+ * explanation counts for 2 more minutes, because another exporter may see the recovery later.
+ */
+function planned(name: AlertName): string {
+  const recent = (family: string): string => `last_over_time(${family}{alertname="${name}"}[2m])`
+  return `(${recent('kafka_ha_alert_planned')} unless ignoring (agreement) ${recent('kafka_ha_alert_firing')} == 1)`
+}
+
+/** What an exporter cannot decide. An exporter whose probes have stalled decides nothing, so Prometheus has to notice. */
+const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaHaBlind: `or 0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
 }
 
-/** Identifies an alert in the exporter's series. */
-export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
-
-/**
- * The alerts that wait for minutes and need all exporters to agree. For these alerts, the rules use each exporter's
- * last state of the past two minutes, so an outdated "inactive" can delay the alert for that long. The delay matters
- * little here, but would be too long for an alert about an outage.
- */
-const slowWithVeto = alertingKinds
-  .map((kind) => faultKinds[kind].alert)
-  .filter(({ agreement, forMs }) => agreement === 'all' && forMs > 0)
-  .map(({ name }) => name)
-const slowStates = `last_over_time(kafka_ha_alert_state{alertname=~"${slowWithVeto.join('|')}"}[2m])`
-
-export const sharedRules: readonly PrometheusRule[] = [
-  {
-    record: 'kafka_ha:alert:state',
-    comment: `
-      What the exporters of a cluster say together: 0 inactive, 1 pending, 2 firing. Absent if none of them knows.
-      One exporter is enough for what Kafka reports. What an exporter's own network could cause needs all of them.
-      For the alerts that wait for minutes, all must see the fault, but only one must have waited: another may have restarted.
-      last_over_time bridges a missed scrape.`,
-    expr: `
-      max by (${alertLabels}, agreement) (
-        last_over_time(kafka_ha_alert_state{agreement="any"}[2m])
-      )
-      or
-      max by (${alertLabels}, agreement) (${slowStates})
-      * (min by (${alertLabels}, agreement) (${slowStates}) > bool 0)
-      or
-      min by (${alertLabels}, agreement) (kafka_ha_alert_state{agreement="all"})`,
-  },
-  {
-    record: 'kafka_ha:alert:active',
-    comment: `
-      An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance, or after a deferred wait.
-      It then lasts until state 0, also while its state is unknown or an exporter restarts. It also ends if its cluster
-      is retired, or if no exporter has reported its subject for 5 minutes although they check every subject.`,
-    expr: `
-      (
-        kafka_ha:alert:state == 2
-        unless on (${alertLabels}, agreement) (
-          present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
-        )
-        or
-        2 + 0 * (
-          time() - kafka_ha:alert:deferred_since
-          >= min by (${ofGroup}) (kafka_ha_alert_deferred_wait_seconds)
-        )
-        or
-        kafka_ha:alert:active{alertname!~"${Object.keys(eventTimes).join('|')}"}
-        unless kafka_ha:alert:state == 0
-        unless (
-          kafka_ha:alert:active
-          and on (${cluster}, alertname)
-          min by (${cluster}, alertname) (kafka_ha_alert_all_checked) == 1
-          unless on (${alertLabels}, agreement)
-          present_over_time(kafka_ha_alert_state[5m])
-          unless on (${ofGroup})
-          present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
-        )
-      )
-      unless on (${cluster}) kafka_ha:cluster:retired`,
-  },
-  alertLabelsRule,
-  {
-    record: 'kafka_ha:alert:firing',
-    comment: `
-      The value is the id under which annotations look up their text, or 0 if no exporter has one.
-      Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.`,
-    expr: `
-      max by (${alertLabels}) (
-        kafka_ha_alert_text_id
-        and topk by (${alertLabels}) (1, kafka_ha_alert_text_rank)
-      )
-      and on (${alertLabels}) kafka_ha:alert:active
-      or 0 * max without (agreement) (kafka_ha:alert:active)`,
-  },
-]
-
-const { problem, ended, first_steps, affected, steps, steps_at, incident_url, page_url } = lookups
-
-export const stepAnnotations = { affected, steps, steps_at, incident_url, status_url: page_url }
+const comments: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaHaBlind:
+    'The last part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.',
+  KafkaConsumerGroupBehind: `The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that
+a target's label has displaced, and sets the default severity.`,
+}
 
 /** The labels that can have any character. */
 const freeTexts: Readonly<Record<string, string>> = { consumergroup: group, log_dir: `log_dir=${logDir}` }
 
 /** The description for when no exporter has a text. */
-export function fixedDescriptionOf(name: AlertName): string {
-  const { by = [], summary } = alertRules[name]
+function fixedDescriptionOf(name: AlertName): string {
+  const { by = [], summary, isAboutDataLoss = false } = alertRules[name]
   const subject = by.map((label) => freeTexts[label] ?? `${label}={{ $labels.${label} }}`).join(', ')
-  const caveat = eventTimes[name] === undefined && 'This may be out of date: no exporter has details now.'
+  const caveat = !isAboutDataLoss && 'This may be out of date: no exporter has details now.'
   return [summary, subject && `(${subject})`, caveat, adviceWithoutSteps(name), fixedCautionOf(name)]
     .filter(Boolean)
     .join(' ')
 }
 
-export const whenFired = (name: AlertName): string =>
-  `The exporter fires this when ${conditionOf(name)}.\nDefault wait: ${waitOf(name)}.`
+const { problem, ended, first_steps, steps_at, incident_url, page_url, runbook_url } = lookups
+const ofCluster = { problem, ended, first_steps, steps_at, status_url: page_url, incident_url }
+const ofGroup = { problem, ended, steps_at, group_url: page_url }
+
+const lines = (...texts: readonly (string | undefined)[]): string => texts.filter(Boolean).join('\n')
 
 export function decidedRule(name: AlertName): Alerting {
-  const { by = [], severity, component, summary } = alertRules[name]
-  const labels = [cluster, ...by].join(', ')
-  const firing = isAboutGroup(name)
-    ? firingWithLabels(name)
-    : `max by (${labels}) (kafka_ha:alert:firing{alertname="${name}"})`
-  const time = eventTimes[name]
-  const withoutDecision =
-    time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
-  // A fixed caution (a sentence on what not to do) is enough here. The cautions that depend on the state of the cluster
-  // come with the exporter's steps.
-  const caution = fixedCautionOf(name)
+  const { severity, component, summary } = alertRules[name]
+  const vetoes = [refuted(name), planned(name)].map((veto) => `unless on (${identityOf(name)}) ${veto}`)
   return {
     alert: name,
-    comment: whenFired(name),
-    expr: withoutDecision === undefined ? firing : `${firing}\nor ${withoutDecision}`,
+    comment: lines(
+      `The exporter fires this when ${conditionOf(name)}.`,
+      `Default wait: ${waitOf(name)}.`,
+      comments[name],
+    ),
+    expr: lines(firing(name), ...vetoes, undecidable[name]),
+    plainExpr: lines(firing(name), undecidable[name]),
     severity,
     component,
     summary,
     description: descriptionOf(fixedDescriptionOf(name)),
-    moreAnnotations: isFixedByNextSteps(name)
-      ? { problem, ended, first_steps, ...(caution !== '' && { caution }), ...stepAnnotations }
-      : { problem, ended, steps_at, [isAboutGroup(name) ? 'group_url' : 'status_url']: page_url },
+    moreAnnotations: isAboutGroup(name) ? ofGroup : ofCluster,
+    defaultRunbookUrl: runbook_url,
   }
 }

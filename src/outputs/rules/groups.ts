@@ -1,73 +1,35 @@
 /** The table of Prometheus rules, in the order of the file. */
-import { deferralRules } from './consumers.ts'
-import { decidedRule, sharedRules } from './decided.ts'
-import { deprecatedRules } from './deprecated.ts'
+import { alertNames, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
+import { canarySloRules } from './canary-slo.ts'
+import { decidedRule } from './decided.ts'
 import { exporterRules } from './exporter.ts'
-import { outageWorsened, stepsChanged } from './follow-ups.ts'
 import { interval } from './placeholders.ts'
-import { furtherGroups, placed } from './placement.ts'
 import type { Alerting, RuleGroup } from './rule.ts'
-import { coverageRules, targetRules } from './targets.ts'
-import { canarySloRules, diskRules } from './trends.ts'
+import { replicaMissing, targetRules } from './targets.ts'
+
+/** Hosted rulers take at most this many rules in a group. */
+const maxRules = 20
+
+/** The rules of these alerts, in the groups `name`, `name-2` and so on. */
+function decidedGroups(name: string, alerts: readonly AlertName[]): readonly RuleGroup[] {
+  return Array.from({ length: Math.ceil(alerts.length / maxRules) }, (_, i) => ({
+    name: i === 0 ? name : `${name}-${i + 1}`,
+    interval,
+    rules: alerts.slice(i * maxRules, (i + 1) * maxRules).map(decidedRule),
+  }))
+}
+
+const aboutKafka = (severity: Alerting['severity']): readonly AlertName[] =>
+  alertNames.filter((name) => !isAboutGroup(name) && alertRules[name].severity === severity)
 
 export const mainGroups: readonly RuleGroup[] = [
-  {
-    name: 'kafka-ha-outage',
-    comment: `
-      The exporter decides these alerts, and has already waited (docs/reference/alerts.md). The first rules combine the
-      decisions of a cluster's exporters. An alert about data loss in Kafka also outlasts the exporter, for an hour.
-      The annotations look up the exporter's own texts. Without them, the description has a fixed text.`,
-    interval,
-    rules: [...sharedRules, ...placed.outage.map(decidedRule)],
-  },
-  {
-    name: 'kafka-ha-kafka',
-    comment: 'The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.',
-    interval,
-    rules: [...placed.kafka.map(decidedRule), stepsChanged, outageWorsened],
-  },
-  {
-    name: 'kafka-ha-consumers',
-    comment: 'The waits for consumer groups that the exporter leaves to Prometheus.',
-    rules: deferralRules,
-  },
-  {
-    name: 'kafka-ha-batched',
-    comment: `
-      The warnings about consumer groups and logs that the exporter decides. Many of them share one message, which would
-      repeat if Prometheus resent them less often than Alertmanager's group_interval.`,
-    interval,
-    rules: placed.batched.map(decidedRule),
-  },
-  ...furtherGroups(decidedRule),
-  {
-    name: 'kafka-ha-disks',
-    comment: `
-      This alert needs Prometheus' history. While its condition is unknown, the last part of its rule (or ... ALERTS)
-      keeps it firing.`,
-    rules: diskRules,
-  },
-  {
-    name: 'kafka-ha-targets',
-    comment: `
-      Which exporters are gone. The clusters of a fleet share one instance, so a join on instance needs kafka_cluster
-      too. Joins with up leave out the label cluster, which up lacks if it comes from --kafka.labels.`,
-    interval,
-    rules: targetRules,
-  },
-  {
-    name: 'kafka-ha-exporter',
-    comment: 'Whether the monitoring itself works.',
-    rules: [...coverageRules, ...exporterRules],
-  },
-  {
-    name: 'kafka-ha-deprecated',
-    comment: 'No alert reads these series. They remain for your own rules and dashboards.',
-    rules: deprecatedRules,
-  },
+  ...decidedGroups('kafka-ha-outage', aboutKafka('critical')),
+  ...decidedGroups('kafka-ha-kafka', aboutKafka('warning')),
+  ...decidedGroups('kafka-ha-consumers', alertNames.filter(isAboutGroup)),
+  { name: 'kafka-ha-exporter', rules: [...targetRules, ...exporterRules] },
 ]
 
-export const groupsWithoutDeprecated = mainGroups.filter(({ rules }) => rules !== deprecatedRules)
+export const chartGroups: readonly RuleGroup[] = [...mainGroups, { name: 'kafka-ha-replicas', rules: [replicaMissing] }]
 
 export const canarySloGroups: readonly RuleGroup[] = [
   {
@@ -80,6 +42,6 @@ export const canarySloGroups: readonly RuleGroup[] = [
   },
 ]
 
-export const allAlerts: readonly Alerting[] = [...mainGroups, ...canarySloGroups].flatMap(({ rules }) =>
+export const allAlerts: readonly Alerting[] = [...chartGroups, ...canarySloGroups].flatMap(({ rules }) =>
   rules.filter((rule) => 'alert' in rule),
 )

@@ -20,7 +20,6 @@ const lookup = (family: string, matcher = ''): string =>
 
 const timeOf = (seconds: string): string => `{{ ${seconds} | humanizeTimestamp | printf "%.19s" }} UTC`
 
-const part = (annotation: string): string => lookup('kafka_ha_alert_text', `annotation='${annotation}'`)
 const brief = (annotation: string): string => lookup('kafka_ha_alert_brief', `annotation='${annotation}'`)
 
 export function descriptionOf(withoutText: string): string {
@@ -29,24 +28,14 @@ export function descriptionOf(withoutText: string): string {
 }
 
 /** Parts of the description, which only users' own templates read. */
-export const extraAnnotations: readonly string[] = [
-  'problem',
-  'ended',
-  'first_steps',
-  'steps_at',
-  'affected',
-  'steps',
-  'caution',
-]
+export const extraAnnotations: readonly string[] = ['problem', 'ended', 'first_steps', 'steps_at']
 
 export const lookups = {
   problem: brief('problem'),
   first_steps: brief('first_steps'),
   ended: brief('ended'),
-  affected: part('affected'),
-  steps: part('steps'),
   steps_at: `{{ range printf "max(${ofText('kafka_ha_alert_text_timestamp_seconds')})" $value | query }}${timeOf('.Value')}{{ end }}`,
-  incident_url: part('incident_url'),
+  incident_url: lookup('kafka_ha_alert_text', "annotation='incident_url'"),
   /** The page of a consumer group for an alert about one, and else the status page. */
   page_url: lookup('kafka_ha_alert_link'),
   runbook_url: brief('runbook_url'),

@@ -15,16 +15,15 @@ export const exporter = '@exporter@'
 export const replica = '@replica@'
 /** A template for the cluster's name. */
 export const clusterName = '{{ or @names@ }}'
-/** Sets the template variable `$at` to the matchers of the alert's cluster. */
-export const defineAt = '{{ $at := printf "@matchers@" @values@ -}}'
 /** A template stage that collapses `{{` in a name or a path. `templateSafe` explains why. */
 export const singleBraces = 'reReplaceAll "[{]+" "{"'
 export const logDir = `{{ print $labels.log_dir | ${singleBraces} }}`
 /** A template for a group's name. Any client can choose that name, so it is quoted, with its line breaks escaped. */
 export const group = `{{ printf "%.80q" $labels.consumergroup | ${singleBraces} }}`
-export const runbookUrl = '@runbookUrl@'
 export const interval = '@interval@'
 export const canaryObjective = '@canaryObjective@'
+/** The expression for the replicas that have no target. Only the chart fills it in. */
+export const missingReplicas = '@missingReplicas@'
 
 /**
  * Marks the part of an alert's expression whose series keep their own labels. The user's labels are added only where a
@@ -42,10 +41,9 @@ export function filledDefaults(expr: string, defaults: Readonly<Record<string, s
 }
 
 /** Matches the series that have all labels of their target. */
-const ofTarget = /\b(kafka_(?:ha|topic|consumergroup)_\w+|up|kafka_ha:(?:fleet|exporter):down)\b(\{?)/g
+const ofTarget = /\b(kafka_(?:ha|topic|consumergroup)_\w+|up)\b(\{?)/g
 /** Matches the recorded series, which have only the labels of their cluster. */
-const ofCluster =
-  /\b(kafka_ha:(?:cluster|source|alert|trouble|topic|consumergroup_\w+|canary_burn_rate):\w+|ALERTS)\b(\{?)/g
+const ofCluster = /\b(kafka_ha:canary_burn_rate:\w+)\b(\{?)/g
 
 /** Adds a placeholder for the selector to each series. */
 export function withSelectors(expr: string): string {
@@ -89,10 +87,6 @@ function valuesOf(settings: RuleSettings): ReadonlyMap<string, string> {
         .map((label) => `$labels.${label}`)
         .join(' '),
     ],
-    ['@matchers@', labels.map((label) => `${label}=%q`).join(',')],
-    // In vmalert, a missing label is nil and not empty.
-    ['@values@', labels.map((label) => `(or $labels.${label} "")`).join(' ')],
-    [runbookUrl, settings.runbookUrl],
     [interval, settings.interval],
     [canaryObjective, String(settings.canaryObjective)],
     ...selecting('selector', selector),

@@ -1,9 +1,9 @@
 /** Turns the table of rules into a rule file or a PrometheusRule. */
-import { Document, isScalar, Scalar, visit, type Node, type YAMLMap } from 'yaml'
+import { Document, Scalar, visit, type Node, type YAMLMap } from 'yaml'
 import { extraAnnotations } from './lookups.ts'
-import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
+import { filled, filledDefaults, hasDefaultLabels, withSelectors } from './placeholders.ts'
 import type { RuleGroup, PrometheusRule } from './rule.ts'
-import { defaultSettings, type RuleSettings } from './settings.ts'
+import type { RuleSettings } from './settings.ts'
 
 /** A rule as Prometheus reads it. */
 interface Entry {
@@ -25,39 +25,39 @@ export interface Resource {
 export const printOptions = { lineWidth: 0, singleQuote: true } as const
 
 /** Removes the indentation of a text that begins with a line break. */
-export function unindented(text: string): string {
+function unindented(text: string): string {
   const indent = /^\n( *)/.exec(text)?.[1]
   return indent === undefined ? text : text.replaceAll(`\n${indent}`, '\n').slice(1)
 }
 
-function entryOf(rule: PrometheusRule, hasRunbook: boolean): Entry {
-  const expr = rule.ignoresSelector ? unindented(rule.expr) : withSelectors(unindented(rule.expr))
-  if ('record' in rule) return { record: rule.record, expr, ...(rule.labels && { labels: rule.labels }) }
-  const { alert, severity, component, summary, description, moreAnnotations, defaultRunbookUrl } = rule
+const promQlOf = (expr: string): string => withSelectors(unindented(expr))
+
+function entryOf(rule: PrometheusRule, settings: Pick<RuleSettings, 'isPlain' | 'runbookUrl'>): Entry {
+  if ('record' in rule) return { record: rule.record, expr: promQlOf(rule.expr) }
+  const { alert, expr, plainExpr = expr, severity, component, summary, description, moreAnnotations } = rule
   const link =
-    hasRunbook || defaultRunbookUrl === undefined ? `${runbookUrl}#${alert.toLowerCase()}` : defaultRunbookUrl
+    settings.runbookUrl === undefined ? rule.defaultRunbookUrl : `${settings.runbookUrl}#${alert.toLowerCase()}`
   return {
     alert,
-    expr,
+    expr: promQlOf(settings.isPlain ? plainExpr : expr),
     ...(rule.for !== undefined && { for: rule.for }),
-    ...(rule.keepFiringFor !== undefined && { keep_firing_for: rule.keepFiringFor }),
     labels: { severity, component },
     annotations: {
       summary,
       description: unindented(description).replaceAll('\n', ' '),
       ...moreAnnotations,
-      ...(link !== '' && { runbook_url: link }),
+      ...(link !== undefined && { runbook_url: link }),
     },
   }
 }
 
 /** The groups with their placeholders, for the Helm chart. */
 export function templateOf(groups: readonly RuleGroup[]): readonly object[] {
-  const withDefault = (rule: PrometheusRule): object => ({
-    ...entryOf(rule, true),
-    ...('alert' in rule && rule.defaultRunbookUrl !== undefined && { defaultRunbookUrl: rule.defaultRunbookUrl }),
+  const entry = (rule: PrometheusRule): object => ({
+    ...entryOf(rule, { isPlain: false, runbookUrl: undefined }),
+    ...('plainExpr' in rule && { plainExpr: promQlOf(rule.plainExpr) }),
   })
-  return groups.map(({ name, interval, rules }) => ({ name, interval, rules: rules.map(withDefault) }))
+  return groups.map(({ name, interval, rules }) => ({ name, interval, rules: rules.map(entry) }))
 }
 
 interface Layout {
@@ -65,15 +65,10 @@ interface Layout {
   readonly header: string
   /** Makes the result a PrometheusRule. */
   readonly resource?: Resource | undefined
-  /** Lists are not indented, and equal labels and lookups are written once. */
-  readonly isCompact: boolean
 }
 
-export function ruleFileOf(
-  groups: readonly RuleGroup[],
-  settings: RuleSettings,
-  { header, resource, isCompact }: Layout,
-): string {
+/** Equal labels and equal lookups are written once, and then referred to by a YAML alias. */
+export function ruleFileOf(groups: readonly RuleGroup[], settings: RuleSettings, { header, resource }: Layout): string {
   const document = new Document()
   const commented = (value: object, comment: string | undefined, spaceBefore: boolean): Node =>
     Object.assign(document.createNode(value), {
@@ -83,7 +78,7 @@ export function ruleFileOf(
   const written = new Map<string, YAMLMap>()
   const sharedNode = (texts: Texts, anchor: string, flow: boolean): Node => {
     const key = JSON.stringify(texts)
-    const earlier = isCompact ? written.get(key) : undefined
+    const earlier = written.get(key)
     if (earlier !== undefined) return document.createAlias(earlier, anchor)
     const node = document.createNode(texts, { flow })
     written.set(key, node)
@@ -101,9 +96,9 @@ export function ruleFileOf(
     return { ...Object.fromEntries(own), '<<': sharedNode(Object.fromEntries(shared), anchor, false) }
   }
   const ruleNode = (rule: PrometheusRule, i: number): Node => {
-    const entry = withSettings(entryOf(rule, settings.runbookUrl !== defaultSettings.runbookUrl), settings)
+    const entry = withSettings(entryOf(rule, settings), settings)
     const labels = entry.labels && labelsNode(entry.labels)
-    const annotations = entry.annotations && isCompact && annotationsNode(entry.annotations)
+    const annotations = entry.annotations && annotationsNode(entry.annotations)
     return commented({ ...entry, ...(labels && { labels }), ...(annotations && { annotations }) }, rule.comment, i > 0)
   }
   const nodes = groups
@@ -118,10 +113,10 @@ export function ruleFileOf(
       : { apiVersion: 'monitoring.coreos.com/v1', kind: 'PrometheusRule', metadata: resource, spec: { groups: nodes } },
   )
   document.commentBefore = commentOf(header)
-  tidy(document, isCompact)
+  writeLookupsAsBlocks(document)
   // Kubernetes reads YAML 1.1, in which a label value such as `yes` or `off` must be quoted.
   document.setSchema('1.1')
-  return document.toString({ ...printOptions, directives: false, indentSeq: !isCompact })
+  return document.toString({ ...printOptions, directives: false, indentSeq: false })
 }
 
 /**
@@ -133,7 +128,7 @@ function anchorOf({ severity = '', component }: Texts): string {
   return component === 'kafka' ? severity : `${severity}-${component}`
 }
 
-export const commentOf = (text: string): string => unindented(text).replaceAll(/^(?=.)/gm, ' ')
+const commentOf = (text: string): string => unindented(text).replaceAll(/^(?=.)/gm, ' ')
 
 const isOff = (rule: PrometheusRule, { severities }: RuleSettings): boolean =>
   'alert' in rule && severities.get(rule.alert) === 'off'
@@ -159,17 +154,11 @@ function withSettings(entry: Entry, settings: RuleSettings): Entry {
 
 const isLookup = (text: string): boolean => text.includes('| query')
 
-/** Writes templates as blocks, which need no escaping, and a lookup that many alerts share only once. */
-function tidy(document: Document, isCompact: boolean): void {
-  const first = new Map<string, Scalar>()
+/** Writes the templates with queries as blocks, which need no escaping. */
+function writeLookupsAsBlocks(document: Document): void {
   visit(document, {
-    Pair(_, pair) {
-      const { key, value } = pair
-      if (!isScalar(key) || !isScalar(value) || typeof value.value !== 'string') return
-      if (!isLookup(value.value)) return
-      const earlier = isCompact ? undefined : first.get(value.value)
-      if (earlier === undefined) first.set(value.value, Object.assign(value, { type: Scalar.BLOCK_LITERAL }))
-      else pair.value = document.createAlias(earlier, String(key.value))
+    Scalar(_, scalar) {
+      if (typeof scalar.value === 'string' && isLookup(scalar.value)) scalar.type = Scalar.BLOCK_LITERAL
     },
   })
 }

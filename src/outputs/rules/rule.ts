@@ -4,26 +4,27 @@ interface Common {
   /** For the reader of the rule file. */
   readonly comment?: string
   readonly expr: string
-  /** Set if the rule compares series of which only some have the labels of a target. */
-  readonly ignoresSelector?: true
 }
 
 export interface Recording extends Common {
   readonly record: string
-  readonly labels?: Readonly<Record<string, string>>
 }
 
 export interface Alerting extends Common {
   readonly alert: string
+  /** `expr` without the lines by which another exporter can veto the alert, for `rules --plain`. */
+  readonly plainExpr?: string
   readonly for?: string
-  readonly keepFiringFor?: string
   readonly severity: 'critical' | 'warning'
   readonly component: 'kafka' | 'quorum' | 'exporter'
   readonly summary: string
   /** Line breaks become spaces. */
   readonly description: string
   readonly moreAnnotations?: Readonly<Record<string, string>>
-  /** The annotation `runbook_url` if the user sets no runbook. Empty for none. By default it has a placeholder URL. */
+  /**
+   * The annotation `runbook_url` if the user sets no runbook. The alerts about an exporter have none, because the
+   * exporter serves the runbook, and may be down.
+   */
   readonly defaultRunbookUrl?: string
 }
 

@@ -8,7 +8,10 @@ export interface LabelMatcher {
 }
 
 export interface RuleSettings {
-  readonly runbookUrl: string
+  /** Leaves out the lines by which another exporter can veto an alert. */
+  readonly isPlain: boolean
+  /** undefined: the alerts link to the exporter's own runbook. */
+  readonly runbookUrl: string | undefined
   readonly selector: readonly LabelMatcher[]
   readonly clusterLabels: readonly string[]
   /** Added to every alert. */
@@ -21,7 +24,8 @@ export interface RuleSettings {
 }
 
 export const defaultSettings: RuleSettings = {
-  runbookUrl: 'https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md',
+  isPlain: false,
+  runbookUrl: undefined,
   selector: [],
   clusterLabels,
   labels: {},
@@ -36,6 +40,6 @@ export const defaultSettings: RuleSettings = {
  * that would merge or hide alerts.
  */
 export const labelsUsedByAlerts: readonly string[] = [
-  ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble', 'routing_id'],
+  ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'agreement', 'trouble', 'routing_id'],
   ...['broker', 'kind', 'log_dir', 'topic', 'partition', 'address', 'problem', 'source', 'consumergroup'],
 ]

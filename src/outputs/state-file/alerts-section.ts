@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { isFiring, type Alert, type InheritedAlert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import type { HeldAlerts } from '../../engine/tracking/alert-lifecycle/held.ts'
-import { alertNames } from '../../engine/tracking/faults/alerts.ts'
+import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import type { Section } from './file.ts'
 
 const maxSavedAlerts = 2_000
@@ -44,13 +44,16 @@ export function alertSection(
 const heldAlert = savedAlert.omit({ startsAt: true }).extend({ agreement: z.enum(['any', 'all']) })
 
 /**
- * Saves the alerts that the plain rules keep firing. They would otherwise resolve after a restart, while the new
+ * Saves the alerts that Prometheus' rules keep firing. They would otherwise resolve after a restart, while the new
  * process is still waiting or cannot check them.
  */
 export function heldAlertSection(held: HeldAlerts): Section {
   return {
     write() {
-      const heldAlerts = held.open.slice(0, maxSavedAlerts)
+      // The alerts about groups come last, because thousands of them must not displace an alert about the cluster.
+      const heldAlerts = held.open
+        .toSorted((a, b) => Number(isAboutGroup(a.name)) - Number(isAboutGroup(b.name)))
+        .slice(0, maxSavedAlerts)
       return { parts: { heldAlerts }, changes: [JSON.stringify(heldAlerts)] }
     },
     read({ heldAlerts }) {

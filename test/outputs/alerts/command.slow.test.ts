@@ -9,18 +9,11 @@ interface RuleFile {
   readonly groups: readonly { readonly interval?: string; readonly rules: readonly (Rule | Recording)[] }[]
 }
 
-const fileOf = (...flags: readonly string[]) => parse(printedRules(...flags)) as RuleFile
+const fileOf = (...flags: readonly string[]) =>
+  parse(printedRules(...flags), { merge: true, maxAliasCount: -1 }) as RuleFile
 const rulesOf = (...flags: readonly string[]) => fileOf(...flags).groups.flatMap(({ rules }) => rules)
 
 describe('the settings', () => {
-  it('--no-deprecated leaves out only recording rules that no other rule reads', () => {
-    const text = printedRules('--no-deprecated')
-    const kept = new Set(rulesOf('--no-deprecated').map((rule) => JSON.stringify(rule)))
-    const gone = rulesOf().filter((rule) => !kept.has(JSON.stringify(rule)))
-    expect(gone).not.toEqual([])
-    expect(gone.filter((rule) => 'alert' in rule || text.includes(rule.record))).toEqual([])
-  })
-
   it.each(['never', 'none', 'disabled'])('the severity %s is accepted, with a pointer to off', (word) => {
     const notes: string[] = []
     const io = { write: () => undefined, warn: (text: string) => notes.push(text) }
@@ -53,7 +46,7 @@ describe('the settings', () => {
       '--metadata-labels=a.io/on=yes',
       '--labels=x=no',
     ]
-    expect(parse(printedRules(...flags), { version: '1.1' })).toEqual({
+    expect(parse(printedRules(...flags), { version: '1.1', maxAliasCount: -1 })).toEqual({
       apiVersion: 'monitoring.coreos.com/v1',
       kind: 'PrometheusRule',
       metadata: { name: 'kafka-ha-exporter', namespace: 'monitoring', labels: { 'a.io/on': 'yes' } },
@@ -69,6 +62,8 @@ describe('the settings', () => {
 
   it.each([
     ['--severity=KafkaBrokersDown=off', 'did you mean KafkaBrokerDown'],
+    ['--no-deprecated', 'removed in 2.0.0'],
+    ['--severity=KafkaOutageWorsened=off', 'removed in 2.0.0'],
     ['--severity=KafkaBrokerDown', 'must look like'],
     ['--severity=KafkaQuorumLost=critcal', 'did you mean critical'],
     ['--severity=KafkaQuorumLost=OFF', 'did you mean off'],
@@ -101,7 +96,8 @@ describe('with a selector and other cluster labels', () => {
         series: `kafka_ha_alert_state{${labels},alertname="KafkaBrokerDown",broker="1",agreement="all"}`,
         values: `${state}x9`,
       },
-      { series: `kafka_ha_alert_all_checked{${labels},alertname="KafkaBrokerDown"}`, values: '1x9' },
+      { series: `kafka_ha_alert_firing{${labels},alertname="KafkaBrokerDown",broker="1"}`, values: `${state / 2}x9` },
+      { series: `kafka_ha_alert_firing_series{${labels}}`, values: `${state / 2}x9` },
       { series: `kafka_ha_cluster_reachable{${labels}}`, values: '1x9' },
     ]
     const test = {
@@ -111,12 +107,8 @@ describe('with a selector and other cluster labels', () => {
         ...exporter('job="k",instance="b",env="prod",region="us"', 0),
         ...exporter('job="k",instance="c",env="dev",region="asia"', 2),
         { series: 'up{job="kafka-ha",instance="d",env="dev",region="asia"}', values: '0x9' },
-        // Another team's rules have recorded this.
-        { series: 'kafka_ha:alert:firing{region="mars",alertname="KafkaBrokerDown",broker="2"}', values: '0x9' },
-        { series: 'kafka_ha:fleet:down{job="k",instance="e",env="dev",region="asia"}', values: '0x9' },
-        // The chart expects this replica, which the selector leaves out.
-        { series: 'kafka_ha:replica:expected{namespace="n",service="s"}', values: '1x15' },
-        { series: 'up{namespace="n",service="s",env="dev"}', values: '1x15' },
+        // This exporter is not selected, so it has no veto.
+        ...exporter('job="k",instance="e",env="dev",region="eu"', 0),
       ],
       promql_expr_test: [
         {
@@ -124,7 +116,6 @@ describe('with a selector and other cluster labels', () => {
           eval_time: '8m',
           exp_samples: [{ labels: '{alertname="KafkaBrokerDown",region="eu"}', value: 1 }],
         },
-        { expr: 'ALERTS{alertname="KafkaHaReplicaMissing"}', eval_time: '12m', exp_samples: [] },
       ],
     }
     const rules = rulesOf('--selector=env="prod", region!="mars"', '--cluster-labels=region')
@@ -137,8 +128,8 @@ describe('without KafkaHaExporterDown', () => {
     const test = {
       interval: '5m',
       input_series: [
-        { series: 'up{job="k",instance="a"}', values: '1 0x90' },
-        { series: 'kafka_ha_cluster_reachable{job="k",instance="a"}', values: '1 stale' },
+        { series: 'up{job="kafka-ha",instance="a"}', values: '1 0x90' },
+        { series: 'kafka_ha_cluster_reachable{job="kafka-ha",instance="a"}', values: '1 stale' },
       ],
       promql_expr_test: [
         {

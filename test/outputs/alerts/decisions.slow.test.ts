@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { AlertsForRules, withoutFigures } from '../../../src/outputs/alerts/for-rules.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
+import { heldAlertFamilies } from '../../../src/outputs/metrics/held-alerts.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
+import type { AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { verdictOf } from '../../../src/answers/status/verdict.ts'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
@@ -34,7 +36,8 @@ class Exporter {
   }
 
   get text(): string {
-    const families = alertFamilies(() => ({ forRules: this.#forRules }))
+    const exporterState = () => ({ forRules: this.#forRules })
+    const families = [...alertFamilies(exporterState), ...heldAlertFamilies(exporterState)]
     return [...render(families, this.store.state)].join('')
   }
 
@@ -48,8 +51,14 @@ class Exporter {
     return this.valueOf('state', labels)
   }
 
+  /** Whether the exporter knows of every subject for which the alert may hold. */
+  isChecked(alert: AlertName): boolean {
+    return !this.#forRules.decisions(this.store.state).unchecked.has(alert)
+  }
+
   descriptionOf(alert: string): string | undefined {
-    return this.#forRules.texts(this.store.state).find(({ name }) => name === alert)?.brief.description
+    return [...this.#forRules.texts(this.store.state).values()].find(({ text }) => text.name === alert)?.text.brief
+      .description
   }
 
   /** One annotation of the only alert that fires. */
@@ -82,14 +91,14 @@ describe('a decision', () => {
     expect([exporter.stateOf('KafkaHaClusterUnreachable'), exporter.stateOf(broker2)]).toEqual([2, 2])
   })
 
-  it("resolves together with the alert that it caused, unless that alert's fault lasts", () => {
+  it('resolves before the alert that it caused, which does not begin just after the repair', () => {
     const full = { minIsr: { orders: 2 }, topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }
     const short = { ...full, topics: { orders: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 3] }] } }
     const downFor = (seconds: number) => new Exporter().pass(10, full).pass(seconds, { ...short, ...dead })
     const both = (exporter: Exporter) => [broker2, 'KafkaNoBrokerFailureMargin'].map((each) => exporter.stateOf(each))
     const exporter = downFor(330)
-    expect(both(exporter.pass(20, short))).toEqual([2, 2])
-    for (let i = 0; i < 10; i++) expect(both(exporter.pass(10, full))).toEqual([0, 0])
+    expect(both(exporter.pass(20, short))).toEqual([0, 2])
+    expect(both(exporter.pass(80, full))).toEqual([0, 0])
     expect(both(downFor(330).pass(90, short))).toEqual([0, 2])
     expect(both(downFor(285).pass(30, short))).toEqual([0, 1])
   })
@@ -121,10 +130,10 @@ describe('a decision', () => {
   it('is absent while it is not known, and no subject counts as checked', () => {
     const offline = { topics: { orders: [{ leader: -1, replicas: [2, 3], isr: [2] }] }, dead: [2, 3] }
     const exporter = new Exporter().pass(10).pass(20, offline)
-    const both = () => ['state', 'all_checked'].map((name) => exporter.valueOf(name, 'KafkaPartitionsLeaderless'))
-    expect(both()).toEqual([2, 1])
+    const both = () => [exporter.stateOf('KafkaPartitionsLeaderless'), exporter.isChecked('KafkaPartitionsLeaderless')]
+    expect(both()).toEqual([2, true])
     exporter.pass(60, { ...offline, isBlind: true })
-    expect(both()).toEqual([undefined, 0])
+    expect(both()).toEqual([undefined, false])
   })
 
   it('is absent while the probes have stalled', () => {
@@ -153,7 +162,7 @@ describe('a decision', () => {
     const exporter = new Exporter().pass(10, { disk: {} })
     const alert = 'KafkaLogDirOffline'
     expect(exporter.stateOf(`${alert},broker=1,log_dir=/data`)).toBe(0)
-    expect(exporter.pass(5, { disk: {}, ...dead }).valueOf('all_checked', alert)).toBe(0)
+    expect(exporter.pass(5, { disk: {}, ...dead }).isChecked(alert)).toBe(false)
   })
 
   it.each([
@@ -192,13 +201,6 @@ describe('a decision', () => {
 describe('the text of a firing alert', () => {
   const topics = { orders: [1, 3].map((leader) => ({ leader, replicas: [leader, 2], isr: [leader] })) }
 
-  it('has the steps, and names every broker that must keep running', () => {
-    const exporter = new Exporter().pass(10, { topics }).pass(50, { ...dead, topics })
-    expect(exporter.annotation('steps')).toBe(
-      'Start broker 2. Do not restart running brokers: that can take partitions offline.',
-    )
-  })
-
   it.each([
     ['3 partitions lag by 12 s', '4 partitions lag by 17 s', true],
     ['3 partitions lag', '300 partitions lag', false],
@@ -208,14 +210,13 @@ describe('the text of a firing alert', () => {
     expect(withoutFigures(kept) === withoutFigures(current)).toBe(isSame)
   })
 
-  it('gets a new id when its steps change, announces them, and stays under its old id for a minute', () => {
+  it('gets a new id when its steps change, and stays under its old id for a minute', () => {
     const exporter = new Exporter().pass(10).pass(50, { dead: [2, 3] })
-    const id = exporter.valueOf('text_id', broker2)
+    const id = exporter.valueOf('firing_text_id', broker2)
     const ofId = () => exporter.text.split('\n').filter((line) => line.includes(`text_id="${id}"`))
     const pieces = ofId()
-    expect(exporter.valueOf('new_steps_id', broker2)).toBe(0)
-    expect(exporter.pass(5, dead).valueOf('text_id', broker2)).not.toBe(id)
-    expect(exporter.valueOf('new_steps_id', broker2)).toBeGreaterThan(0)
+    expect(pieces).not.toEqual([])
+    expect(exporter.pass(5, dead).valueOf('firing_text_id', broker2)).not.toBe(id)
     expect(ofId()).toEqual(pieces)
     exporter.pass(60, dead)
     expect(ofId()).toEqual([])
@@ -250,7 +251,7 @@ describe('the text of a firing alert', () => {
       .pass(200, behind(2))
     const now = () => Math.floor(exporter.store.now.wall / 1_000)
     const current = () => {
-      const id = exporter.valueOf('text_id', 'KafkaPartitionsLeaderless')
+      const id = exporter.valueOf('firing_text_id', 'KafkaPartitionsLeaderless')
       const text = exporter.text
         .split('\n')
         .filter((line) => line.includes(`text_id="${id}"`))
@@ -282,9 +283,9 @@ describe('the text of a firing alert', () => {
 
   it('starts no new series while the fault stays the same', () => {
     const exporter = new Exporter().pass(10).pass(50, dead)
-    const before = series(exporter.text, 'kafka_ha_alert_text')
+    const before = series(exporter.text, 'kafka_ha_alert_brief')
     expect(before).toBeDefined()
-    expect(series(exporter.pass(200, dead).text, 'kafka_ha_alert_text')).toEqual(before)
+    expect(series(exporter.pass(200, dead).text, 'kafka_ha_alert_brief')).toEqual(before)
   })
 })
 

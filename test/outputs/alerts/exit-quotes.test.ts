@@ -17,7 +17,6 @@ import { alertmanagerNotifier } from '../../../src/outputs/alerts/alertmanager.t
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
 import { maxLabelBytes } from '../../../src/outputs/metrics/family.ts'
-import { adviceFamily } from '../../../src/outputs/metrics/next-steps.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
 import { outgoingAlerts, statusSummaryOf } from '../../../src/outputs/alerts/outgoing-alerts.ts'
 import { analyzeInput } from '../../../testbed/exporter/analyze.ts'
@@ -139,10 +138,8 @@ it('gives Alertmanager no template to expand, directly or in the joined pieces o
   const direct = JSON.stringify(posted?.body, (key, value: unknown) => (key === 'labels' ? undefined : value))
 
   const forRules = new AlertsForRules('', () => waits)
-  const rows = [...alertFamilies(() => ({ forRules, runbookUrl })), adviceFamily].flatMap((family) => [
-    ...family.rows(state),
-  ])
-  const joined = rows.map(({ labels }) => /\b(?:text|advice)="(.*)"/.exec(labels)?.[1]).join('')
+  const rows = alertFamilies(() => ({ forRules, runbookUrl })).flatMap((family) => [...family.rows(state)])
+  const joined = rows.map(({ labels }) => /\btext="(.*)"/.exec(labels)?.[1]).join('')
   for (const text of [direct, joined]) {
     expect(text).toContain('Invalid value { { {')
     expect(text).not.toContain('{{')

@@ -1,12 +1,11 @@
 /** The alerts on a group's hazards, from the facts to the direct alert and to Prometheus' alert. */
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
 import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
+import { heldAlertFamilies } from '../../../src/outputs/metrics/held-alerts.ts'
 import { defaultGroupLimits } from '../../../src/model/settings/group-limits.ts'
-import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { groupsOf, type GroupSpec, type OffsetSpec } from '../../../testbed/scenes/consumer-groups.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
@@ -15,7 +14,6 @@ import { groupsIn, ruleFile } from '../rules/rules.ts'
 import { find } from './watched.ts'
 
 const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`
-const rulesOf110 = fileURLToPath(new URL('../../fixtures/rules/1.1.0.yaml', import.meta.url))
 const assignment = new Map([['orders', [0, 1]]])
 
 /** Partition 0 keeps up. Partition 1 retains 10,000 records. */
@@ -69,6 +67,11 @@ class Exporter {
     this.store.receives('offsets', { layout: layout.partitions, ...offsets }).receives('groups', groups)
   }
 
+  /** Gives the rules' decisions the same alerts, as a state file does. */
+  restoreForRules(): void {
+    this.#forRules.section.read({ ruleAlerts: this.alerts }, 0)
+  }
+
   get firing(): readonly Alert[] {
     return this.alerts.filter((alert) => alert.name === this.#name && isFiring(alert))
   }
@@ -78,11 +81,12 @@ class Exporter {
     const valueOf = (suffix: string) =>
       this.series.find(({ series }) => series.startsWith(`kafka_ha_alert_${suffix}`) && series.includes(this.#name))
         ?.values
-    return { state: valueOf('state'), allChecked: valueOf('all_checked'), deferred: valueOf('deferred') }
+    return { state: valueOf('state'), firing: valueOf('firing{') }
   }
 
   get series() {
-    return alertFamilies(() => ({ forRules: this.#forRules }))
+    const exporterState = () => ({ forRules: this.#forRules })
+    return [...alertFamilies(exporterState), ...heldAlertFamilies(exporterState)]
       .filter(({ name }) => name.startsWith('kafka_ha_alert_'))
       .flatMap((family) =>
         [...family.rows(this.store.state)].map(({ labels, value }) => ({
@@ -116,15 +120,15 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
     ]
     for (const gap of gaps) {
       expect(gap().firing).toHaveLength(1)
-      expect(exporter.decision).toEqual({ allChecked: '0' })
+      expect(exporter.decision).toEqual({ firing: '1' })
       expect(exporter.pass(1, fault).decision.state).toBe('2')
     }
     expect(exporter.pass(2, { lag: 0 }).firing).toEqual([])
-    expect(exporter.decision).toEqual({ state: '0', allChecked: '1' })
+    expect(exporter.decision).toEqual({ state: '0', firing: '0' })
   })
 
   describe('promtool', () => {
-    it('the rules give the same labels and text, and those of 1.1.0 do not fire on the decision', () => {
+    it('the rules give the same labels and text', () => {
       const { firing, series, store } = new Exporter(name).pass(minutes + 1, fault)
       const [{ text, advice } = { text: '', advice: '' }] = firing.map((alert) => alertTextOf(alert, store.state))
       expect(text).toContain(words)
@@ -137,24 +141,17 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
           problem: `${text} ${advice}`,
           ended: '',
           steps_at: timeText(store.now.wall),
-          runbook_url: `${defaultSettings.runbookUrl}#${name.toLowerCase()}`,
+          runbook_url: '',
         },
       }
       const inputs = series.map((each) => ({ ...each, values: `${each.values}x7` }))
-      const run = (file: string, alerts: readonly object[]): string => {
-        const test = {
-          interval: '1m',
-          input_series: inputs,
-          alert_rule_test: [{ eval_time: '7m', alertname: name, exp_alerts: alerts }],
-        }
-        return promtoolTest({
-          rule_files: [file],
-          group_eval_order: groupsIn(file).map((group) => group.name),
-          tests: [test],
-        }).text
+      const test = {
+        interval: '1m',
+        input_series: inputs,
+        alert_rule_test: [{ eval_time: '7m', alertname: name, exp_alerts: [alert] }],
       }
-      expect(run(ruleFile, [alert])).toContain('SUCCESS')
-      expect(run(rulesOf110, [])).toContain('SUCCESS')
+      const order = groupsIn(ruleFile).map((group) => group.name)
+      expect(promtoolTest({ rule_files: [ruleFile], group_eval_order: order, tests: [test] }).text).toContain('SUCCESS')
     })
   })
 })
@@ -162,7 +159,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
 it('an application that never commits raises no KafkaPartitionNeverCommitted', () => {
   const none = { lag: 'none' } as const
   const exporter = new Exporter('KafkaPartitionNeverCommitted').pass(70, none, { offsets: [none, none] })
-  expect([exporter.firing, exporter.decision]).toEqual([[], { allChecked: '1' }])
+  expect([exporter.firing, exporter.decision]).toEqual([[], {}])
 })
 
 it('a new exporter keeps KafkaPartitionNeverCommitted firing while it cannot confirm it', () => {
@@ -174,8 +171,9 @@ it('a new exporter keeps KafkaPartitionNeverCommitted firing while it cannot con
     [{ name, labels: { consumergroup: 'pay', topic: 'orders', team: 'a' }, startsAt: now.wall }],
     now,
   )
+  exporter.restoreForRules()
   expect(exporter.pass(30, { lag: 'none' }).firing).toHaveLength(1)
-  expect(Number(exporter.decision.deferred)).toBeGreaterThan(365 * 86_400)
+  expect(exporter.decision).toEqual({ state: '2', firing: '1' })
 })
 
 describe('KafkaRecordsTruncated inhibits KafkaCommitsBeyondEnd only in its topic', () => {

@@ -5,12 +5,11 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { labelWords } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
 import { heldAlertFamilies } from '../../../src/outputs/metrics/held-alerts.ts'
-import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { groupsOf, withGroups, type GroupSpec } from '../../../testbed/scenes/consumer-groups.ts'
 import { clusterId } from '../../../testbed/scenes/facts.ts'
 import { promtoolTest } from '../../support/promtool.ts'
 import { startedAt } from '../../../testbed/scenes/state.ts'
-import { groupsIn, plainRules, ruleFile, withRulerLabel } from '../rules/rules.ts'
+import { groupsIn, ruleFile, rulesIn, withRulerLabel } from '../rules/rules.ts'
 import { find, receiver, serve, textsOf, watched, type Found } from './watched.ts'
 
 interface Sent {
@@ -89,7 +88,7 @@ it('the minimum severity applies to each alert', async () => {
 })
 
 it('entries with the same labels share an alert, and each team gets its own text and resolution', async () => {
-  const { pass, sent, sender, series } = await exporter(
+  const { pass, sent, sender } = await exporter(
     '{topic: x, wait: 0, labels: {team: a}}, {topic: y, severity: warning, labels: {team: a}}, {topic: z, wait: 0, labels: {team: b}}, {ignore: true}',
   )
   const lagIn = (topics: string): GroupSpec => ({
@@ -100,17 +99,11 @@ it('entries with the same labels share an alert, and each team gets its own text
   expect(
     sent().map(({ labels, annotations }) => `${labels['team']} ${/behind in (\w)/.exec(annotations.description)?.[1]}`),
   ).toEqual(['a x', 'b z'])
-  expect(series('topic_labels').map((row) => /topic="(.)".*team="(.)"/.exec(row.labels)?.slice(1).join(''))).toEqual([
-    'xa',
-    'ya',
-    'zb',
-  ])
-  expect(series('topic_ignored')).toMatchObject([{ labels: 'consumergroup="pay",topic="w"' }])
   await pass(100, lagIn('wz'))
   expect(sender.section.write()?.parts).toMatchObject({ alerts: [{ labels: { team: 'b' } }] })
 })
 
-it("a flood of alerts displaces neither a critical alert nor a team's alert, and the rest is left to Prometheus", async () => {
+it("a flood of alerts displaces neither a critical alert nor a team's alert, and all fire in Prometheus", async () => {
   const { pass, sender, series } = await exporter(
     '{group: pay, wait: 0, severity: critical}, {group: z, wait: 0, labels: {team: b}}, {wait: 0}',
   )
@@ -118,22 +111,25 @@ it("a flood of alerts displaces neither a critical alert nor a team's alert, and
   await pass(5, ...flood.slice(50))
   await pass(5, ...flood, behind, { ...behind, id: 'z' })
   expect(sender.openAlerts).toHaveLength(102)
-  expect(series('deferred').filter((row) => /"g[1-4]?\d".*too_many/.test(row.labels))).toHaveLength(50)
+  // The value 1 fires an alert with its fixed description. A larger value is the id of a text.
+  const ids = series('firing_text_id').map(({ value }) => value)
+  expect([ids.filter((id) => id === 1).length, ids.filter((id) => id > 1).length]).toEqual([50, 102])
+  await pass(100, ...flood.slice(0, 50), ...flood.slice(50).map(({ id }) => ({ ...caughtUp, id })))
+  const firing = series('firing_text_id').filter((row) => row.value > 0 && row.labels.includes('consumergroup="g'))
+  expect(firing.map(({ value }) => value > 1)).toEqual(Array.from({ length: 50 }, () => true))
 })
 
-it('a group that was not seen in use starts no alert, and is left to Prometheus', async () => {
+it('a group that was not seen in use starts no alert', async () => {
   const { pass, sent, series } = await exporter('')
   await pass(400, unused)
   expect(sent()).toEqual([])
-  expect(series().filter((row) => row.labels.includes('"pay"'))).toMatchObject([
-    { name: 'kafka_ha_alert_deferred_wait_seconds', labels: expect.stringContaining('unused') as string, value: 300 },
-  ])
+  expect(series().filter((row) => row.labels.includes('"pay"'))).toEqual([])
 })
 
-it('Prometheus waits for the first assignment, which shows the topics that a group has dropped', async () => {
+it('an alert waits for the first assignment, which shows the topics that a group has dropped', async () => {
   const { pass, series } = await exporter(urgent)
   await pass(30, { ...behind, state: 'PreparingRebalance', observedSince: startedAt.mono })
-  expect(series('deferred')).toMatchObject([{ value: 90 }])
+  expect(series().filter((row) => row.labels.includes('"pay"'))).toEqual([])
 })
 
 it("a group's critical alert neither delays nor hides an outage of Kafka", async () => {
@@ -262,7 +258,7 @@ describe('promtool', () => {
     ['no team', 'team="a"', {}],
     ['a team of its own', 'team="platform",exported_team="a"', { exported_team: 'a' }],
   ])(
-    "the plain rules give the entry's labels on a ruler with a cluster label, if the target has %s",
+    "the rules give the entry's labels on a ruler with a cluster label, if the target has %s",
     async (_, team, more) => {
       const { pass, series } = await exporter(urgent)
       await pass(5, behind)
@@ -277,7 +273,10 @@ describe('promtool', () => {
           { eval_time: '0s', alertname, exp_alerts: [{ exp_labels: { ...expected, ...more, cluster: 'ruler' } }] },
         ],
       }
-      const rules = withRulerLabel(plainRules).map((rule) => ({ ...rule, annotations: undefined }))
+      const rules = withRulerLabel(rulesIn(ruleFile).filter((rule) => 'alert' in rule)).map((rule) => ({
+        ...rule,
+        annotations: undefined,
+      }))
       expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
     },
   )
@@ -293,7 +292,7 @@ describe('promtool', () => {
       ended: '',
       steps_at: sent()[0]?.annotations.steps_at,
       description: sent()[0]?.annotations.description,
-      runbook_url: `${defaultSettings.runbookUrl}#kafkaconsumergroupbehind`,
+      runbook_url: '',
     }
     const test = {
       interval: '15s',

@@ -13,7 +13,6 @@ import type { State } from '../../../src/engine/store.ts'
 import { findingsOf } from '../../../src/answers/status/findings.ts'
 import { alertNames, alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { withSymptoms } from '../../support/degraded.ts'
-import { exposition, series } from '../../../testbed/scenes/exposition.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../../support/outages.ts'
 import { healthy, scenes } from '../../../testbed/scenes/scenes.ts'
 import { wordingOf } from '../../support/wording.ts'
@@ -77,11 +76,9 @@ describe.each(outages)('%s', (_, state) => {
   it("has the status page's cautions in every form, however short", () => {
     const advice = findingsOf(state).flatMap((finding) => (finding.problem ? sentencesIn(finding.advice) : []))
     const cautions = advice.filter((sentence) => /^(Do not|When broker)/.test(sentence))
-    const metric = Object.keys(series(exposition(state), 'kafka_ha_advice_info') ?? {}).join()
     for (const form of [
       text,
       ...descriptions,
-      metric,
       briefAdviceOf(state, { maxLength: Infinity }),
       briefAdviceOf(state, { maxLength: 0 }),
     ])

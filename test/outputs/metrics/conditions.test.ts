@@ -133,24 +133,3 @@ describe('kafka_ha_trouble_seconds', () => {
     expect(seconds(store.tick(5_000).setClock(by).tick(5_000), 'leaderless')).toBe(10)
   })
 })
-
-describe('kafka_ha_trouble_overdue', () => {
-  const overdue = (store: TestStore) =>
-    Object.fromEntries(rows(store, 'kafka_ha_trouble_overdue').map(({ labels, value }) => [labels, value]))
-
-  it('has the series of kafka_ha_trouble_seconds, without the sub-conditions', () => {
-    const store = healthy().receives('configs', configs({ t: 1 }))
-    const names = rows(store).map(({ labels }) => labels)
-    const whole = names.filter((labels) => !/"(leaderless_redundant|under_min_isr_several_missing)"/.test(labels))
-    expect(whole.length).toBe(names.length - 2)
-    expect(overdue(store)).toEqual(Object.fromEntries(whole.map((labels) => [labels, 0])))
-  })
-
-  it('is 1 once the condition should alert, and absent while it is unknown', () => {
-    const store = healthy().receives('topology', topology({ topics: { t: [{ leader: -1, replicas: [1, 2] }] } }))
-    const leaderless = 'trouble="leaderless",broker="",kind=""'
-    expect(overdue(store.tick(9_000))[leaderless]).toBe(0)
-    expect(overdue(store.tick(1_000))[leaderless]).toBe(1)
-    expect(overdue(store.tick(60_000))).not.toHaveProperty([leaderless])
-  })
-})

@@ -224,7 +224,7 @@ describe.each([
       const shared = ['KafkaAcksAllWritesStalled', 'KafkaControllerUnableToAct', 'KafkaPartitionsUnderMinIsr']
       const alone = ['KafkaCanaryRecordsLost', 'KafkaHaBlind', 'KafkaHaNoExporter', 'KafkaRecordsTruncated']
       const groups = ['a', 'b'].map((id) => `KafkaConsumerGroupBehind severity=critical consumergroup=${id}`)
-      await fire('KafkaNextStepsChanged', 'KafkaOutageWorsened', ...shared, ...alone, ...groups)
+      await fire(...shared, ...alone, ...groups)
       const expected = [shared.join(' '), ...alone, 'KafkaConsumerGroupBehind', 'KafkaConsumerGroupBehind']
       await expect.poll(() => incidents().sort()).toEqual(expected.sort())
     },

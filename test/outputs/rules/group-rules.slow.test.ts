@@ -13,7 +13,9 @@ function expectAlerts(
   firing: Readonly<Record<number, readonly string[]>>,
   ...flags: string[]
 ): void {
-  const { groups } = parse(printedRules(...flags)) as { groups: readonly { rules: readonly Rule[] }[] }
+  const { groups } = parse(printedRules(...flags), { maxAliasCount: -1 }) as {
+    groups: readonly { rules: readonly Rule[] }[]
+  }
   const common = `alertname="${name}",alertstate="firing",component="kafka",consumergroup="g",job="k"`
   const test = {
     interval: '1m',
@@ -31,95 +33,58 @@ function expectAlerts(
   expect(promtoolTest({ evaluation_interval: '1m', tests: [test] }, rules).text).toContain('SUCCESS')
 }
 
-/** The rules do not know the target label `zone`. */
-const at = (pod: string): string => `instance="${pod}",pod="${pod}",service="s",zone="${pod}",consumergroup="g"`
 const [warning, critical] = ['severity="warning"', 'severity="critical"']
 const pay = `team="pay",${critical}`
-const inUse = (values: string): Series => ({ [`kafka_ha_consumergroup_in_use{${at('old')}}`]: values })
 
-describe('promtool', () => {
-  for (const name of ['KafkaConsumerGroupBehind', 'KafkaRecordsLost', 'KafkaRecordsAboutToBeLost']) {
-    const of = (pod: string, routing: string) =>
-      `${at(pod)},alertname="${name}",routing_id="${routing.replaceAll('"', '')}"`
-    const labelled = (pod: string, values: string, routing: string): Series =>
-      routing === '' ? {} : { [`kafka_ha_alert_labels{${of(pod, routing)},${routing}}`]: values }
-    const decided = (pod: string, values: string, routing = ''): Series => ({
-      [`kafka_ha_alert_state{${of(pod, routing)},agreement="any"}`]: values,
-      ...labelled(pod, values.replaceAll('2x', '1x').replace(/ 0x.*/, ' stale'), routing),
-    })
-    const deferred = (reason: string): Series => ({
-      [`kafka_ha_alert_deferred_wait_seconds{${of('a', pay)},agreement="any",reason="${reason}"}`]: '_x30 300x20 stale',
-      ...labelled('a', '_x30 1x20 stale', pay),
-      [`kafka_ha_alert_all_checked{alertname="${name}"}`]: '1x99',
-    })
-    const ofPay = [`${pay},zone="a"`]
-
-    it(`${name} has no target labels without an entry`, () => {
-      expectAlerts(name, { ...decided('a', '1 2x3 0x3'), ...decided('b', '1 2x3 0x3') }, { 0: [], 1: [warning], 5: [] })
-    })
-
-    it(`${name} stays one alert with two exporters, with none, and with a new pod`, () => {
-      const series = {
-        ...decided('a', '2x3 stale', pay),
-        ...decided('b', '_ 2x7 stale', pay),
-        ...decided('c', '_x20 1x4 2x4 0x3', pay),
-      }
-      expectAlerts(name, series, { 0: ofPay, 2: ofPay, 8: ofPay, 18: ofPay, 22: ofPay, 28: ofPay, 30: [] })
-    })
-
-    it(`${name} takes the settings of the rules as defaults, also if they make two alerts equal`, () => {
-      const series = { ...decided('a', '2x3'), ...decided('a', '2x3', critical), ...decided('a', '2x3', 'team="pay"') }
-      const firing = ['$1', 'pay'].map((team) => `team="${team}",${critical},service="s",zone="a"`)
-      expectAlerts(
-        name,
-        series,
-        { 2: firing },
-        '--labels=team=$1',
-        `--severity=${name}=critical`,
-        '--cluster-labels=job,service,zone',
-      )
-    })
-
-    it(`a deferred ${name} fires after its wait, unless the group is abandoned or retired`, () => {
-      const firing = { 34: [], 35: ofPay, 50: ofPay, 54: [] }
-      expectAlerts(name, { ...deferred('unused'), ...inUse('1x20 stale') }, firing)
-      for (const retired of ['1x20 0x70', '1x20 0x3 stale'])
-        expectAlerts(name, { ...deferred('unused'), ...inUse(retired) }, { 45: [] })
-      expectAlerts(name, deferred('too_many'), firing)
-      expectAlerts(name, deferred('unused'), { 45: [] })
-    })
+/**
+ * One exporter's series about an alert. In `states`, 0 is inactive, 1 pending and 2 firing. `routing` has the entry's labels.
+ */
+function decided(name: string, pod: string, states: string, routing = '', topic = ''): Series {
+  const target = `instance="${pod}",pod="${pod}",service="s"`
+  const alert = `${target},alertname="${name}",consumergroup="g",topic="${topic}",routing_id="${routing.replaceAll('"', '')}"`
+  const firing = states.replaceAll(/(?<!\S)[12]/g, (state) => (state === '2' ? '1' : '0'))
+  return {
+    [`kafka_ha_alert_state{${alert},agreement="any"}`]: states,
+    [`kafka_ha_alert_firing{${alert},${routing}}`]: firing,
   }
+}
 
-  for (const name of ['KafkaCommitsBeyondEnd', 'KafkaPartitionNeverCommitted']) {
-    const of = (topic: string) => `${at('a')},alertname="${name}",topic="${topic}",routing_id="1"`
-    const state = (topic: string) => `kafka_ha_alert_state{${of(topic)},agreement="any"}`
-    const deferred = (topic: string, reason: string) =>
-      `kafka_ha_alert_deferred_wait_seconds{${of(topic)},agreement="any",reason="${reason}"}`
-    const common = {
-      ...inUse('1x60'),
-      ...Object.fromEntries(['t', 'u'].map((topic) => [`kafka_ha_alert_labels{${of(topic)},team="pay"}`, '1x60'])),
-      [`kafka_ha_alert_all_checked{alertname="${name}"}`]: '1x60',
+describe.each(['KafkaConsumerGroupBehind', 'KafkaRecordsLost', 'KafkaRecordsAboutToBeLost'])('%s', (name) => {
+  it('is one alert without the labels of its two exporters', () => {
+    const series = { ...decided(name, 'a', '1 2x3 0x3'), ...decided(name, 'b', '1 2x3 0x3') }
+    expectAlerts(name, series, { 0: [], 1: [warning], 5: [] })
+  })
+
+  it("keeps the entry's labels with two exporters, with none for 5 minutes, and with a new pod", () => {
+    const series = {
+      ...decided(name, 'a', '2x3 stale', pay),
+      ...decided(name, 'b', '_ 2x7 stale', pay),
+      ...decided(name, 'c', '_x12 2x4 0x3', pay),
     }
-    const alerts = (...topics: string[]) => topics.map((topic) => `${warning},team="pay",zone="a",topic="${topic}"`)
+    expectAlerts(name, series, { 0: [pay], 2: [pay], 8: [pay], 11: [pay], 16: [pay], 17: [] })
+  })
 
-    it(`${name} fires and resolves for each topic, whether decided or deferred`, () => {
-      const series = { ...common, [state('t')]: '2x9 0x5', [deferred('u', 'too_many')]: '300x20 stale' }
-      expectAlerts(
-        name,
-        series,
-        { 1: alerts('t'), 7: alerts('t', 'u'), 12: alerts('u'), 25: [] },
-        '--labels=team=kafka',
-      )
-    })
+  it('fires if one exporter still waits or has resolved it, and resolves 2 minutes after the firing one is gone', () => {
+    const series = { ...decided(name, 'a', '2x5 stale', pay), ...decided(name, 'b', '1x2 0x9', pay) }
+    expectAlerts(name, series, { 1: [pay], 4: [pay], 6: [pay], 8: [] })
+  })
 
-    it(`an unconfirmed ${name} keeps firing, but does not begin`, () => {
-      const series = {
-        ...common,
-        [state('t')]: '2x3 stale',
-        [deferred('t', 'unconfirmed')]: '_x4 300x30 stale',
-        [deferred('u', 'unconfirmed')]: '300x60',
-      }
-      expectAlerts(name, series, { 30: alerts('t'), 40: [] })
-    })
+  it('takes the settings of the rules as defaults, also if they make two alerts equal', () => {
+    const series = Object.assign(
+      {},
+      ...['', critical, 'team="pay"'].map((routing) => decided(name, 'a', '2x3', routing)),
+    ) as Series
+    const firing = ['$1', 'pay'].map((team) => `team="${team}",${critical},service="s"`)
+    const flags = ['--labels=team=$1', `--severity=${name}=critical`, '--cluster-labels=job,service']
+    expectAlerts(name, series, { 2: firing }, ...flags)
+  })
+})
+
+it.each(['KafkaCommitsBeyondEnd', 'KafkaPartitionNeverCommitted'])('%s fires and resolves for each topic', (name) => {
+  const series = {
+    ...decided(name, 'a', '2x9 0x15', 'team="pay"', 't'),
+    ...decided(name, 'a', '1x4 2x15 0x5', 'team="pay"', 'u'),
   }
+  const alerts = (...topics: string[]) => topics.map((topic) => `${warning},team="pay",topic="${topic}"`)
+  expectAlerts(name, series, { 1: alerts('t'), 7: alerts('t', 'u'), 12: alerts('u'), 25: [] }, '--labels=team=kafka')
 })

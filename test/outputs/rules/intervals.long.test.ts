@@ -23,8 +23,6 @@ const missed = [10 * minute, 35 * minute]
 interface Moment {
   /** Seconds for which the current fault has lasted; 0 without a fault. */
   readonly faultSeconds: number
-  /** Total seconds with a fault so far. */
-  readonly totalFaultSeconds: number
   readonly second: number
 }
 /** Undefined means that the exporter does not have the series. */
@@ -38,22 +36,18 @@ const always = (value: number): Value => level(value, value)
 /** The exporter's decision. It waits for 30 s at least, as it does for the faults that a failover causes. */
 const decision = (name: AlertName): Readonly<Record<string, Value>> => {
   const { agreement, forMs } = alertRules[name]
+  const isDue = ({ faultSeconds }: Moment): number => Number(faultSeconds > Math.max(30, forMs / 1_000))
   return {
-    [`kafka_ha_alert_state{alertname="${name}",agreement="${agreement}"}`]: ({ faultSeconds }) =>
-      Number(faultSeconds > 0) + Number(faultSeconds > Math.max(30, forMs / 1_000)),
+    [`kafka_ha_alert_state{alertname="${name}",agreement="${agreement}"}`]: (moment) =>
+      Number(moment.faultSeconds > 0) + isDue(moment),
+    [`kafka_ha_alert_firing{alertname="${name}"}`]: isDue,
   }
 }
-const decided = alertNames.filter((name) =>
-  rules.some(({ alert, expr }) => alert === name && expr.includes('kafka_ha:alert:firing')),
-)
 
 /** The series of each alert's cluster. Unless overridden, the cluster has an exporter `a` that is up and reaches Kafka. */
 const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
-  ...Object.fromEntries(decided.map((name) => [name, decision(name)])),
-  KafkaHaNoDecisions: { kafka_ha_alert_all_checked: level(1, undefined) },
-  KafkaHaExporterOutdated: {
-    'kafka_ha_cluster_reachable{instance="b"}': level(undefined, 1),
-  },
+  ...Object.fromEntries(alertNames.map((name) => [name, decision(name)])),
+  KafkaHaNoDecisions: { kafka_ha_alert_firing_series: level(1, undefined) },
   KafkaHaSourceStale: {
     // The exporter's clock is an hour ahead of Prometheus'.
     'kafka_ha_source_last_success_timestamp_seconds{source="liveness"}': ({ second }) => 3_600 + second,
@@ -73,16 +67,12 @@ const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
   KafkaHaExporterDown: {
     'up{instance="b"}': level(1, 0),
     'kafka_ha_cluster_reachable{instance="b"}': level(1, undefined),
-    'kafka_ha_alert_all_checked{instance="b"}': level(1, undefined),
-  },
-  KafkaHaReplicaMissing: {
-    'kafka_ha:replica:expected{service="b"}': always(1),
-    'up{instance="b",service="b"}': level(1, undefined),
+    'kafka_ha_alert_firing_series{instance="b"}': level(1, undefined),
   },
   KafkaHaNoExporter: { up: level(1, undefined), kafka_ha_cluster_reachable: level(1, undefined) },
 }
-/** Tested in alerts/tests instead: these alerts need hours of history, other alerts, or a Prometheus without any exporter. */
-const elsewhere = ['KafkaHaNeverScraped', 'KafkaDiskFullSoon', 'KafkaNextStepsChanged', 'KafkaOutageWorsened']
+/** Tested in alerts/tests instead: these alerts need hours of history. */
+const elsewhere = ['KafkaHaNeverScraped', 'KafkaHaGroupHistoryLost']
 
 /** The scrape times. The scrape after the one that sees a fault begin is 10 s late, as a worst case. */
 function scrapesEvery(interval: number): ReadonlySet<number> {
@@ -98,13 +88,10 @@ function scrapesEvery(interval: number): ReadonlySet<number> {
 function valuesOf(value: Value, scrapes: ReadonlySet<number>, isUp: boolean): string {
   const values: string[] = []
   let isThere = false
-  let totalFaultSeconds = 0
   for (let second = 0; second <= end; second += 5) {
     const fault = faults.find(({ from, to }) => from <= second && second < to)
-    if (fault !== undefined) totalFaultSeconds += 5
     const exported = value({
       second,
-      totalFaultSeconds,
       faultSeconds: fault === undefined ? 0 : second - fault.from + 5,
     })
     const seen = missed.includes(second) && exported !== undefined ? (isUp ? 0 : undefined) : exported
@@ -117,13 +104,12 @@ function valuesOf(value: Value, scrapes: ReadonlySet<number>, isUp: boolean): st
 
 function seriesOf(alert: string, scrapes: ReadonlySet<number>): readonly { series: string; values: string }[] {
   const ofAlert = faultSeries[alert] ?? {}
-  const usual = { up: always(1), kafka_ha_cluster_reachable: always(1), kafka_ha_alert_all_checked: always(1) }
+  const usual = { up: always(1), kafka_ha_cluster_reachable: always(1), kafka_ha_alert_firing_series: always(1) }
   return Object.entries({ ...usual, ...ofAlert }).map(([series, value]) => {
     const [name = '', labels = ''] = series.replace('}', '').split('{')
     const instance = labels.includes('instance=') ? [] : ['instance="a"']
     const all = [labels, 'job="kafka"', `cluster="${alert}"`, ...instance].filter((label) => label !== '')
-    // A recorded series does not depend on scrapes.
-    const values = name.includes(':') ? `1x${end / 5}` : valuesOf(value, scrapes, name === 'up')
+    const values = valuesOf(value, scrapes, name === 'up')
     return { series: `${name}{${all.join(',')}}`, values }
   })
 }

@@ -16,7 +16,7 @@ it.each(['chat', 'page'])('the receiver %s can be deleted', (name) => {
     new RegExp(`^ {2}- name: ${name}\n(?: {4}.*\n)+`, 'm'),
     '',
   )
-  expect(parse(without)).toHaveProperty('receivers.length', 2)
+  expect(parse(without)).toHaveProperty('receivers.length', 1)
 })
 
 describe('a message', () => {

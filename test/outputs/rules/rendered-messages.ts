@@ -93,22 +93,21 @@ function* notificationsOf(evaluations: Evaluations): Iterable<readonly Alert[]> 
 
 /** Roughly the shipped routes. The test of the routes themselves needs a real Alertmanager. */
 function groupOf({ alertname = '', severity }: Labels): string | undefined {
-  if (/NextStepsChanged|OutageWorsened/.test(alertname)) return undefined
   return /ClusterUnreachable|QuorumLost|Leaderless|Records|Unclean/.test(alertname) ? alertname : severity
 }
 
 /** The critical notifications as PagerDuty gets them, and the others as Slack does. The job names the cluster. */
-export function ruleMessagesOf(evaluations: Evaluations, job: string, alertmanagerFile?: string): readonly Message[] {
+export function ruleMessagesOf(evaluations: Evaluations, job: string): readonly Message[] {
   const groups = new Set(evaluations.flat().flatMap(({ labels }) => groupOf(labels) ?? []))
   return [...groups].flatMap((group) => {
     const ofGroup = evaluations.map((alerts) => alerts.filter(({ labels }) => groupOf(labels) === group))
     return [...notificationsOf(ofGroup)].map((alerts) => {
       const listed = JSON.stringify(alerts)
       if (alerts[0]?.labels['severity'] !== 'critical') {
-        const attachment = chatOf(alerts, { job }, alertmanagerFile)
+        const attachment = chatOf(alerts, { job })
         return received('/slack/chat', { attachments: [{ ...attachment, callback_id: listed }] })
       }
-      const { summary, links } = pageOf(alerts, { job }, alertmanagerFile)
+      const { summary, links } = pageOf(alerts, { job })
       return received('/pagerduty/page', {
         dedup_key: group,
         payload: { summary, class: listed },

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
-import { printedRules, withDefaultSeverity, type Rule } from '../../../scripts/docs/printed-rules.ts'
+import { chartRule, printedRules, withDefaultSeverity, type Rule } from '../../../scripts/docs/printed-rules.ts'
 
 export { printedRules, withDefaultSeverity, type Rule }
 
@@ -18,12 +18,9 @@ export const ruleFile = fileURLToPath(new URL('kafka-ha.rules.yaml', alerts))
 export const plainRuleFile = fileURLToPath(new URL('plain/kafka-ha.rules.yaml', alerts))
 export const lagExportersFile = fileURLToPath(new URL('lag-exporters.rules.yaml', alerts))
 export const canarySloFile = fileURLToPath(new URL('canary-slo.rules.yaml', alerts))
-export const releasedRuleFiles = Object.fromEntries(
-  ['1.0.0-first', '1.0.0-last', '1.2.0'].map((release) => [
-    release,
-    fileURLToPath(new URL(`../../fixtures/rules/${release}.yaml`, import.meta.url)),
-  ]),
-)
+const fixture = (name: string): string => fileURLToPath(new URL(`../../fixtures/rules/${name}.yaml`, import.meta.url))
+export const fullRulesOf180 = fixture('1.8.0-full')
+export const plainRulesOf180 = fixture('1.8.0-plain')
 
 export interface Recording {
   readonly record: string
@@ -36,7 +33,7 @@ interface Group {
 }
 
 export function groupsIn(file: string): readonly Group[] {
-  return (parse(readFileSync(file, 'utf8'), { merge: true }) as { groups: readonly Group[] }).groups
+  return (parse(readFileSync(file, 'utf8'), { merge: true, maxAliasCount: -1 }) as { groups: readonly Group[] }).groups
 }
 
 /** The rules of the named group, or of all groups. */
@@ -46,16 +43,12 @@ export function rulesIn(file: string, name?: string): readonly (Rule | Recording
     .flatMap((group) => group.rules)
 }
 
-/** The alerting rules, without the recording rules. */
 export const rules = rulesIn(ruleFile)
   .filter((rule) => 'alert' in rule)
   .map(withDefaultSeverity)
-/** The alerting rules that users install only if they want them. */
-export const optionalRules = rulesIn(canarySloFile).filter((rule) => 'alert' in rule)
-export const plainRules = (
-  parse(printedRules('--plain'), { merge: true }) as { groups: { rules: Rule[] }[] }
-).groups.flatMap((group) => group.rules)
-export const recordings = rulesIn(ruleFile).filter((rule) => 'record' in rule)
+/** The alerting rules that users install only if they want them, or with the Helm chart. */
+export const optionalRules = [...rulesIn(canarySloFile).filter((rule) => 'alert' in rule), chartRule]
+export const plainRules = rulesIn(plainRuleFile).filter((rule) => 'alert' in rule)
 
 interface TestFile {
   readonly rule_files: readonly string[]

@@ -1,134 +1,81 @@
 /**
- * The alerts of a recording from the released rules, the current full and plain rules, and the exporter itself. The
- * tables in __snapshots__/side-by-side show each difference. RECORDINGS=all compares every recording.
+ * The alerts of a recording under today's rules and under those of 1.8.0, all on the scrapes of today's exporter. The
+ * tables in __snapshots__/side-by-side show each difference. `npm run trial -- rules` compares every recording.
  */
-import { readdirSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { describe, expect, it } from 'vitest'
-import { RECORDINGS } from '../../../testbed/recordings/recording.ts'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { compare, firingsInSetUps, rowText, type Row } from './comparison.ts'
 import { evaluate, faultsOf, ruleMessagesOf } from './rendered-messages.ts'
-import { plainRuleFile, plainRules, releasedRuleFiles, ruleFile, rulesIn, withRulerLabel } from './rules.ts'
-import {
-  firingsOf,
-  intervalSeconds,
-  seriesOf,
-  watch,
-  type Firing,
-  type Scrapes,
-  type Series,
-  type Watched,
-} from './side-by-side.ts'
+import { fullRulesOf180, plainRules, plainRulesOf180, ruleFile, rules, rulesIn, withRulerLabel } from './rules.ts'
+import { firingsOf, healthyView, intervalSeconds, seriesOf, watch, type Watched } from './side-by-side.ts'
 
-const all = readdirSync(RECORDINGS).flatMap((file) => /^(.+)\.jsonl\.br$/.exec(file)?.[1] ?? [])
-const recordings = process.env['RECORDINGS'] === 'all' ? all : ['zk-quorum-lost', 'zk-data-loss', 'kraft-blocked-link']
-const jobs = ['one', 'two', 'restart', 'fleet'] as const
+const TIMEOUT_MS = 600_000
 
-/** Each set-up is a job. The fleet has a second cluster, which stays as the first one was before its fault. */
-function inputOf({ first, plain, restarted }: Watched): readonly Series[] {
-  const calm = Array.from(first, () => first[1])
-  const ofFleet = 'job="fleet",instance="a"'
-  const constant = (series: string, value: number): Series => ({ series, values: `${value}x${first.length}` })
-  return [
-    ...seriesOf(first, 'job="one",instance="a"'),
-    ...seriesOf(first, 'job="two",instance="a"'),
-    ...seriesOf(plain, 'job="two",instance="b"'),
-    ...seriesOf(restarted, 'job="restart",instance="a"'),
-    ...seriesOf(first, `${ofFleet},kafka_cluster="pay"`),
-    ...seriesOf(calm, `${ofFleet},kafka_cluster="shop"`),
-    ...['pay', 'shop'].map((name) => constant(`kafka_ha_cluster_configured{${ofFleet},kafka_cluster="${name}"}`, 1)),
-    constant(`kafka_ha_clusters{${ofFleet}}`, 2),
-    constant(`up{${ofFleet}}`, 1),
-  ]
-}
+describe.each(['zk-quorum-lost', 'zk-data-loss', 'kraft-blocked-link'])('%s', { timeout: TIMEOUT_MS }, (recording) => {
+  let watched: Watched
+  let rows: readonly Row[]
+  beforeAll(async () => {
+    watched = await watch(recording)
+    rows = compare(watched)
+  }, TIMEOUT_MS)
 
-const firingText = (firing: Firing | undefined): string =>
-  firing === undefined ? '-' : `${firing.from}-${firing.until} s${firing.times > 1 ? ` (${firing.times}x)` : ''}`
-
-/** Why the plain rules may differ from the full ones. With one exporter that keeps running, no alert about Kafka may. */
-function reasonFor(job: string, name: string, full: Firing | undefined, plain: Firing | undefined): string {
-  if (name.startsWith('KafkaHaLogNotRead ') && job === 'restart')
-    return 'only the full rule holds while its exporter is down'
-  const covers = plain !== undefined && (full === undefined || (plain.from <= full.from && plain.until >= full.until))
-  if (job === 'two' && covers) return 'one exporter is enough'
-  if (job === 'restart' && covers && plain.from === full?.from) return 'no state file, so the last sample has to expire'
-  return 'UNEXPLAINED'
-}
-
-type Firings = ReturnType<typeof firingsOf>
-
-function comparePlain(full: Firings | undefined, plain: Firings): readonly string[] {
-  return jobs.flatMap((job) => {
-    const names = new Set([...(full?.get(job)?.keys() ?? []), ...(plain.get(job)?.keys() ?? [])])
-    const differences = [...names].sort().flatMap((name) => {
-      const [a, b] = [full?.get(job)?.get(name), plain.get(job)?.get(name)]
-      if (firingText(a) === firingText(b)) return []
-      return `  ${name}: full ${firingText(a)}, plain ${firingText(b)}: ${reasonFor(job, name, a, b)}`
-    })
-    return [`plain rules, ${job}: ${names.size - differences.length} of ${names.size} the same`, ...differences]
-  })
-}
-
-const fixture = (name: string): string => fileURLToPath(new URL(`../../fixtures/rules/${name}.yaml`, import.meta.url))
-
-/** Today's and the released rules, each with today's and the released templates. */
-async function expectMessages(recording: string, scrapes: Scrapes, hasAlerts: boolean): Promise<void> {
-  const alertsFrom = (file: string) => evaluate(scrapes, 'shop', file)
-  const [plain, full] = [alertsFrom(plainRuleFile), alertsFrom(ruleFile)]
-  const recommended = ruleMessagesOf(plain, 'shop')
-  expect(recommended.length > 0).toBe(hasAlerts)
-  await expect(recommended.map(({ text }) => `${text}\n`).join('\n')).toMatchFileSnapshot(
-    `__snapshots__/side-by-side/${recording}.messages.txt`,
-  )
-  expect(faultsOf([...recommended, ...ruleMessagesOf(full, 'shop')], 'shop')).toEqual([])
-
-  const mixed = [
-    ...['1.2.0', '1.3.0-plain'].map((release) => ruleMessagesOf(alertsFrom(fixture(release)), 'shop')),
-    ruleMessagesOf(plain, 'shop', fixture('1.3.0-alertmanager')),
-    ...[plain, full].map((alerts) => ruleMessagesOf(alerts, 'shop', fixture('1.2.0-alertmanager'))),
-  ]
-  const problems = new Set(
-    plain
-      .flat()
-      .filter(({ annotations }) => !annotations['ended'])
-      .map(({ annotations }) => annotations['problem']?.split(/(?<=\.) /)[0] ?? ''),
-  )
-  const sent = [...problems].filter((problem) => recommended.some(({ text }) => text.includes(problem)))
-  for (const messages of mixed) {
-    const all = messages.map(({ text }) => text).join('\n')
-    expect(sent.filter((problem) => !all.includes(problem))).toEqual([])
-    expect(all).not.toContain('<no value>')
-  }
-  const fixed = ruleMessagesOf(alertsFrom(fixture('1.2.0-plain')), 'shop')
-  expect(fixed.map(({ firing }) => firing)).toEqual(recommended.map(({ firing }) => firing))
-}
-
-describe('side by side', () => {
-  it.each(recordings)('%s', async (recording) => {
-    const watched = await watch(recording)
-    const [input, seconds] = [inputOf(watched), (watched.first.length - 1) * intervalSeconds]
-    const [released, current] = [releasedRuleFiles['1.0.0-last'] ?? '', ruleFile].map((file) =>
-      firingsOf(rulesIn(file), input, seconds),
-    )
-    const rows = jobs.flatMap((job) => {
-      const [before, now] = [released?.get(job), current?.get(job)]
-      const names = new Set([...(before?.keys() ?? []), ...(now?.keys() ?? []), ...watched.direct.keys()])
-      return [...names].sort().map((name) => ({ job, name, before: before?.get(name), now: now?.get(name) }))
-    })
-    const lines = rows.map(({ job, name, before, now }) => {
-      const direct = job === 'one' ? `  direct ${watched.direct.get(name) ?? '-'}` : ''
-      return `${job.padEnd(8)}${name.padEnd(62)} 1.0.0 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
-    })
-    const plain = firingsOf(plainRules, input, seconds)
-    lines.push(...comparePlain(current, plain))
-    await expect(`${lines.map((line) => line.trimEnd()).join('\n')}\n`).toMatchFileSnapshot(
+  it('fires each alert of the full rules of 1.8.0, no later and no more often', async () => {
+    await expect(rows.map((row) => `${rowText(row)}\n`).join('')).toMatchFileSnapshot(
       `__snapshots__/side-by-side/${recording}.txt`,
     )
-    expect(lines.filter((line) => line.endsWith('UNEXPLAINED'))).toEqual([])
-    expect(firingsOf(withRulerLabel(plainRules), input, seconds)).toEqual(plain)
-    const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
-    expect(late).toEqual([])
+    const worse = rows.filter(({ full, now }) => full && !(now && now.from <= full.from && now.times <= full.times))
+    expect(worse.map(rowText)).toEqual([])
+  })
+
+  it('lets a healthy exporter veto what the full rules let it veto', () => {
+    const vetoed = rows.filter(({ setUp, full }) => setUp === 'two, one seeing a healthy cluster' && full === undefined)
+    expect(vetoed.filter(({ now }) => now !== undefined).map(rowText)).toEqual([])
+  })
+
+  it("loses no alert of one exporter by the other's restart", () => {
+    const firedIn = (wanted: Row['setUp']) =>
+      rows.filter(({ setUp, now }) => setUp === wanted && now !== undefined).map(({ alert }) => alert)
+    expect(firedIn('two, one restarted without state')).toEqual(firedIn('one exporter'))
+  })
+
+  it("gives the same alerts on a ruler with its own label, and keeps a fleet's clusters apart", () => {
+    const { first } = watched
+    const input = [
+      ...seriesOf(first, 'job="fleet",instance="a",kafka_cluster="pay"'),
+      ...seriesOf(healthyView(first), 'job="fleet",instance="a",kafka_cluster="shop"'),
+    ]
+    const fired = firingsOf(withRulerLabel(rules), input, (first.length - 1) * intervalSeconds).get('fleet') ?? []
+    const alone = rows
+      .filter(({ setUp }) => setUp === 'one exporter')
+      .flatMap(({ alert, now }) => (now ? [[alert, now]] : []))
+    expect(Object.fromEntries(fired)).toEqual(Object.fromEntries(alone))
+  })
+
+  it('gives complete messages, and the same ones with the plain file of 1.8.0', async () => {
+    const alerts = evaluate(watched.first, 'shop', ruleFile)
+    const messages = ruleMessagesOf(alerts, 'shop')
+    expect(messages.length > 0).toBe(rows.some(({ setUp }) => setUp === 'one exporter'))
+    await expect(messages.map(({ text }) => `${text}\n`).join('\n')).toMatchFileSnapshot(
+      `__snapshots__/side-by-side/${recording}.messages.txt`,
+    )
+    expect(faultsOf(messages, 'shop')).toEqual([])
     expect(watched.longestLabel).toBeLessThanOrEqual(200)
-    // The messages are checked here, because the replay costs more than their rendering.
-    await expectMessages(recording, watched.first, current?.has('one') === true)
+    expect(evaluate(watched.first, 'shop', plainRulesOf180)).toEqual(alerts)
+  })
+
+  it('fires the same alerts with the plain file of 1.8.0 as with the plain rules, in each set-up', () => {
+    expect(firingsInSetUps(watched, rulesIn(plainRulesOf180))).toEqual(firingsInSetUps(watched, plainRules))
+  })
+
+  it('still fires each alert with the full file of 1.8.0, which also pages with KafkaHaNoDecisions', () => {
+    const ofOne = rows.filter(({ setUp }) => setUp === 'one exporter')
+    expect(ofOne.map(({ alert, full }) => [alert, full?.from])).toEqual(
+      ofOne.map(({ alert, now }) => [alert, now?.from]),
+    )
+
+    const [scrape] = healthyView(watched.first)
+    const calm = Array.from({ length: 30 }, () => scrape)
+    const fired = firingsOf(rulesIn(fullRulesOf180), seriesOf(calm, 'job="j",instance="a"'), 29 * intervalSeconds)
+    // 120 s is the rule's own `for`.
+    expect(fired.get('j')?.get('KafkaHaNoDecisions')).toMatchObject({ from: 120, times: 1 })
   })
 })

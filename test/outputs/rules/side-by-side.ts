@@ -17,8 +17,6 @@ export interface Watched {
   readonly plain: Scrapes
   /** The first exporter, but in the middle of each alert it is down for 15 s and loses its state. */
   readonly restarted: Scrapes
-  /** By alert, the second at which the first exporter fired it directly. */
-  readonly direct: ReadonlyMap<string, number>
   readonly longestLabel: number
 }
 
@@ -30,7 +28,6 @@ const alertText = (name: string, labels: object): string =>
 
 export async function watch(recording: string): Promise<Watched> {
   const scrapes = { first: [] as Scrapes, plain: [] as Scrapes, restarted: [] as Scrapes }
-  const direct = new Map<string, number>()
   let [beganAt, restartAt, longestLabel] = [Number.NaN, Infinity, 0]
 
   function scrape(exporter: Exporter): ReadonlyMap<string, number> {
@@ -70,10 +67,8 @@ export async function watch(recording: string): Promise<Watched> {
         await Promise.all([first.timer(), plain.timer(), restarted?.timer()])
         if (Number.isNaN(beganAt)) beganAt = setup.clock().wall
         const second = (setup.clock().wall - beganAt) / 1_000
-        const alerts = first.read((routes) => routes.alerts() ?? []) as readonly { name: string; labels: object }[]
-        for (const text of alerts.map(({ name, labels }) => alertText(name, labels)))
-          if (!direct.has(text)) direct.set(text, Math.round(second))
-        if (direct.size > 0) restartAt = Math.min(restartAt, second + 2 * intervalSeconds)
+        const alerts = first.read((routes) => routes.alerts() ?? []) as readonly unknown[]
+        if (alerts.length > 0) restartAt = Math.min(restartAt, second + 2 * intervalSeconds)
         if (restarted === undefined && second >= restartAt + downSeconds) {
           restarted = another('restarted')
           for (const input of sources) restarted.take(input)
@@ -87,7 +82,17 @@ export async function watch(recording: string): Promise<Watched> {
     }
   }
   await feed(recording, start)
-  return { ...scrapes, direct, longestLabel }
+  return { ...scrapes, longestLabel }
+}
+
+/** The scrapes of an exporter that sees no fault throughout: the calm scrape with the most decisions, repeated. */
+export function healthyView(scrapes: Scrapes): Scrapes {
+  const statesIn = (scrape: Scrapes[number]): readonly number[] =>
+    [...(scrape ?? [])].flatMap(([series, value]) => (series.startsWith('kafka_ha_alert_state{') ? [value] : []))
+  const [calm] = scrapes
+    .filter((scrape) => statesIn(scrape).every((state) => state === 0))
+    .sort((a, b) => statesIn(b).length - statesIn(a).length)
+  return Array.from(scrapes, () => calm)
 }
 
 export interface Series {
@@ -123,11 +128,7 @@ export function firingsOf(
 ): Map<string, Map<string, Firing>> {
   const rules = all.map((rule) => ({ ...rule, annotations: undefined }))
   const read = new Set(rules.flatMap(({ expr }) => expr.match(/\w+/g) ?? []))
-  // The two follow-up alerts are left out, because they report no fault of their own.
-  const [firing, range] = [
-    'ALERTS{alertstate="firing",alertname!~"KafkaNextStepsChanged|KafkaOutageWorsened"}',
-    `[${seconds + 60}s:${intervalSeconds}s]`,
-  ]
+  const [firing, range] = ['ALERTS{alertstate="firing"}', `[${seconds + 60}s:${intervalSeconds}s]`]
   const queries = [
     `min_over_time(timestamp(${firing})${range})`,
     `max_over_time(timestamp(${firing})${range})`,

@@ -1,6 +1,6 @@
 /**
  * `npm run trial -- vmalert`: VictoriaMetrics scrapes a recorded outage, and a real vmalert with its own `cluster` label
- * evaluates the plain rules. The trial checks what vmalert sends to Alertmanager's API.
+ * evaluates the rules. The trial checks what vmalert sends to Alertmanager's API.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -15,7 +15,7 @@ import { findProgram } from '../../../testbed/monitoring/programs.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
 import { ServerProcess } from '../../../testbed/servers/server-process.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
-import { plainRules, printedRules } from './rules.ts'
+import { rules, printedRules } from './rules.ts'
 import { watch } from './side-by-side.ts'
 
 interface Sent {
@@ -93,7 +93,7 @@ async function fireEveryAlert(): Promise<void> {
   exposition = [exposition, ...lines].join('')
   await expectFiring('every decision', alertNames)
   for (const name of alertNames) {
-    const rule = plainRules.find(({ alert }) => alert === name)
+    const rule = rules.find(({ alert }) => alert === name)
     const alert = firing().find(({ labels }) => labels['alertname'] === name)
     const common = { alertname: name, job: 'kafka', kafka_cluster: 'shop', cluster: 'ruler' }
     assert.deepEqual(alert?.labels, {
@@ -109,7 +109,7 @@ async function fireEveryAlert(): Promise<void> {
 const target = { targets: [`127.0.0.1:${ownPort}`], labels: { team: 'platform' } }
 const job = { job_name: 'kafka', scrape_interval: '1s', static_configs: [target] }
 writeFileSync(join(directory, 'scrape.yaml'), JSON.stringify({ scrape_configs: [job] }))
-writeFileSync(join(directory, 'rules.yaml'), printedRules('--plain'))
+writeFileSync(join(directory, 'rules.yaml'), printedRules())
 const programs = [
   program('victoria-metrics', databasePort, [
     '-storageDataPath=data',

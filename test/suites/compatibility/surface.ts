@@ -32,6 +32,7 @@ import { evictionWebhook } from '../../../src/outputs/web/evictions/evictions.ts
 import { fleetRoutes } from '../../../src/outputs/web/fleet-routes.ts'
 import { pageTable, routes } from '../../../src/outputs/web/routes.ts'
 import { runbookView } from '../../../src/outputs/web/pages/runbook.ts'
+import { chartRule } from '../../../scripts/docs/printed-rules.ts'
 import { lagExportersFile, ruleFile, rulesIn } from '../../outputs/rules/rules.ts'
 import { ensemble, server } from '../../../testbed/scenes/coordinators.ts'
 import { catalogueOptions } from '../../../testbed/scenes/exposition.ts'
@@ -173,7 +174,7 @@ async function processFamilies(candidates: Entries): Promise<Entries> {
 }
 
 function rules(): Entries {
-  const shipped = [ruleFile, lagExportersFile].flatMap((file) => rulesIn(file))
+  const shipped = [...rulesIn(ruleFile), ...rulesIn(lagExportersFile), chartRule]
   return [
     ...shipped.map((rule) => ('alert' in rule ? `alert ${rule.alert}` : `recording-rule ${rule.record}`)),
     ...tagged('direct-alert', alertNames),

@@ -105,9 +105,8 @@ describe('the queries of panels, annotations and variables', () => {
     expect(all.filter((query) => query.includes('NaN'))).toEqual([])
   })
 
-  it('need nothing that only the full rules have', () => {
+  it('read no recorded series', () => {
     expect(all.flatMap(metricsOf).filter((metric) => metric.includes(':'))).toEqual([])
-    expect(all.filter((query) => /KafkaNextStepsChanged|KafkaOutageWorsened/.test(query))).toEqual([])
   })
 })
 

@@ -10,7 +10,8 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { restartOnly } from '../../../src/server/reload/restart-only.ts'
 import { isPodOf } from '../../../src/outputs/web/evictions/drain-order.ts'
 import { saveFilesOf } from '../docs/saved-files.ts'
-import { printedRules } from '../../outputs/rules/rules.ts'
+import { printedRules, type Rule } from '../../outputs/rules/rules.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 
 // Needs helm, kubeconform and KUBERNETES_SCHEMAS (scripts/chart-tools.sh).
 const source = 'deploy/helm/kafka-ha-exporter'
@@ -282,7 +283,7 @@ describe('what it installs', () => {
     const files = ['kafka-ha', 'lag-exporters', 'canary-slo'].map((name) =>
       readFileSync(`alerts/${name}.rules.yaml`, 'utf8'),
     )
-    expect(rules).toEqual(files.map((text) => parse(text) as unknown))
+    expect(rules).toEqual(files.map((text) => parse(text, { merge: true, maxAliasCount: -1 }) as unknown))
     const dashboards = resources
       .flatMap(({ data }) => Object.entries(data ?? {}))
       .filter(([name]) => name.endsWith('.json'))
@@ -300,7 +301,8 @@ describe('what it installs', () => {
     [{}, []],
     [{ plain: null, deprecated: null }, []],
     [{ plain: true }, ['--plain']],
-    [{ deprecated: false }, ['--no-deprecated']],
+    // `helm upgrade --reuse-values` carries over this default of 1.8.0.
+    [{ deprecated: true }, []],
     [{ extraAnnotations: false }, ['--no-extra-annotations']],
     [{ plain: true, extraAnnotations: false }, ['--plain', '--no-extra-annotations']],
   ])('has the rules that the rules command prints for the same settings, and %j', (form, formFlags) => {
@@ -331,7 +333,7 @@ describe('what it installs', () => {
     ]
     const resources = render({ ...everything, monitor: { enabled: false }, rules })
     expect(resources.filter(({ kind }) => kind === 'PrometheusRule').map(({ spec }) => spec)).toEqual(
-      printed.map((text) => parse(text, { version: '1.1' }) as unknown),
+      printed.map((text) => parse(text, { version: '1.1', maxAliasCount: -1 }) as unknown),
     )
   })
 
@@ -658,12 +660,32 @@ describe('drain protection', () => {
       monitor: { enabled: true, endpoint: { relabelings } },
     })
     const { groups } = resources.find(({ kind }) => kind === 'PrometheusRule')?.spec as {
-      readonly groups: readonly { readonly rules: readonly { readonly record?: string; readonly labels?: object }[] }[]
+      readonly groups: readonly { readonly rules: readonly Rule[] }[]
     }
-    const recorded = groups.flatMap(({ rules }) => rules).filter(({ record }) => record === 'kafka_ha:replica:expected')
-    expect(recorded.map(({ labels }) => labels)).toEqual(
-      expected.map((service) => ({ job: name, namespace: 'default', service })),
-    )
+    const rules = groups.flatMap((group) => group.rules).filter(({ alert }) => alert === 'KafkaHaReplicaMissing')
+    expect(rules).toHaveLength(Number(expected.length > 0))
+    if (rules.length === 0) return
+    // The first replica's target is down, and the others have none until minute 12.
+    const test = {
+      interval: '1m',
+      input_series: expected.map((service, i) => ({
+        series: `up{job="renamed",namespace="default",service="${service}"}`,
+        values: i === 0 ? '0x15' : '_x12 1x3',
+      })),
+      promql_expr_test: Object.entries({ '9m': [], '11m': expected.slice(1), '12m': [] }).map(([time, missing]) => ({
+        expr: 'count by (job, namespace, service) (ALERTS{alertstate="firing"})',
+        eval_time: time,
+        exp_samples: missing.map((service) => ({
+          labels: `{job="${name}",namespace="default",service="${service}"}`,
+          value: 1,
+        })),
+      })),
+    }
+    expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
+  })
+
+  it('refuses the removed value rules.deprecated', () => {
+    expect(() => render({ ...safe, rules: { enabled: true, deprecated: false } })).toThrow('removed in 2.0.0')
   })
 })
 

@@ -69,5 +69,5 @@ it('the settings for fewer series affect only the stated alerts and panels', () 
   const ofEachCommit = /\bkafka_consumergroup_(?:lag|current_offset)\b/
   expect(ofEachCommit.exec(panels)?.[0]).toBeUndefined()
   const readers = rulesIn(ruleFile).filter((rule) => ofEachCommit.test(JSON.stringify(rule)))
-  expect(readers).toMatchObject([{ record: 'kafka_ha:consumergroup_topic:beyond_end' }])
+  expect(readers).toEqual([])
 })

@@ -231,8 +231,8 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
     // The rules would bridge a gap, so this shows that the exporter itself kept counting.
     const lasted = 'kafka_ha_trouble_seconds{trouble="leaderless"}'
     expect(await query(`resets(${lasted}[10m])`)).toEqual({ pay: 0, shop: 0 })
-    expect(await query('min_over_time(kafka_ha_trouble_overdue{trouble="leaderless"}[30s])')).toEqual({
-      pay: 1,
+    expect(await query('min_over_time(kafka_ha_alert_state{alertname="KafkaPartitionsLeaderless"}[30s])')).toEqual({
+      pay: 2,
       shop: 0,
     })
   })
@@ -271,7 +271,8 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
 
   it('raise no alert for a removed cluster, and one warning and a page for the other if the process dies', async () => {
     expect(await reload({ pay: entries().pay })).toMatch(/was reloaded.*removed=shop/)
-    await eventuallyQuery('kafka_ha:cluster:removed').toEqual({ shop: 1 })
+    // KafkaHaNoExporter looks for a removal in steps of 30 s.
+    await eventuallyQuery('present_over_time(kafka_ha_cluster_configured[35s])').toEqual({ pay: 1 })
     expect(Object.keys(await dashboardRows())).toEqual(['pay'])
 
     // Prometheus may not have read /sd again, in which case it keeps the target of the removed cluster.

@@ -15,7 +15,7 @@ import { redirected, startReceivers } from '../../../testbed/monitoring/transcri
 import { DEFAULT_VERSIONS } from '../../../testbed/servers/distribution.ts'
 import { outageRoute } from '../docs/outage-route.ts'
 
-const PLAIN_RULES = join(import.meta.dirname, '../../../alerts/plain/kafka-ha.rules.yaml')
+const RULES = join(import.meta.dirname, '../../../alerts/kafka-ha.rules.yaml')
 const STAGE_DEADLINE_MS = 360_000
 const KILLED = ['kafka1', 'kafka2'] as const
 const brokerConfig = {
@@ -54,7 +54,7 @@ it(
     const exporters = [new URL((await Exporter.launch(flags, { ledger: directory })).url).host]
     const routing = routingTo(receivers.url)
     const { prometheus } =
-      (await startMonitoring({ directory, exporters, routing, ruleFile: PLAIN_RULES, every: '15s' })) ??
+      (await startMonitoring({ directory, exporters, routing, ruleFile: RULES, every: '15s' })) ??
       expect.fail('Prometheus is not installed')
     const isWatched = async () => (await seriesOf(prometheus, 'kafka_ha_consumergroup_state')) > 0
     await waitUntil('the first scrape', isWatched, STAGE_DEADLINE_MS, 1_000)

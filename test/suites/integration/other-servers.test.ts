@@ -52,7 +52,7 @@ async function watch(address: string, ...flags: string[]) {
 }
 
 const verifiedWrites = /^kafka_ha_canary_up\S* 1/
-const faults = /^kafka_ha_(source_up\S* 0|source_errors_total\S*"protocol"\S* [1-9]|trouble_overdue\S* 1)/
+const faults = /^kafka_ha_(source_up\S* 0|source_errors_total\S*"protocol"\S* [1-9]|alert_state\S* 2)/
 
 async function expectCheckToPass(address: string): Promise<void> {
   const { stdout: output } = await runSubcommand(['check', `--kafka.server=${address}`, '--format=json'], 120_000)

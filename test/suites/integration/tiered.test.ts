@@ -31,7 +31,6 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
   const freeMib = (): number => (statfsSync(dataOf(3)).bavail * statfsSync(dataOf(3)).bsize) / mib
   const shown = async (family: string) => series(await exporter.metrics(), family) ?? {}
   const raised = async (family: string) => Object.entries(await shown(family)).filter(([, value]) => value > 0)
-  // These steps are too long for the label of kafka_ha_advice_info.
   const advice = async () => ((await exporter.json('/api/v1/status')) as { advice: string }).advice
   const check = async () =>
     (await runSubcommand(['check', `--kafka.server=${cluster.bootstrap.join()}`])).stdout.replaceAll(/\s+/g, ' ')
@@ -149,7 +148,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
   })
 
   it('raises no alarm in calm times', async () => {
-    expect(await raised('kafka_ha_trouble_overdue')).toEqual([])
+    expect(await raised('kafka_ha_alert_firing')).toEqual([])
     expect(await raised('kafka_ha_consumergroup_lost_records')).toEqual([])
     expect(await advice()).toBe('')
   })

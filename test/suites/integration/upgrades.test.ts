@@ -13,10 +13,14 @@ import { freePorts } from '../../../testbed/helpers/ports.ts'
 import { buildRelease, PREVIOUS_RELEASE } from '../../../testbed/exporter/releases.ts'
 import { createTestTopic } from '../../../testbed/clients/test-topic.ts'
 import type { Cluster } from '../../../testbed/types.ts'
+import { matches, removals } from '../compatibility/list.ts'
 import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const OFFLINE = 'KafkaPartitionsLeaderless'
 const timeout = 900_000
+
+const isRemoved = (metric: string): boolean =>
+  removals().some((removal) => matches(removal, `metric ${metric.replace(/\{.*/, '')} gauge`))
 
 /** A machine that has run one release. */
 class Site {
@@ -122,7 +126,7 @@ test('a healthy cluster keeps its metrics and its turn, and nobody is notified',
   expect(await mayStop('1', '--holder=upgrade')).toBe(0)
 
   await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{topic,partition}')
-  const metrics = await site.metrics()
+  const metrics = (await site.metrics()).filter((metric) => !isRemoved(metric))
   for (const build of ['new', 'old'] as const) {
     await site.switchTo(build)
     await expect.poll(site.metrics, patiently).toEqual(expect.arrayContaining(metrics))

@@ -231,13 +231,6 @@ describe('a route through Alertmanager', () => {
     ['no page for KafkaQuorumLost', { quorum: joined }],
     ['not begin with the fact of KafkaQuorumLost', { quorum: { ...joined, firstLine: right.page.firstLine } }],
     ['after the fact of KafkaQuorumLost ended', { quorumEnd: { ...right.quorumEnd, at: minute(15.15) } }],
-    [
-      'after the fact of KafkaQuorumLost ended',
-      {
-        quorum: { ...right.quorum, firing: [{ alertname: 'KafkaOutageWorsened' }] },
-        quorumEnd: { ...right.quorumEnd, at: minute(15.15) },
-      },
-    ],
     ['KafkaQuorumLost resolves while its fact holds', { quorumEnd: { ...right.quorumEnd, at: minute(11.5) } }],
     ['checkout resolves while its fact holds', { teamEnd: { ...right.teamEnd, at: minute(4) } }],
     ['fires without a cause', { chat: { ...right.chat, at: minute(4) } }],

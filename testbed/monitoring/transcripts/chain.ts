@@ -1,12 +1,11 @@
 /** One build's paths from the cluster to the receivers: one exporter, and for each route the build's own files. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { flagsOf } from '../../exporter/exporter-flags.ts'
 import { commandOf, Exporter, mainOf } from '../../exporter/exporter.ts'
 import { MissingTool } from '../../helpers/missing-tool.ts'
 import { freePorts } from '../../helpers/ports.ts'
-import { runOrThrow } from '../../helpers/run.ts'
 import type { ServerProcess } from '../../servers/server-process.ts'
 import type { Cluster } from '../../types.ts'
 import { waitUntil } from '../../helpers/wait.ts'
@@ -99,23 +98,10 @@ interface Files {
   readonly alertmanager: string
 }
 
-const fullFilesOf = (build: string): Files => ({
+const filesOf = (build: string): Files => ({
   rules: join(build, 'alerts/kafka-ha.rules.yaml'),
   alertmanager: join(build, 'alerts/alertmanager.yaml'),
 })
-
-/** A build that does not ship the plain rules prints them, and an Alertmanager file of their own. */
-async function plainFilesOf({ build, directory }: ChainOptions): Promise<Files> {
-  const shipped = join(build, 'alerts/plain/kafka-ha.rules.yaml')
-  if (existsSync(shipped)) return { ...fullFilesOf(build), rules: shipped }
-  const print = async (format: string): Promise<string> => {
-    const file = join(directory, `plain-${format}.yaml`)
-    const args = [mainOf(build), 'rules', '--plain', `--format=${format}`]
-    writeFileSync(file, await runOrThrow(process.execPath, args, DEADLINE_MS))
-    return file
-  }
-  return { rules: await print('rules'), alertmanager: await print('alertmanager') }
-}
 
 /** Resolves when each Prometheus has scraped the consumer groups. The processes exit with the cluster. */
 export async function startChain(story: Story, cluster: Cluster, options: ChainOptions): Promise<Chain> {
@@ -131,7 +117,7 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
         ? strangerConfigOf(receiversOf(route))
         : alertmanagerConfigOf(story, build, alertmanager, receiversOf(route)),
   })
-  const direct = await startAlertmanager(serversOf('direct-alerts', fullFilesOf(build)))
+  const direct = await startAlertmanager(serversOf('direct-alerts', filesOf(build)))
   if (direct === undefined) throw new MissingTool(MISSING_TOOLS)
 
   const [port = 0] = await freePorts(1)
@@ -166,16 +152,10 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
     await waitUntil('the first scrapes', hasGroups, DEADLINE_MS, 1_000)
     return monitoring.prometheusProcess
   }
-  const plain = await plainFilesOf(options)
-  const withPrometheus = [
-    ['recommended', plain],
-    ['stranger', plain],
-    ['full', fullFilesOf(build)],
-  ] as const
-  const wanted = withPrometheus.filter(([route]) => story.routes?.includes(route) ?? true)
+  const wanted = (['recommended', 'stranger'] as const).filter((route) => story.routes?.includes(route) ?? true)
   return {
     page,
-    prometheuses: await Promise.all(wanted.map(([route, files]) => startRoute(route, files))),
+    prometheuses: await Promise.all(wanted.map((route) => startRoute(route, filesOf(build)))),
     async restartExporter() {
       await exporter.stop()
       exporter = await launch()

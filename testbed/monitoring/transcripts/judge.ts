@@ -157,9 +157,7 @@ function* incidentFaults(messages: readonly Message[], facts: Facts): Iterable<F
       const end = own.find(({ firing }) => firing.length === 0)
       if (end === undefined) continue
       const hasAlert = own.some((message) => message.at < end.at && fires(message, alertname))
-      // Released Alertmanager files open this alert's incident in place of the urgent one's.
-      const hasStandIn = fires(opening, 'KafkaOutageWorsened') && wording.test(opening.firstLine)
-      if (!hasAlert && !hasStandIn) continue
+      if (!hasAlert) continue
       const moments = momentsBetween(opening.at - NOTICED_MS - HELD_MS, end.at, facts)
       const lastHeldAt = moments.findLast((moment) => holds({ alertname }, moment) !== false)?.at ?? opening.at
       const lateMs = end.at - lastHeldAt

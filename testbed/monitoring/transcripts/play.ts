@@ -137,7 +137,6 @@ async function startRoutes(directory: string): Promise<Readonly<Record<Route, Re
   return {
     recommended: await start('recommended'),
     stranger: await start('stranger'),
-    full: await start('full'),
     webhook: await start('webhook'),
     'direct-alerts': await start('direct-alerts'),
   }

@@ -6,13 +6,12 @@ import type { Act } from './stories.ts'
 
 /**
  * The ways from the exporter to a receiver:
- * - `recommended`: alerts/plain/kafka-ha.rules.yaml and alerts/alertmanager.yaml.
+ * - `recommended`: alerts/kafka-ha.rules.yaml and alerts/alertmanager.yaml.
  * - `stranger`: the same rules, and kube-prometheus-stack's defaults in stranger.yaml.
- * - `full`: alerts/kafka-ha.rules.yaml and alerts/alertmanager.yaml.
  * - `webhook`: `--alert.webhook`.
  * - `direct-alerts`: `--alertmanager.url` and alerts/alertmanager.yaml.
  */
-export const ROUTES = ['recommended', 'stranger', 'full', 'webhook', 'direct-alerts'] as const
+export const ROUTES = ['recommended', 'stranger', 'webhook', 'direct-alerts'] as const
 export type Route = (typeof ROUTES)[number]
 
 /** A request to a receiver, as it arrived. */

@@ -135,7 +135,7 @@ export const STORIES: readonly Story[] = [
     cluster: { kafka: '4.4.0', mode: 'kraft', brokerConfig: { 'min.insync.replicas': '2' } },
     orders: REPLICATED,
     owners: [],
-    routes: ['recommended', 'full'],
+    routes: ['recommended'],
     alertmanagers: 3,
     script: [
       { do: 'kill', units: ['kafka1'], warns: 'KafkaBrokerDown' },

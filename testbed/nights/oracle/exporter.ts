@@ -177,18 +177,18 @@ export function readScrape(exposition: string): Scrape {
   }
 }
 
-const RAISED = /^kafka_ha_(?:stalled_partitions|broker_degraded|trouble_overdue)[{ ].*$/gm
+const RAISED = /^kafka_ha_(?:stalled_partitions|broker_degraded|alert_firing)[{ ].*$/gm
 
 export function signalsOf(exposition: string, status: { readonly level: string; readonly summary: string }): Signal[] {
   const ofMetrics = [...exposition.matchAll(RAISED)].flatMap(([line]): Signal[] => {
     const series = parseSelector(line)
     if (typeof series === 'string') throw new Error(`${series}: ${line}`)
     if (Number(series.rest) === 0) return []
-    const { reason = '', trouble = '' } = series.labels
+    const { reason = '', alertname = '' } = series.labels
     const broker = brokerOf(series.labels)
     if (series.name === 'kafka_ha_stalled_partitions') return [{ kind: 'stall', name: 'partitions' }]
     if (series.name === 'kafka_ha_broker_degraded') return [{ kind: 'degraded', name: reason, broker }]
-    return [{ kind: 'overdue', name: trouble, broker }]
+    return [{ kind: 'overdue', name: alertname, broker }]
   })
   if (status.level === 'ok') return ofMetrics
   return [...ofMetrics, { kind: 'level', name: status.level, text: status.summary }]

@@ -101,7 +101,7 @@ export interface Scrape {
 
 /** Something that the exporter reports, and that would make an operator look. */
 export interface Signal {
-  /** `overdue`: a condition for which the Prometheus rules fire. `alert`: a direct alert that was sent. */
+  /** `overdue`: an alert that the exporter fires for Prometheus. `alert`: a direct alert that was sent. */
   readonly kind: 'stall' | 'degraded' | 'level' | 'overdue' | 'alert'
   /** The reason of a degraded broker, the level, the condition, or the alert's name. */
   readonly name: string

@@ -8,8 +8,6 @@ import { messageOf, type Message } from '../../monitoring/transcripts/message.ts
 import { redirected, startReceivers, type AlertmanagerFile } from '../../monitoring/transcripts/receivers.ts'
 import type { Cluster } from '../../types.ts'
 
-const ruleFiles = { plain: 'alerts/plain/kafka-ha.rules.yaml', full: 'alerts/kafka-ha.rules.yaml' }
-
 export interface Chat {
   readonly prometheus: string
   messages(): readonly Message[]
@@ -25,19 +23,14 @@ function routingOf(checkout: string, url: string): string {
 }
 
 /** Starts the chat. `exporters` has the `host:port` of each exporter. */
-export async function startChat(
-  { directory }: Cluster,
-  checkout: string,
-  exporters: readonly string[],
-  rules: keyof typeof ruleFiles,
-): Promise<Chat> {
+export async function startChat({ directory }: Cluster, checkout: string, exporters: readonly string[]): Promise<Chat> {
   const receivers = await startReceivers()
   const monitoring = await startMonitoring({
     directory,
     files: mkdtempSync(join(directory, 'monitoring-')),
     exporters,
     every: '5s',
-    ruleFile: join(checkout, ruleFiles[rules]),
+    ruleFile: join(checkout, 'alerts/kafka-ha.rules.yaml'),
     routing: routingOf(checkout, receivers.url),
   })
   if (monitoring?.alertmanager === undefined) throw new MissingTool('Install Prometheus and Alertmanager.')

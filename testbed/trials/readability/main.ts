@@ -24,7 +24,7 @@ Needs root, Prometheus, Alertmanager and Chromium. A chain takes about 3 minutes
 
   --kraft         Kafka ${defaultVersion('kraft')} with combined controllers, without D and E
   --on-nodes      one exporter runs on node 1, which fails, and one on node 3, which survives. Prometheus scrapes both from
-                  outside, with the full rules. Takes no screenshots. Default: G, H and I, held for 100 s
+                  outside. Takes no screenshots. Default: G, H and I, held for 100 s
   --checkout DIR  tests another built checkout
   --beside DIR    also runs this built checkout, with the same sidecars. Not for I with 1.5.0, which blocks broker 3
   --hold SECONDS  how long each fault lasts before it is read; default 60

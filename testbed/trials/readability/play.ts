@@ -25,7 +25,7 @@ export interface Settings {
   readonly holdMs: number
   readonly awaitsResolved: boolean
   readonly out: string
-  /** Each build has exporters on two of the nodes, and the full rules. */
+  /** Each build has exporters on two of the nodes. */
   readonly isOnNodes: boolean
   readonly browser: Browser | undefined
   /** Set if the first build's dashboard and page are drawn in each phase. */
@@ -42,7 +42,7 @@ async function startSite(cluster: Cluster, build: Build, { isOnNodes, out }: Set
   const nodes = isOnNodes ? EXPORTER_NODES : [undefined]
   const readers = await Promise.all(nodes.map((node) => startReader(cluster, build, out, node)))
   const targets = readers.map(({ target }) => target)
-  return { readers, chat: await startChat(cluster, build.checkout, targets, isOnNodes ? 'full' : 'plain') }
+  return { readers, chat: await startChat(cluster, build.checkout, targets) }
 }
 
 function isCalm({ samples }: Reader): boolean {

@@ -9,6 +9,9 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
 {{- $alertLabels := $settings.alertLabels | default dict }}
 {{- $severities := $settings.severities | default dict }}
 
+{{- /* Only false is refused, because `helm upgrade --reuse-values` carries over true, the default of 1.8.0. */}}
+{{- if eq (toString $settings.deprecated) "false" }}{{ fail "rules.deprecated: removed in 2.0.0 with the deprecated series. Leave it out." }}{{ end }}
+{{- if contains "{{" ($settings.runbooks | default "") }}{{ fail "rules.runbooks: must not be a template" }}{{ end }}
 {{- range concat $clusterLabels (keys $alertLabels) }}
   {{- if has . $table.reservedLabels }}{{ fail (printf "rules: the rules use the label %s themselves" .) }}{{ end }}
 {{- end }}
@@ -21,6 +24,8 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
 {{- end }}
 
 {{- $placeholders := include "exporter.rulePlaceholders" (dict "settings" $settings "table" $table "clusterLabels" $clusterLabels) | fromJson }}
+{{- $missingReplicas := include "exporter.missingReplicas" .root }}
+{{- $_ := set $placeholders "@missingReplicas@" $missingReplicas }}
 {{- $groups := list }}
 {{- range $group := get $table.groups .name }}
   {{- $rules := list }}
@@ -31,11 +36,9 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
         {{- $_ := set $rule.labels "severity" (get $severities $rule.alert | default "off") }}
       {{- end }}
       {{- $_ := merge $rule.labels $alertLabels }}
-      {{- if and (hasKey $rule "defaultRunbookUrl") (not $settings.runbooks) }}
-        {{- $_ := unset $rule.annotations "runbook_url" }}
-        {{- with $rule.defaultRunbookUrl }}{{ $_ := set $rule.annotations "runbook_url" . }}{{ end }}
-      {{- end }}
-      {{- $_ := unset $rule "defaultRunbookUrl" }}
+      {{- with $settings.runbooks }}{{ $_ := set $rule.annotations "runbook_url" (printf "%s#%s" . (lower $rule.alert)) }}{{ end }}
+      {{- if and $settings.plain $rule.plainExpr }}{{ $_ := set $rule "expr" $rule.plainExpr }}{{ end }}
+      {{- $_ := unset $rule "plainExpr" }}
       {{- if eq (toString $settings.extraAnnotations) "false" }}
         {{- range $table.extraAnnotations }}{{ $_ := unset $rule.annotations . }}{{ end }}
       {{- end }}
@@ -52,7 +55,7 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
       {{- $_ := set $rule "expr" ($rule.expr | replace "@defaults@" (repeat (len $names) "label_replace(") | replace "@endDefaults@" $ends) }}
     {{- end }}
   {{- end }}
-  {{- $isLeftOut := and (eq $group.name "kafka-ha-deprecated") (eq (toString $settings.deprecated) "false") }}
+  {{- $isLeftOut := and (eq $group.name "kafka-ha-replicas") (not $missingReplicas) }}
   {{- if and $rules (not $isLeftOut) }}{{ $groups = append $groups (set $group "rules" $rules) }}{{ end }}
 {{- end }}
 
@@ -72,18 +75,10 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
 {{- range concat (list "kafka_cluster" "cluster") $own (list "job") }}
   {{- if has . $labels }}{{ $names = append $names (print "$labels." .) }}{{ end }}
 {{- end }}
-{{- $matchers := list }}
-{{- $values := list }}
-{{- range $labels }}
-  {{- $matchers = append $matchers (print . "=%q") }}
-  {{- $values = append $values (printf `(or $labels.%s "")` .) }}
-{{- end }}
 
 {{- $replica := .table.replicaLabels }}
 {{- range $labels }}{{ $replica = without $replica . }}{{ end }}
 {{- $interval := .settings.interval | default .table.defaults.interval }}
-{{- $runbooks := .settings.runbooks | default .table.defaults.runbookUrl }}
-{{- if contains "{{" $runbooks }}{{ fail "rules.runbooks: must not be a template" }}{{ end }}
 
 {{- $result := dict
   "@cluster@" (join ", " $labels)
@@ -91,9 +86,6 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
   "@replica@" (join ", " $replica)
   "@exporter@" (concat (list "job" "namespace") $own | join ", ")
   "@names@" (join " " $names)
-  "@matchers@" (join "," $matchers)
-  "@values@" (join " " $values)
-  "@runbookUrl@" $runbooks
   "@interval@" (eq $interval "1m" | ternary "60s" $interval)
   "@canaryObjective@" (.settings.canaryObjective | default .table.defaults.canaryObjective | toString)
 }}

@@ -27,12 +27,9 @@ spec:
   {{- if not $text }}{{ include "exporter.missing" $ }}{{ end }}
   {{- $text | trim | nindent 2 }}
   {{- else }}
-  {{- $table := . }}
-  {{- if and (eq . "kafka-ha") $.Values.rules.plain }}{{ $table = "plain" }}{{ end }}
   groups:
-    {{- include "exporter.ruleGroups" (dict "root" $ "name" $table) | nindent 4 }}
+    {{- include "exporter.ruleGroups" (dict "root" $ "name" .) | nindent 4 }}
   {{- end }}
-  {{- if and (eq . "kafka-ha") (not $.Values.rules.plain) }}{{ include "exporter.expectedReplicas" $ | indent 4 }}{{ end }}
 {{- end }}
 {{- end }}
 {{- if .Values.dashboards.enabled }}
@@ -59,10 +56,10 @@ data:
 {{- end }}
 
 {{/*
-A further rule group, for KafkaHaReplicaMissing: a Pending pod has no address, so Prometheus has no target for it. The alert
-compares the labels namespace and service, so it is left out if the user's relabelings may change or drop them.
+The expression of KafkaHaReplicaMissing: the replicas for which Prometheus has no target. It selects each target by the labels
+namespace and service, so it is empty if the user's relabelings may change or drop them.
 */}}
-{{- define "exporter.expectedReplicas" }}
+{{- define "exporter.missingReplicas" }}
 {{- $isComparable := and .Values.monitor.enabled (eq .Values.mode "deployment") }}
 {{- range .Values.monitor.endpoint.relabelings }}
   {{- $action := .action | default "replace" | lower }}
@@ -71,12 +68,11 @@ compares the labels namespace and service, so it is left out if the user's relab
   {{- if or $dropsLabel (has .targetLabel (list "namespace" "service")) (has $action (list "keep" "drop" "labelkeep")) }}{{ $isComparable = false }}{{ end }}
 {{- end }}
 {{- if $isComparable }}
-- name: kafka-ha-replicas
-  rules:
-    {{- range include "exporter.workloads" . | fromJsonArray }}
-    - record: kafka_ha:replica:expected
-      expr: vector(1)
-      labels: {{ dict "job" .job "namespace" $.Release.Namespace "service" (print (include "exporter.releaseName" $) .suffix) | toJson }}
-    {{- end }}
+  {{- $parts := list }}
+  {{- range include "exporter.workloads" . | fromJsonArray }}
+    {{- $service := print (include "exporter.releaseName" $) .suffix }}
+    {{- $parts = append $parts (printf `label_replace(absent(up{namespace=%q,service=%q}), "job", %q, "", "")` $.Release.Namespace $service .job) }}
+  {{- end }}
+  {{- join "\nor " $parts }}
 {{- end }}
 {{- end }}

@@ -21,6 +21,7 @@ import {
 } from '../faults/alerts.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import { conditionsOf, customWaitOf, labelsKey, type AlertCondition, type OpenAlert } from './conditions.ts'
+import { limited } from './limits.ts'
 import type { Watched } from '../../situation.ts'
 
 export interface Alert extends AlertSubject, Pick<AlertCondition, 'hasGroupFired'> {
@@ -82,32 +83,15 @@ export function nextAlerts(
   maintenance: Stop = serversInMaintenance(situation),
   minSeverity: AlertRule['severity'] = 'warning',
 ): readonly Alert[] {
-  const conditions = conditionsOf(situation, maintenance, alertingKinds, openAlerts(before))
+  const open = openAlerts(before)
+  const conditions = limited(conditionsOf(situation, maintenance, alertingKinds, open), open)
   // A pending alert suppresses its consequences too. Otherwise they would fire first if the user has configured a
   // longer wait for the cause.
   const causes = [
     ...before.filter(isFiring),
     ...conditions.filter((each) => each.holds === true && waits.get(each.name) !== Infinity && canInhibit(each)),
   ]
-  return endedWithCauses(alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity }), now)
-}
-
-/**
- * Resolves a warning whose fault is over at the same time as the alert that inhibits it. Alertmanager would otherwise
- * unmute the warning, and send it as new.
- */
-function endedWithCauses(alerts: readonly Alert[], now: Instant): readonly Alert[] {
-  const ended = alerts.filter(({ name, endsAt }) => endsAt === now.wall && !isAboutGroup(name))
-  if (ended.length === 0) return alerts
-  return alerts.map((alert) => {
-    const { startsAt, holds } = alert
-    const ends =
-      holds === false &&
-      severityOf(alert) === 'warning' &&
-      isFiring(alert) &&
-      ended.some((cause) => inhibits(cause, alert))
-    return ends && startsAt !== undefined ? resolved({ ...alert, startsAt }, now) : alert
-  })
+  return alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity })
 }
 
 /** The alerts that are pending or firing. */
@@ -168,7 +152,7 @@ function canInhibit({ name, isPlanned, isOverdue }: AlertCondition): boolean {
   return isPlanned !== true && (inhibitsOnlyWhenDue !== true || isOverdue === true)
 }
 
-export function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
+function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
   const { inhibitedBy = [], inhibitedOnBrokerBy = [], inhibitedOnTopicBy = [] } = alertRules[consequence.name]
   const isSame = (label: string): boolean => cause.labels[label] === consequence.labels[label]
   return (

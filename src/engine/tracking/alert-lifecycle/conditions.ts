@@ -3,9 +3,8 @@
  * faults that belong to the alert and have its labels.
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import { routingIn } from '../../../model/settings/routing.ts'
 import type { Stop } from '../../../model/records/turns.ts'
-import { alertingKinds, alertRules, severityOf, type AlertingKind, type AlertSubject } from '../faults/alerts.ts'
+import { alertingKinds, alertRules, type AlertingKind, type AlertSubject } from '../faults/alerts.ts'
 import { faultsOf, type Fault } from '../faults/faults.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import type { Watched } from '../../situation.ts'
@@ -26,9 +25,6 @@ export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since
 export type OpenAlert = AlertSubject & Pick<AlertCondition, 'hasGroupFired'>
 
 type AlertingFaults = readonly Fault<AlertingKind>[]
-
-/** The limit on alerts of one name and severity, for all routings together. */
-const maxOfName = 1_000
 
 /**
  * The current alert conditions. If a firing alert is not in this list, `isKnownFalse` decides whether it resolves.
@@ -51,7 +47,7 @@ export function conditionsOf(
     const alerting = ofAlert.filter(
       ({ begins, subject }) => begins !== false || firedGroups.has(subject['consumergroup']),
     )
-    const conditions = [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
+    return [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
       const labels = parts[0]?.subject ?? {}
       return {
         name,
@@ -60,32 +56,7 @@ export function conditionsOf(
         ...(alertRules[name].unless?.(situation, labels) === true ? { holds: false } : merged(parts)),
       }
     })
-    return limited(conditions, ofName, alertRules[name].maxCount)
   })
-}
-
-/**
- * Limits the conditions to `maxCount` for each routing, and to `maxOfName` for each severity. Open alerts keep their
- * place. Because of the separate counts, neither warnings nor another team's alerts can displace a critical alert.
- */
-function limited(
-  conditions: readonly AlertCondition[],
-  open: readonly AlertSubject[],
-  maxCount = Infinity,
-): readonly AlertCondition[] {
-  if (conditions.length <= maxCount) return conditions
-  const openKeys = new Set(open.map(({ labels }) => labelsKey(labels)))
-  const byOpen = groupBy(conditions, ({ labels }) => openKeys.has(labelsKey(labels)))
-  const counts = new Map<string, number>()
-  const count = (key: string): number => {
-    const next = (counts.get(key) ?? 0) + 1
-    counts.set(key, next)
-    return next
-  }
-  return [...(byOpen.get(true) ?? []), ...(byOpen.get(false) ?? [])].filter(
-    (condition) =>
-      count(labelsKey(routingIn(condition.labels))) <= maxCount && count(severityOf(condition)) <= maxOfName,
-  )
 }
 
 /** The wait that the user has configured for a condition. If several entries share an alert, the shortest applies. */

@@ -1,14 +1,16 @@
 /**
  * The exporter's decision on each alert, for Prometheus' rules. It is the same as for an alert that the exporter sends
- * itself (a direct alert, alerts.ts), without the rules for delivery: no alert inhibits another, and a timed fault
- * resolves as soon as its condition is false. consequences.ts and outage-pages.ts then align the ends of related
- * alerts.
+ * itself (a direct alert, alerts.ts), without the rules for delivery: the number of alerts has no limit, no alert
+ * inhibits another, and a timed fault resolves as soon as its condition is false. outage-pages.ts then aligns the ends
+ * of related alerts.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import {
   alertingKinds,
+  alertRules,
+  isAboutGroup,
   isKnownFalse,
   isRefutedByHealth,
   type AlertName,
@@ -18,7 +20,6 @@ import {
 import type { Agreement, FaultSubject } from '../faults/fault.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
-import { endingTogether, justEndedCauses } from './consequences.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
 import { withPagesEndingTogether } from './outage-pages.ts'
 import type { Watched } from '../../situation.ts'
@@ -86,7 +87,21 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
   }
   const decided = { any: decide('any'), all: decide('all') }
   const { openPages } = before
-  return withPagesEndingTogether(endingTogether(before, { alerts: decided, known, unchecked, openPages }))
+  return withPagesEndingTogether({ alerts: decided, known, unchecked, openPages })
+}
+
+/**
+ * The warnings that still fire although their fault has just ended. They keep their consequences from beginning,
+ * because a broker that is back needs a moment to rejoin the ISRs. That lasts at most `resolveAfterMs`.
+ */
+function justEndedCauses({ alerts }: Decisions): readonly Alert[] {
+  return [...alerts.any, ...alerts.all].filter(
+    (alert) =>
+      alert.holds === false &&
+      isFiring(alert) &&
+      !isAboutGroup(alert.name) &&
+      alertRules[alert.name].severity === 'warning',
+  )
 }
 
 interface Candidate extends AlertSubject {

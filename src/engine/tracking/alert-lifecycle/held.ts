@@ -1,7 +1,6 @@
 /**
- * Remembers each alert from the decision that it fires until the decision that it is over. Of the two sets of
- * Prometheus rules, the plain rules have no memory. So the exporter does for them what `kafka_ha:alert:active` does in
- * the full rules.
+ * Remembers each alert from the decision that it fires until the decision that it is over, because Prometheus' rules
+ * have no memory.
  */
 import type { AlertSubject } from '../faults/alerts.ts'
 import type { Agreement } from '../faults/fault.ts'
@@ -24,11 +23,11 @@ interface Entry {
   readonly at: number
 }
 
-/** The plain rules use an alert's last sample for this long, to bridge failed scrapes and restarts. */
+/** The rules use an alert's last sample for this long, to bridge failed scrapes and restarts. */
 export const lookbackMinutes = 5
 /**
  * An alert resolves if its subject has had no decision for this long although every subject is checked, because the
- * subject is then gone. The full rules do the same.
+ * subject is then gone.
  */
 const goneAfterMs = 300_000
 /**
@@ -72,8 +71,8 @@ export class HeldAlerts {
     this.#restored = alerts
   }
 
-  /** `deferred` returns the faults that hold, but on which the exporter does not decide. `now` is in monotonic ms. */
-  take({ known, unchecked }: Decisions, deferred: () => readonly HeldAlert[], now: number): void {
+  /** `now` is in monotonic ms. */
+  take({ known, unchecked }: Decisions, now: number): void {
     this.#now = now
     for (const alert of this.#restored) if (!this.#entries.has(keyOf(alert))) this.#set(alert, 'restored')
     this.#restored = []
@@ -83,14 +82,10 @@ export class HeldAlerts {
       else if (this.#isOpen(decision)) this.#set(decision, decision.state === 'inactive' ? 'resolved' : 'firing')
     }
 
-    let deferredKeys: ReadonlySet<string> | undefined
     for (const [key, { alert, phase, at }] of this.#entries) {
       if (phase === 'resolved') {
         if (now - at >= lookbackMinutes * 60_000) this.#entries.delete(key)
-      } else if (now - at >= goneAfterMs && !unchecked.has(alert.name)) {
-        deferredKeys ??= new Set(deferred().map(keyOf))
-        if (!deferredKeys.has(key)) this.#set(alert, 'resolved')
-      }
+      } else if (now - at >= goneAfterMs && !unchecked.has(alert.name)) this.#set(alert, 'resolved')
     }
   }
 

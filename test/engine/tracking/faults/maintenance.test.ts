@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest'
+import { faultsOf } from '../../../../src/engine/tracking/faults/faults.ts'
+import { conditionNames } from '../../../../src/engine/tracking/faults/kinds.ts'
 import { conditionFamilies } from '../../../../src/outputs/metrics/conditions.ts'
 import type { Ensemble } from '../../../../src/model/facts/zookeeper.ts'
 import { dead, ensemble, follows, leads, server } from '../../../../testbed/scenes/coordinators.ts'
@@ -8,11 +10,16 @@ import { turnFor } from '../../../../testbed/scenes/turns.ts'
 
 const stopped = { phase: 'down', exit: 'clean' } as const
 
-/** The conditions that have a series with the value 1. */
-function conditionsIn({ state }: TestStore, family: string): readonly string[] {
-  const rows = conditionFamilies.filter(({ name }) => name === family).flatMap((metric) => [...metric.rows(state)])
-  return rows.flatMap(({ labels, value }) => (value === 1 ? (/trouble="(\w+)"/.exec(labels)?.[1] ?? []) : []))
+/** The conditions that have a series in kafka_ha_trouble_planned. */
+function plannedIn({ state }: TestStore): readonly string[] {
+  const families = conditionFamilies.filter(({ name }) => name === 'kafka_ha_trouble_planned')
+  return families
+    .flatMap((family) => [...family.rows(state)])
+    .flatMap(({ labels }) => /trouble="(\w+)"/.exec(labels)?.[1] ?? [])
 }
+
+const overdueIn = ({ state }: TestStore): readonly string[] =>
+  faultsOf(state, conditionNames).flatMap(({ kind, isOverdue }) => (isOverdue === true ? [kind] : []))
 
 /** A minute into the maintenance of the first ZooKeeper server. */
 function withZooKeeperStopped(before: Ensemble, after: Ensemble): TestStore {
@@ -50,8 +57,8 @@ it.each<[string, Ensemble, Ensemble, readonly string[], readonly string[]]>([
   ],
 ])('maintenance of a ZooKeeper server: %s', (_, before, after, planned, overdue) => {
   const store = withZooKeeperStopped(before, after)
-  expect(conditionsIn(store, 'kafka_ha_trouble_planned')).toEqual(planned)
-  expect(conditionsIn(store, 'kafka_ha_trouble_overdue')).toEqual(overdue)
+  expect(plannedIn(store)).toEqual(planned)
+  expect(overdueIn(store)).toEqual(overdue)
 })
 
 it('maintenance of the only broker explains an unreachable cluster until the turn expires', () => {
@@ -59,7 +66,7 @@ it('maintenance of the only broker explains an unreachable cluster until the tur
   store.receives('topology', topology({ brokers: [1], topics: { orders: [{ leader: 1, replicas: [1] }] } }))
   store.store.setTurns([turnFor({ brokers: [1] }, store.now, stopped)])
   const overdueAfter = (seconds: number): readonly string[] =>
-    conditionsIn(store.pass(seconds * 1_000).receives('liveness', liveness({ 1: down() })), 'kafka_ha_trouble_overdue')
+    overdueIn(store.pass(seconds * 1_000).receives('liveness', liveness({ 1: down() })))
   expect([overdueAfter(1), overdueAfter(298)]).toEqual([[], []])
   expect(overdueAfter(2)).toContain('cluster_unreachable')
 })

@@ -81,16 +81,16 @@ describe('an alarm', () => {
 })
 
 test('only series above 0, and levels other than ok, are signals', () => {
-  const calm = 'kafka_ha_stalled_partitions 0\nkafka_ha_trouble_overdue{trouble="leaderless"} 0\n'
+  const calm = 'kafka_ha_stalled_partitions 0\nkafka_ha_alert_firing{alertname="KafkaPartitionsLeaderless"} 0\n'
   expect(signalsOf(calm, { level: 'ok', summary: 'Serving.' })).toEqual([])
   const broken = `kafka_ha_stalled_partitions 4
 kafka_ha_broker_degraded{broker="2",reason="not_replicating"} 1
-kafka_ha_trouble_overdue{trouble="writes_stalled",broker=""} 1
+kafka_ha_alert_firing{alertname="KafkaAcksAllWritesStalled",broker=""} 1
 `
   expect(signalsOf(broken, { level: 'critical', summary: 'Writes stall.' })).toEqual([
     stall,
     degraded,
-    { kind: 'overdue', name: 'writes_stalled' },
+    { kind: 'overdue', name: 'KafkaAcksAllWritesStalled' },
     { kind: 'level', name: 'critical', text: 'Writes stall.' },
   ])
 })

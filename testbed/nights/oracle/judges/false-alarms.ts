@@ -16,7 +16,6 @@ const NOTICE_MS = 8_000
 const OUTAGE_MS = 5_000
 /** An alert about a broker that restarts is true only if the restart takes longer than an ordinary one. */
 const LONG_RESTART_MS = 30_000
-const ALERTS_OF_ABSENCE = ['broker_down', 'KafkaBrokerDown']
 
 /** A signal, from the first to the last consecutive poll that showed it. */
 export interface Alarm extends Signal, Period {}
@@ -71,7 +70,8 @@ function judgeAlarm(record: NightRecord, alarm: Alarm): Finding {
   const cause = justified.find(({ from, until }) => from <= alarm.from && alarm.from < until)
   const text = describeAlarm(record, alarm)
   if (cause === undefined) return violated(text)
-  if (cause.until >= alarm.until) return held(text)
+  // An alert may outlast its fault by design, so only its start is judged.
+  if (alarm.kind === 'overdue' || cause.until >= alarm.until) return held(text)
   return violated(`${text}; true only for the first ${seconds(cause.until - alarm.from)}`)
 }
 
@@ -95,7 +95,7 @@ function restarts(record: NightRecord, alarm: Alarm): EventOf<'restart'>[] {
   const all = eventsOf(record, 'restart')
   const isUnsettled = name === 'unknown' && alarm.until - alarm.from <= UNSETTLED_MS
   if (kind === 'level') return name === 'warning' || isUnsettled ? all : []
-  if (!ALERTS_OF_ABSENCE.includes(name)) return []
+  if (name !== 'KafkaBrokerDown') return []
   return all.filter((restart) => restart.broker === broker && restart.at - restart.from >= LONG_RESTART_MS)
 }
 

@@ -1,6 +1,5 @@
-/** The plain rules, and the series in which the exporter holds its decisions for them. */
+/** The series in which the exporter holds its decisions, and the rules that pass them on. */
 import { describe, expect, it } from 'vitest'
-import { parse } from 'yaml'
 import { alertKeyOf } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { noDecisions, type AlertDecision } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
 import { HeldAlerts, type HeldAlert } from '../../../src/engine/tracking/alert-lifecycle/held.ts'
@@ -8,67 +7,15 @@ import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section.ts'
 import { alertNames, alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
-import { unknownNames } from '../../support/names.ts'
 import { promtoolTest } from '../../support/promtool.ts'
-import { plainRules, printedRules, queriesIn, rules, testFiles, withDefaultSeverity, type Rule } from './rules.ts'
+import { ruleFile, rulesIn } from './rules.ts'
 import { firingsOf } from './side-by-side.ts'
 import { find, type Found } from '../alerts/watched.ts'
 
-describe('the file', () => {
-  const text = printedRules('--plain')
+const rules = rulesIn(ruleFile)
 
-  it('has nothing in which rulers differ', () => {
-    expect(text).not.toMatch(/record:|kafka_ha:|ALERTS|keep_firing_for|@/)
-    const { groups } = parse(text) as { groups: { rules: unknown[] }[] }
-    expect(Math.max(...groups.map((group) => group.rules.length))).toBeLessThanOrEqual(20)
-  })
-
-  it("has every alert that the exporter decides, with the full rule's labels", () => {
-    const identity = ({ alert, labels }: Rule) => [alert, labels]
-    expect(plainRules.map(({ alert }) => alert)).toEqual(expect.arrayContaining(alertNames))
-    expect(rules.map(identity)).toEqual(expect.arrayContaining(plainRules.map(withDefaultSeverity).map(identity)))
-  })
-
-  it("links to the user's runbook if there is one, and never to a placeholder", () => {
-    expect(text).not.toContain('example.com')
-    const own = printedRules('--plain', '--runbook-url=https://ops.test/r')
-    const expected = plainRules.map(({ alert }) => `https://ops.test/r#${alert.toLowerCase()}`)
-    expect(own.match(/(?<=runbook_url: ).*/g)).toEqual(expected)
-  })
-
-  it('uses only metrics and labels that exist', () => {
-    const queries = plainRules.flatMap(({ expr, annotations }) => [
-      expr,
-      ...Object.values(annotations).flatMap(queriesIn),
-    ])
-    // The labels of a replica are only dropped, if a target has them.
-    expect(queries.flatMap((query) => unknownNames(query.replace(/without \(.*?\)/, '')))).toEqual([])
-  })
-
-  it('says when each rule fires, and has fixed summaries', () => {
-    expect(text.match(/^ *[^#\s].*\n+ *- alert: .*/gm)).toBeNull()
-    expect([...plainRules, ...rules].filter(({ annotations }) => annotations['summary']?.includes('{{'))).toEqual([])
-  })
-
-  it.each([[['--plain']], [[]]])('%j can keep only the summary, the description and the links', (flags) => {
-    const file = parse(printedRules(...flags, '--no-extra-annotations'), { merge: true, maxAliasCount: -1 }) as {
-      groups: { rules: Partial<Rule>[] }[]
-    }
-    const names = file.groups.flatMap((group) =>
-      group.rules.flatMap(({ annotations = {} }) => Object.keys(annotations)),
-    )
-    expect(new Set(names)).toEqual(
-      new Set(['summary', 'description', 'status_url', 'group_url', 'incident_url', 'runbook_url']),
-    )
-  })
-
-  it("has a promtool test for each rule that is not one of the exporter's decisions", () => {
-    const tests = JSON.stringify(testFiles.find(({ name }) => name === 'plain.test.yaml')?.tests)
-    const handWritten = plainRules.map(({ alert }) => alert).filter((alert) => !(alert in alertRules))
-    expect(handWritten.filter((alert) => !tests.includes(`"${alert}\\"`))).toEqual([])
-  })
-
-  it("fires and resolves the alert of each of the exporter's decisions, with its subject and severity", () => {
+describe('the rules', () => {
+  it("fire and resolve the alert of each of the exporter's decisions, with its subject and severity", () => {
     const identities = alertNames.map((name) => {
       const subject = (alertRules[name].by ?? []).map((label) => `,${label}="x"`).join('')
       return { labels: `job="k",alertname="${name}"${subject}`, severity: alertRules[name].severity }
@@ -86,7 +33,7 @@ describe('the file', () => {
         { expr, eval_time: '60s', exp_samples: [] },
       ],
     }
-    const result = promtoolTest({ evaluation_interval: '30s', tests: [test] }, plainRules)
+    const result = promtoolTest({ evaluation_interval: '30s', tests: [test] }, rules)
     expect(result.text).toContain('SUCCESS')
   })
 })
@@ -106,7 +53,7 @@ describe('a held alert', () => {
       return values.filter((value, i) => i === 0 || value !== values[i - 1])
     }
     const brief = () =>
-      forRules.heldTexts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} }))?.text.brief
+      forRules.texts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} }))?.text.brief
     return { pass, section, brief }
   }
   const offline = { topics: { orders: [{ leader: -1, replicas: [2, 3], isr: [2] }] }, dead: [2, 3] }
@@ -157,11 +104,11 @@ describe('a held alert', () => {
       }
     }
     pass(10, {})
-    forRules.heldTexts(store.state)
+    forRules.texts(store.state)
     pass(30, offline)
     pass(60, blind)
     const { text } =
-      forRules.heldTexts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} })) ?? {}
+      forRules.texts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} })) ?? {}
     expect(text?.problem).toBe('Partition orders-0 has no leader. This cannot be checked now.')
     expect(text?.trueAt).toBeLessThan(store.now.wall - 30_000)
   })
@@ -178,22 +125,21 @@ describe('a held alert', () => {
   const otherFault: AlertDecision = { ...decision('inactive'), agreement: 'all' }
 
   it.each([
-    ['resolves once its subject is gone', { unchecked: new Set([]) }, [], false],
-    ['lasts while its fault is deferred', { unchecked: new Set([]) }, [alert], true],
-    ['lasts if only another fault of the alert is over', { known: [otherFault] }, [], true],
-  ])('%s', (_, later, deferred, isFiring) => {
+    ['resolves once its subject is gone', { unchecked: new Set([]) }, false],
+    ['lasts if only another fault of the alert is over', { known: [otherFault] }, true],
+  ])('%s', (_, later, isFiring) => {
     const held = new HeldAlerts()
-    held.take({ ...noDecisions, known: [decision('firing')] }, () => [], 0)
-    held.take({ ...noDecisions, ...later }, () => deferred, 300_000)
+    held.take({ ...noDecisions, known: [decision('firing')] }, 0)
+    held.take({ ...noDecisions, ...later }, 300_000)
     expect(held.reported).toMatchObject([{ isFiring }])
   })
 })
 
 describe('in Prometheus', () => {
-  /** Evaluates the plain rules on these series, and returns when each alert fired. Each value of a series lasts 5 s. */
+  /** Evaluates the rules on these series, and returns when each alert fired. Each value of a series lasts 5 s. */
   const play = (input: Readonly<Record<string, string>>) => {
     const series = Object.entries(input).map(([name, values]) => ({ series: name.replace('{', '{job="j",'), values }))
-    const firings = [...(firingsOf(plainRules, series, 500).get('j') ?? [])]
+    const firings = [...(firingsOf(rules, series, 500).get('j') ?? [])]
     return Object.fromEntries(firings.map(([name, { from, until, times }]) => [name, { from, until, times }]))
   }
   const down = (instance: string) =>
@@ -219,17 +165,14 @@ describe('in Prometheus', () => {
     expect(firings['KafkaBrokerDown broker=2']?.until).toBeGreaterThan(290)
   })
 
+  const configured = 'kafka_ha_cluster_configured{instance="a",kafka_cluster="pay"}'
   const fleet = { ...scraped('1 stale', ',kafka_cluster="pay"'), 'kafka_ha_clusters{instance="a"}': '1x100' }
 
   it.each([
     ['a healthy exporter', scraped('1x100'), []],
     ['an older exporter', { 'kafka_ha_cluster_reachable{instance="a"}': '1x100' }, ['KafkaHaNoDecisions']],
-    ['a cluster that was removed from a fleet', fleet, []],
-    [
-      "a fleet's cluster that is not scraped",
-      { ...fleet, 'kafka_ha_cluster_configured{instance="a",kafka_cluster="pay"}': '1x100' },
-      ['KafkaHaNoExporter'],
-    ],
+    ['a cluster that was removed from a fleet', { ...fleet, [configured]: '1x9 stale' }, []],
+    ["a fleet's cluster that is not scraped", { ...fleet, [configured]: '1x100' }, ['KafkaHaNoExporter']],
     [
       'an exporter that is down, beside another program',
       { ...scraped('1 stale'), 'up{instance="a"}': '1 0x100', 'up{instance="other"}': '0x100' },

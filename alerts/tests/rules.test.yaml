@@ -1,5 +1,5 @@
-# The recommended rules.
-rule_files: [../plain/kafka-ha.rules.yaml]
+# Each rule with one exporter, and its texts.
+rule_files: [../kafka-ha.rules.yaml]
 evaluation_interval: 30s
 group_eval_order:
   - kafka-ha-outage
