@@ -44,6 +44,8 @@ export interface ReceivedRequest extends Request {
   /** The number of the connection on this broker, starting at 1. */
   readonly connection: number
   readonly correctResponse: Buffer
+  /** Builds that frame again, from the broker's present state. */
+  readonly currentResponse: () => Buffer
 }
 
 /** How the broker reacts to a request. `behaviours.ts` has the common behaviours. */
@@ -181,13 +183,11 @@ export class FakeBroker {
 
   #receive(socket: net.Socket, connection: number, frame: Buffer): void {
     const request = parseRequest(frame)
-    const body = this.intercept(request) ?? this.#body(request, connection)
-    const asked = {
-      ...request,
-      socket,
-      connection,
-      correctResponse: frameOf(request.correlationId, body, hasFlexibleResponse(request)),
+    const currentResponse = (): Buffer => {
+      const body = this.intercept(request) ?? this.#body(request, connection)
+      return frameOf(request.correlationId, body, hasFlexibleResponse(request))
     }
+    const asked = { ...request, socket, connection, correctResponse: currentResponse(), currentResponse }
     this.requests.push(asked)
     const behaviour = this.behaviours[request.api] ?? this.behaviours.every ?? answer
     behaviour(asked)

@@ -5,6 +5,11 @@ import type { FakeBroker, ReceivedRequest } from './broker.ts'
 export class SlowResponses {
   /** How long the broker needs for a request, in ms. Infinity: it never responds, as in a pause. */
   delayMs: (request: ReceivedRequest) => number = () => 0
+  /**
+   * What is late. A `request` waits in the broker's queue, so its response has the offsets from the end of the delay. A
+   * `response` is built at once and arrives late, so it has the offsets from the start.
+   */
+  delayed: 'request' | 'response' = 'response'
   /** The requests of each connection. The broker is handling the first one. */
   readonly #queues = new WeakMap<net.Socket, ReceivedRequest[]>()
 
@@ -21,7 +26,8 @@ export class SlowResponses {
     const [request] = queue
     if (request === undefined || request.socket.destroyed) return
     const respond = (): void => {
-      if (request.socket.writable) request.socket.write(request.correctResponse)
+      const response = this.delayed === 'request' ? request.currentResponse() : request.correctResponse
+      if (request.socket.writable) request.socket.write(response)
       onResponse()
       queue.shift()
       this.#handleFirst(queue, onResponse)

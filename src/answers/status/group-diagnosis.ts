@@ -323,7 +323,7 @@ const unknownTexts: Readonly<Record<UnknownReason, (verdict: GroupVerdict) => st
   unreported: () => 'Its coordinator has not reported its offsets.',
   lag: ({ totals }) => `The lag of ${count(totals.unknown, 'partition')} is not known.`,
   age: () => 'The age of the unread records is not known yet.',
-  lower_bound: () => 'A partition leader responds slowly, so the real lag may be higher, and may be over the limit.',
+  lower_bound: () => 'A broker responds slowly, so the lag is only roughly known, and may be over the limit.',
   uncommitted: ({ totals }) =>
     totals.known === 0
       ? 'Without committed offsets, a group has no lag.'

@@ -5,12 +5,12 @@
  */
 import { slowBrokerTimes } from '../../model/facts/broker-response-times.ts'
 import { stretchedMaxAgeMs } from '../../model/facts/response-times.ts'
-import type { Commits, GroupLayout } from '../../model/facts/groups.ts'
+import type { GroupLayout } from '../../model/facts/groups.ts'
 import { mapRows, type Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { isRecent, type Age } from '../subjects/held/age.ts'
-import { rowRanges, type HeldGroup } from '../subjects/held/commits.ts'
+import type { HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
 
 /** Values by index in a layout. Here and in `GroupOffsets`, NaN means unknown. */
@@ -24,8 +24,8 @@ export interface GroupOffsets {
   readonly committed: (row: number) => number
   readonly lag: (row: number) => number
   /**
-   * Whether a sum that includes this row is incomplete, because a lag or a commit is unknown, or the lag is only a lower
-   * bound. Undefined if all rows are complete.
+   * Whether a sum that includes this row is incomplete, because a lag or a commit is unknown. Undefined if all
+   * rows are complete.
    */
   readonly isIncomplete: ((row: number) => boolean) | undefined
 }
@@ -102,10 +102,9 @@ export function groupOffsets(situation: Situation): GroupOffsets | undefined {
   if (heldGroups === undefined || !isClusterWatched(situation)) return undefined
   const { layout, groups, committed, lag, endsReadAt } = heldGroups
   const lacksCommits = (group: HeldGroup | undefined): boolean => group?.areOffsetsUnknown === true
-  const lowerBounds = lowerBoundRows(situation.view.groups?.value.commits, layout)
   const isIncomplete = (row: number): boolean =>
-    Number.isNaN(lag[row]) || lowerBounds.has(row) || lacksCommits(groups[layout.groupOf[row] ?? -1])
-  const isAnyIncomplete = endsReadAt !== undefined || lowerBounds.size > 0 || groups.some(lacksCommits)
+    Number.isNaN(lag[row]) || lacksCommits(groups[layout.groupOf[row] ?? -1])
+  const isAnyIncomplete = endsReadAt !== undefined || groups.some(lacksCommits)
   return {
     layout,
     committed: (row) => committed[row] ?? Number.NaN,
@@ -113,21 +112,6 @@ export function groupOffsets(situation: Situation): GroupOffsets | undefined {
     // Omit the test if nothing is missing, so that a scrape of a healthy cluster need not check each row.
     isIncomplete: isAnyIncomplete ? isIncomplete : undefined,
   }
-}
-
-/**
- * The rows of `held` whose lag is only a lower bound (`Commits.earlierEnds`). They differ from the poll's rows while
- * `held` also has the rows of a group that the poll lacks.
- */
-function lowerBoundRows(polled: Commits | undefined, held: GroupLayout): ReadonlySet<number> {
-  const rows = new Set<number>()
-  if (!polled?.earlierEnds?.size) return rows
-  const heldRanges = rowRanges(held)
-  for (const [id, [first, end]] of rowRanges(polled.layout)) {
-    const [heldFirst = Number.NaN] = heldRanges.get(id) ?? []
-    for (let row = first; row < end; row++) if (polled.earlierEnds.has(row)) rows.add(heldFirst + row - first)
-  }
-  return rows
 }
 
 /** The groups with their member counts, which may be unknown. */

@@ -104,7 +104,7 @@ function applyOnce(
   const { disagreements, znodeDisagreements } = updateDisagreements(update, brokerUpdate, quorumUpdate, partitions)
   const degradation = updateDegradation(update, brokerUpdate, quorumUpdate, writeUpdate, partitions)
   const { groups, groupUsages, stalledGroups } = updateGroups(update, brokerUpdate, partitions)
-  const { heldOffsets, heldGroups } = updateHeldValues(update)
+  const { heldOffsets, heldGroups } = updateHeldValues(update, groups)
 
   // The remaining subjects are updated where the history is built, because no step reads their results.
   const { knownBrokers, brokers } = brokerUpdate

@@ -384,17 +384,15 @@ function stalledGroupsOf({ groups, health, seesAll, ...facts }: GroupInputs): re
 }
 
 /** Keeps the offsets and the consumer lag that a failover hides from the polls. */
-export function updateHeldValues({
-  arrived,
-  before,
-  view,
-  topology,
-}: Update): Pick<History, 'heldOffsets' | 'heldGroups'> {
+export function updateHeldValues(
+  { arrived, before, view, topology }: Update,
+  groups: View['groups'],
+): Pick<History, 'heldOffsets' | 'heldGroups'> {
   if (topology === undefined) return before
   const { layout } = topology.partitions
   const hasLayoutChanged = layout !== before.topology?.partitions.layout
   const offsets = nextHeldOffsets(before.heldOffsets, view, arrived, layout)
-  const inputs = { topology: view.topology, groups: view.groups, offsets, layout, hasLayoutChanged }
+  const inputs = { topology: view.topology, groups, offsets, layout, hasLayoutChanged }
   return { heldOffsets: offsets, heldGroups: nextHeldGroups(before.heldGroups, inputs, arrived) }
 }
 

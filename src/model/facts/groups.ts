@@ -55,8 +55,8 @@ export interface Group {
   /** The id of the broker that reported the group. */
   readonly coordinator: number
   /**
-   * When the committed offsets were requested, in `mono` ms. Set only if that was before this poll, because the
-   * coordinator is slow. The group is judged as of that time, also in the later polls that repeat it.
+   * When the committed offsets were requested, in `mono` ms. Set only if that was not at the start of this poll,
+   * because a coordinator is slow. The group is judged as of that time, also in the later polls that repeat it.
    */
   readonly readAt?: number | undefined
 }
@@ -154,14 +154,42 @@ export interface Commits {
   readonly atOpenTransaction?: ReadonlySet<number>
   /** The rows whose Fetch was not sent or brought no result. Their lag may consist of aborted records. */
   readonly awaitsFetch?: ReadonlySet<number>
-  /**
-   * Row -> when its `end` was read, in `mono` ms. Only for the rows of a slow leader, whose `end` was read before the
-   * commit. Their lag is a lower bound. An `end` below the commit is raised to the commit, unless the previous poll
-   * found that same commit beyond the log end.
-   */
-  readonly earlierEnds?: ReadonlyMap<number, number>
+  /** Set while a broker is slow. In a row with a range, `end` and `lag` mix readings from different times. */
+  readonly ranges?: LagRanges
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array
+}
+
+/**
+ * What is known of a lag whose commit and high watermark were not read at the same time. A broker reads an offset at an
+ * unknown moment between the request and the response. But offsets only grow, so a high watermark from before the commit
+ * gives a lower bound, and one from after the commit gives an upper bound. The columns have the rows of `Commits`.
+ */
+export interface LagRanges {
+  readonly min: Float64Array
+  /** Infinity without a recent upper bound. NaN if the row has no range, because its `lag` is exact. */
+  readonly max: Float64Array
+  /** The lag, if the readings determine it closely enough (`isCloseEnough`). Otherwise NaN. */
+  readonly measured: Float64Array
+  /** The time that the range describes, in `mono` ms. */
+  readonly readAt: Float64Array
+  /** By how much the oldest unconsumed record may be older than `writtenAt` says. */
+  readonly ageMarginMs: Float64Array
+}
+
+export function hasRange(ranges: LagRanges | undefined, row: number): ranges is LagRanges {
+  return ranges !== undefined && !Number.isNaN(ranges.max[row] ?? Number.NaN)
+}
+
+/**
+ * Readings that are at most this far apart count as simultaneous. The error is then smaller than the one that Kafka's
+ * consumers cause by committing only every 5 s.
+ */
+export const sameTimeMs = 3_000
+
+/** Whether a lag counts as measured, although its readings were `apartMs` apart and it may be higher by `margin`. */
+export function isCloseEnough(min: number, margin: number, apartMs: number): boolean {
+  return apartMs <= sameTimeMs || margin <= Math.abs(min) / 4
 }
 
 export function topicNameAt({ layout: { partitions, partitionOf } }: Pick<Commits, 'layout'>, row: number): string {

@@ -182,7 +182,7 @@ function heldFamilies(granularity: Granularity, wantsTopic: (topic: string) => b
     ),
     columnGauge(
       'kafka_ha_consumergroup_lag_sum_incomplete',
-      `1 if kafka_consumergroup_lag_sum is a lower bound: it lacks a partition, or a slow leader's high watermark predates the commit. Absent otherwise. ${aggregation.none}`,
+      `1 if kafka_consumergroup_lag_sum is a lower bound, because it lacks a partition. Absent otherwise. ${aggregation.none}`,
       ofTopic,
       (state) => {
         const offsets = groupOffsets(state)

@@ -51,7 +51,19 @@ function unlisted(cluster = healthy): Groups {
 const first: Row = [10, 100]
 const calm = poll([first, [20, 200]])
 const withoutLeader = (committed: number): Groups => poll([first, [committed, unknown]])
-const withEarlierEnd: Groups = { ...calm, commits: { ...calm.commits, earlierEnds: new Map([[1, 0]]) } }
+/** A poll beside a slow broker, in which the lag of partition 1 is only known to be between `min` and `max`. */
+function withRange(min: number, max: number, measured = unknown): Groups {
+  const ofRow = (value: number): Float64Array => Float64Array.of(unknown, value)
+  const ranges = {
+    min: ofRow(min),
+    max: ofRow(max),
+    measured: ofRow(measured),
+    readAt: ofRow(Infinity),
+    ageMarginMs: ofRow(7_000),
+  }
+  const { commits, ...groups } = poll([first, [20, 20]])
+  return { ...groups, commits: { ...commits, ranges } }
+}
 const loading: Groups = {
   ...poll([], { members: undefined, areOffsetsUnknown: true }),
   unloaded: new Map([['g', 0]]),
@@ -137,11 +149,30 @@ describe('the series of a group', () => {
       { ...last, ageS: 30 },
     ],
     [
-      'have a marked sum if the high watermark of a slow leader predates the commit',
-      () => polled(started(), 10, healthy, withEarlierEnd),
-      { ...last, incomplete: 1 },
+      'keep their last lag, with its age, if it is within the range that a slow broker allows',
+      () => polled(started(), 30, healthy, withRange(0, 400)),
+      { ...last, ageS: 30 },
     ],
-    ['lose that mark once the leader is prompt', () => polled(started(withEarlierEnd), 10, healthy, calm), last],
+    [
+      'move a held lag up to the lower bound',
+      () => polled(started(), 30, healthy, withRange(300, 700)),
+      { ...last, lag: [90, 300], lagSum: 390, ageS: 30 },
+    ],
+    [
+      'move a held lag down to the upper bound',
+      () => polled(started(), 30, healthy, withRange(0, 50)),
+      { ...last, lag: [90, 50], lagSum: 140, ageS: 30 },
+    ],
+    [
+      'have a marked, partial sum if a lag has only had a wide range since the start',
+      () => started(withRange(0, 400)),
+      { lag: [90], lagSum: 90, incomplete: 1, commitSum: 30, members: 3 },
+    ],
+    [
+      'lose their age once the broker is prompt',
+      () => polled(polled(started(), 10, healthy, withRange(0, 400)), 10, healthy, calm),
+      last,
+    ],
     [
       'have no sum of 0 if no lag is known',
       () => started(poll([[10, unknown]])),
@@ -256,10 +287,10 @@ describe('the series of a group', () => {
   })
 })
 
-it('marks the right sum as a lower bound while the rows of another group are held', () => {
+it('marks the right sum as incomplete while the rows of another group are held', () => {
   const ofA = poll([first, [20, 200]], { id: 'a' })
   const before = { ...ofA, knownIds: ['a'], commits: { ...ofA.commits, layout: { ...ofA.commits.layout, ids: ['a'] } } }
-  const text = exposition(polled(started(before), 10, healthy, { ...withEarlierEnd, knownIds: ['a', 'g'] }).state)
+  const text = exposition(polled(started(before), 10, healthy, { ...withRange(0, 400), knownIds: ['a', 'g'] }).state)
   expect(Object.keys(series(text, 'kafka_consumergroup_lag_sum') ?? {})).toHaveLength(2)
   expect(Object.keys(series(text, 'kafka_ha_consumergroup_lag_sum_incomplete') ?? {})).toEqual([
     expect.stringContaining('consumergroup=g'),

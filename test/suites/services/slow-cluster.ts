@@ -28,8 +28,12 @@ export async function slowCluster(
   return {
     ...watched,
     /** Sets the response times of these brokers. */
-    delay: (ids: readonly number[], delayMs: SlowResponses['delayMs']): void => {
-      for (const [i, broker] of brokers.entries()) if (ids.includes(i + 1)) broker.delayMs = delayMs
+    delay: (
+      ids: readonly number[],
+      delayMs: SlowResponses['delayMs'],
+      delayed: SlowResponses['delayed'] = 'response',
+    ): void => {
+      for (const [i, broker] of brokers.entries()) if (ids.includes(i + 1)) Object.assign(broker, { delayMs, delayed })
     },
     /** From now on, the broker appends records to the partition of `orders` that it leads, and commits none. */
     stallWrites: (id: number): void => {
@@ -60,6 +64,16 @@ export async function slowCluster(
         stalled: named('kafka_ha_stalled_partitions')[0]?.value,
         commits: named('kafka_consumergroup_current_offset').map(({ value }) => value),
         lags: named('kafka_consumergroup_lag').map(({ value }) => value),
+        /** The group's lag in one partition. */
+        lagIn: (partition: number) => {
+          const valueOf = (family: string) =>
+            named(family).find(({ labels }) => labels['partition'] === String(partition))?.value
+          return { records: valueOf('kafka_consumergroup_lag'), seconds: valueOf('kafka_ha_consumergroup_lag_seconds') }
+        },
+        lagHeldSeconds: named('kafka_ha_consumergroup_held_age_seconds')[0]?.value,
+        isLagAlertFiring: named('kafka_ha_alert_state').some(
+          ({ labels, value }) => value === 2 && labels['alertname']?.includes('Consumer') === true,
+        ),
       }
     },
     alertNames: () => [...new Set(watched.alerts.map(({ labels }) => labels.alertname))],

@@ -26,6 +26,8 @@ export class ServiceMock {
   readonly unexpected = new Set<string>()
   /** Counts connections and requests. */
   activity = 0
+  /** The group's lag in each partition, until its consumers stop. */
+  lag = (): number => lag
   readonly #service: Service
   readonly #brokers = new Map<number, FakeBroker>()
   readonly #dead = new Set<number>()
@@ -83,7 +85,7 @@ export class ServiceMock {
   }
 
   stopConsumers(): void {
-    this.#lastCommit = this.end - lag
+    this.#lastCommit = this.end - this.lag()
   }
 
   deleteGroup(): void {
@@ -286,7 +288,7 @@ export class ServiceMock {
       return describeGroupsBody('classic', version, [described])
     }
     if (api !== 'OffsetFetch') return undefined
-    const offset = BigInt(this.#lastCommit ?? this.end - lag)
+    const offset = BigInt(this.#lastCommit ?? this.end - this.lag())
     const topics = [{ topic: 'orders', partitions: partitions.map((partition) => ({ partition, offset })) }]
     const commits = requestedGroups(request).map((name) =>
       coordinates(name)

@@ -4,6 +4,7 @@
  * polls in between repeat the slow coordinator's last report (repeated-groups.ts). If the new report is already outdated
  * when the triggered poll starts, that poll reads the slow coordinator again and waits for the response.
  */
+import { slowResponseMs } from '../../../model/facts/response-times.ts'
 import type { Coordinator, CoordinatorReport, GroupsSetup } from './coordinator.ts'
 
 export interface Reports {
@@ -24,7 +25,7 @@ interface BackgroundRead {
 }
 
 /** Background reads start at least this share of the normal poll interval apart. Polls can come a little early. */
-const minIntervalShare = 0.9
+export const minIntervalShare = 0.9
 
 export class CoordinatorPolls {
   readonly #setup: GroupsSetup
@@ -37,7 +38,8 @@ export class CoordinatorPolls {
   }
 
   async poll(coordinators: readonly Coordinator[], read: Read): Promise<Reports> {
-    const { counters } = this.#setup
+    const { counters, clock } = this.#setup
+    const startedAt = clock().mono
     // A background read's time budget depends on the longest response time in the counters. They forget that time after
     // two polls, so renew it while a read is under way.
     if (coordinators.some((each) => this.#isBeingRead(each))) counters.waitsFor?.(counters.responseMs ?? 0)
@@ -51,7 +53,10 @@ export class CoordinatorPolls {
       ...slow.map((each) => [each, this.#readInBackground(each, read)] as const),
       ...pollSlowFirst(awaited, read),
     ])
-    const arrived = await Promise.all(coordinators.map(async (each) => pending.get(each)))
+    const isLate = ({ fetchedAt }: CoordinatorReport): boolean => fetchedAt - startedAt > slowResponseMs
+    const arrived = (await Promise.all(coordinators.map(async (each) => pending.get(each)))).map((report) =>
+      report !== undefined && isLate(report) ? withReadingTime(report) : report,
+    )
     const reports = new Map<Coordinator, CoordinatorReport>()
     for (const [i, coordinator] of coordinators.entries()) {
       const report = arrived[i] ?? this.#last.get(coordinator)
@@ -101,7 +106,10 @@ export class CoordinatorPolls {
   }
 }
 
-/** Dates the groups by their request, so that the wait for the response does not count as the age of their lag. */
+/**
+ * Dates the groups by the request for their commits. The start of the poll would be too early or too late, and with the
+ * time of the response, the wait could count as the age of their lag and raise an alert.
+ */
 function withReadingTime(report: CoordinatorReport): CoordinatorReport {
   const groups = report.groups.map((entry) => ({ ...entry, group: { ...entry.group, readAt: report.fetchedAt } }))
   return { ...report, groups }

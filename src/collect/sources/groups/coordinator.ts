@@ -20,6 +20,7 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { commitCount, type CommitsResponse, type GroupCommits } from './commits.ts'
 import { shareResponseMs } from './coordinator-share-probe.ts'
+import type { HighWatermarks } from './high-watermarks.ts'
 import { timed } from '../source.ts'
 
 /** The batch size is chosen so that decoding one response takes only a few milliseconds. */
@@ -89,15 +90,34 @@ interface Listed {
   readonly state: string | undefined
 }
 
+/** Returns the high watermarks that were known at some moment. They are merged only if a slow broker needs them. */
+export type KnownEnds = () => HighWatermarks
+
+/** When a coordinator read the committed offsets: between `fetchedAt` and `answeredAt`, in `mono` ms. */
+export interface CommitsReading {
+  readonly fetchedAt: number
+  readonly answeredAt: number
+  /** The high watermarks that had arrived by `fetchedAt`. */
+  readonly endsBefore: KnownEnds
+}
+
 /** The result of one poll of a coordinator. */
-export interface CoordinatorReport extends Readonly<
-  Pick<Coordinator, 'broker' | 'groups' | 'deleted' | 'notCoordinated' | 'loading' | 'hasListedAll'>
-> {
+export interface CoordinatorReport
+  extends
+    Readonly<Pick<Coordinator, 'broker' | 'groups' | 'deleted' | 'notCoordinated' | 'loading' | 'hasListedAll'>>,
+    CommitsReading {
   readonly hasResponded: boolean
   /** When the poll began, in Unix ms. */
   readonly askedAt: number
-  /** When the committed offsets were requested, in `mono` ms. None of them is older. */
-  readonly fetchedAt: number
+}
+
+interface CoordinatorPoll {
+  /** The groups that this broker should coordinate, because it leads their partition of `__consumer_offsets`. */
+  readonly expected: readonly string[]
+  readonly keepsUnlisted: boolean
+  readonly knownEnds: KnownEnds
+  /** Reads newer high watermarks right before the commits are requested. Set only for a slow coordinator. */
+  readonly readEnds?: (() => Promise<KnownEnds>) | undefined
 }
 
 /** One broker, and its last responses about the groups that it coordinates. */
@@ -163,20 +183,24 @@ export class Coordinator {
     return this.#lastPollMs > maxAwaitedMs || this.#pool.gates.of(this.broker.address).probeMs > slowResponseMs
   }
 
-  /**
-   * `expected` are the groups that this broker should coordinate, because it leads their partition of
-   * `__consumer_offsets`. Polls of one coordinator must not overlap.
-   */
-  async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<CoordinatorReport> {
-    const startedAt = this.#setup.clock()
-    const hasResponded = await this.#read(expected, keepsUnlisted)
-    this.#lastPollMs = this.#setup.clock().mono - startedAt.mono
+  /** Polls of one coordinator must not overlap. */
+  async poll({ expected, keepsUnlisted, knownEnds, readEnds }: CoordinatorPoll): Promise<CoordinatorReport> {
+    const { clock } = this.#setup
+    const startedAt = clock()
+    let endsBefore = knownEnds
+    const beforeFetch = readEnds && (async () => void (endsBefore = await readEnds()))
+    const hasResponded = await this.#read(expected, keepsUnlisted, beforeFetch)
+    this.#lastPollMs = clock().mono - startedAt.mono
     const { broker, groups, deleted, notCoordinated, loading, hasListedAll } = this
-    const times = { askedAt: startedAt.wall, fetchedAt: this.#fetchedAt }
-    return { broker, groups, deleted, notCoordinated, loading, hasListedAll, hasResponded, ...times }
+    const reading = { askedAt: startedAt.wall, fetchedAt: this.#fetchedAt, answeredAt: clock().mono, endsBefore }
+    return { broker, groups, deleted, notCoordinated, loading, hasListedAll, hasResponded, ...reading }
   }
 
-  async #read(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
+  async #read(
+    expected: readonly string[],
+    keepsUnlisted: boolean,
+    beforeFetch?: () => Promise<void>,
+  ): Promise<boolean> {
     this.groups = []
     this.deleted = []
     this.#budget = new TimeBudget(this.#setup, pollShare)
@@ -208,6 +232,7 @@ export class Coordinator {
       for (const id of known.keys()) if (!listed.has(id)) known.delete(id)
     }
     const missing = new Set(expected.filter((id) => !listed.has(id)))
+    if (beforeFetch !== undefined && listed.size > 0) await beforeFetch()
     const described = this.#describe()
     const [commits] = await Promise.all([this.#fetchCommits(missing, canBatch, described), described])
     const gone = new Set<Listed>(idle.filter(({ id }) => hasNoCommits(commits.get(id))))

@@ -4,40 +4,31 @@
  * watermark could give a negative lag.
  *
  * While other brokers are prompt, a poll rarely waits for a slow one. A slow coordinator is read in the background
- * (coordinator-polls.ts), and a slow leader's high watermarks come from the source `offsets` (slow-leaders.ts).
+ * (coordinator-polls.ts), and so is a slow leader (slow-leaders.ts).
  */
-import { latest } from '../../kafka/list-offsets.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import {
-  coordinatorsIn,
-  offsetsTopic,
-  type Commits,
-  type GroupLayout,
-  type Groups,
-} from '../../../model/facts/groups.ts'
+import { coordinatorsIn, offsetsTopic, type GroupLayout, type Groups } from '../../../model/facts/groups.ts'
 import { shareStateTopic } from '../../../model/facts/coordinators.ts'
 import { expectedGroups } from '../../../model/settings/limit-matching.ts'
 import type { View } from '../../../model/view.ts'
-import { topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import { topicsByName, type Layout, type Partitions } from '../../../model/facts/topology.ts'
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
 import { BrokerSource } from '../broker-source.ts'
 import { Coordinator, type CoordinatorReport, type GroupsSetup } from './coordinator.ts'
 import { CoordinatorPolls } from './coordinator-polls.ts'
 import { repeatedGroups, withRepeatedRows } from './repeated-groups.ts'
-import { addEarlierEnds, rowsStillBeyondEnd, SlowLeaders, type HighWatermarks } from './slow-leaders.ts'
+import { LagReadings } from './lag-readings.ts'
 import {
   commitCount,
   committedColumns,
   mapResponse,
   withCaveats,
-  type CommittedColumns,
   type GroupCommits,
   type WantedTopics,
 } from './commits.ts'
-import { readFromLeaders, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
 import { OldestRecords } from './oldest-records.ts'
-import { inSlices, forEachRowInSlices, timed, type Poll, type Counters, type Source } from '../source.ts'
+import { inSlices, timed, type Poll, type Source } from '../source.ts'
 import { lastKnown } from '../offset-columns.ts'
 
 /**
@@ -62,11 +53,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   ]
   readonly #coordinators = new Map<number, Coordinator>()
   readonly #polls = new CoordinatorPolls(this.setup)
-  readonly #slowLeaders = new SlowLeaders()
+  readonly #lags = new LagReadings(this.pool, this.setup)
   /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
   readonly #listedPartitions = new Set<number>()
   readonly #oldest = new OldestRecords(this.setup)
-  #requests: OffsetsRequests | undefined
   #topics: WantedTopics | undefined
   #layout: GroupLayout | undefined
   /** Every group that a broker has listed so far. A group is removed when its coordinator reports it as deleted. */
@@ -93,8 +83,15 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     // Keep unlisted groups only on a service with a single broker. With several brokers, a group that is no longer
     // listed may have moved.
     const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
+    const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
+    const start = this.#lags.begin(view, partitions, brokers, known)
     const { fresh, repeated } = await this.#polls.poll(coordinators, (coordinator) =>
-      coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted),
+      coordinator.poll({
+        expected: expected.get(coordinator.broker.id) ?? [],
+        keepsUnlisted,
+        knownEnds: start.knownEnds,
+        readEnds: this.#lags.endsReaderFor(coordinator.broker, start, this.#layout),
+      }),
     )
     const reports = [...repeated, ...fresh]
     if (!reports.some(({ hasResponded }) => hasResponded)) return undefined
@@ -110,14 +107,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       if (response !== undefined) await runInSlice(() => timed(counters, () => mapResponse(response, topics)), counters)
     }
     const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
-    const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
-    const slow = this.#slowLeaders.next(view, brokers, this.setup.clock().mono)
-    const prompt = brokers.filter(({ id }) => !slow.has(id))
-    const read = await this.#readHighWatermarks(columns, partitions, known, prompt)
-    const ends = timed(counters, () => addEarlierEnds(read, known, partitions, slow, this.setup.clock().mono))
-    const previous = view.groups?.value.commits
-    const beyondEnd = timed(counters, () => rowsStillBeyondEnd(slow.size > 0 ? previous : undefined, columns))
-    const commits = await commitsOf(counters, columns, groups, ends, known.latest, beyondEnd)
+    const { commits, ends } = await this.#lags.finish(start, columns, groups, reports)
+    const { prompt } = start
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const withWriteTimes = { ...commits, ...(await this.#oldest.find(commits, ends, partitions, offsets, prompt)) }
     await this.#oldest.dateByTime(withWriteTimes, partitions, prompt, view)
@@ -157,7 +148,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const isShareStateServed = servesShareState(view, partitions, brokers)
     return {
       groups: groups.map((group) => withCaveats(group, isShareStateServed)),
-      commits: timed(counters, () => withRepeatedRows(withWriteTimes, groups, previous)),
+      commits: timed(counters, () => withRepeatedRows(withWriteTimes, groups, view.groups?.value.commits)),
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,
@@ -171,6 +162,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   }
 
   override close(): void {
+    this.#lags.close()
     this.#oldest.close()
     super.close()
   }
@@ -245,27 +237,6 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     }
     return unlisted
   }
-
-  /**
-   * Reads the high watermark of every partition that a group consumes. If a leader responded but the value is NaN, the
-   * leader is new and does not know its high watermark yet.
-   */
-  async #readHighWatermarks(
-    { layout }: CommittedColumns,
-    partitions: Partitions,
-    known: Offsets,
-    brokers: readonly AnsweringBroker[],
-  ): Promise<Offsets> {
-    const leader = leadersOfConsumed(layout, partitions)
-    this.#requests = offsetsRequests(this.#requests, { layout: partitions.layout, leader })
-    const columns = {
-      ...known,
-      latest: new Float64Array(leader.length).fill(Number.NaN),
-      answeredBy: new Int32Array(leader.length).fill(-1),
-    }
-    await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
-    return columns
-  }
 }
 
 /**
@@ -282,13 +253,6 @@ function groupsOf(
     if (!byId.has(id) || leaderOf(id) === coordinator) byId.set(id, entry)
   }
   return [...byId.values()].sort((a, b) => (a.group.id < b.group.id ? -1 : 1))
-}
-
-/** For each partition, its leader, or -1 if no group consumes the partition. */
-function leadersOfConsumed({ partitionOf }: GroupLayout, partitions: Partitions): Int32Array {
-  const leader = new Int32Array(partitions.leader.length).fill(-1)
-  for (const row of partitionOf) leader[row] = partitions.leader[row] ?? -1
-  return leader
 }
 
 /** Whether the share coordinators serve their state. False while one of them is down or loading. */
@@ -322,45 +286,4 @@ export function withinLimit(
     return { ...group, response: undefined }
   })
   return { groups: omitted === 0 ? groups : fitting, omitted }
-}
-
-/** The rows of a repeated group get no high watermark here: see repeated-groups.ts. */
-async function commitsOf(
-  counters: Counters,
-  { layout, committed, reportedLag }: CommittedColumns,
-  groups: readonly GroupCommits[],
-  { latest, earliest, answeredBy, readEarlierAt }: HighWatermarks,
-  lastEnds: Float64Array,
-  beyondEnd: ReadonlySet<number>,
-): Promise<Omit<Commits, 'writtenAt' | 'lost'>> {
-  const { partitionOf, groupOf } = layout
-  const earlierEnds = new Map<number, number>()
-  const columns = {
-    end: new Float64Array(partitionOf.length),
-    start: new Float64Array(partitionOf.length),
-    lag: new Float64Array(partitionOf.length),
-    answeredBy: new Int32Array(partitionOf.length),
-  }
-  await forEachRowInSlices(counters, partitionOf.length, (i) => {
-    const row = groups[groupOf[i] ?? -1]?.isRepeated === true ? -1 : (partitionOf[i] ?? -1)
-    const leader = answeredBy[row] ?? -1
-    const next = committed[i] ?? Number.NaN
-    let end = latest[row] ?? Number.NaN
-    // The leader is new and does not know its high watermark yet, so use the last known value. If the committed offset
-    // is higher, use that instead, to avoid a negative lag.
-    if (leader >= 0 && Number.isNaN(end)) end = Math.max(lastEnds[row] ?? Number.NaN, next)
-    const readAt = readEarlierAt.get(row)
-    if (readAt !== undefined) {
-      earlierEnds.set(i, readAt)
-      // The group may have committed past the earlier high watermark. So keep a negative lag only if the commit is
-      // already known to be beyond the log end.
-      if (next > end && !beyondEnd.has(i)) end = next
-    }
-    const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN
-    columns.end[i] = end
-    columns.start[i] = earliest[row] ?? Number.NaN
-    columns.answeredBy[i] = leader
-    columns.lag[i] = Number.isNaN(end) || Number.isNaN(reported) ? end - next : reported
-  })
-  return { layout, committed, ...columns, ...(earlierEnds.size > 0 && { earlierEnds }) }
 }

@@ -31,7 +31,7 @@ import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
 import { TimeLookups, type PositionWithoutAge } from './time-lookups.ts'
 import { forEachRowInSlices } from '../source.ts'
-import type { HighWatermarks } from './slow-leaders.ts'
+import type { HighWatermarks } from './high-watermarks.ts'
 import { withoutStuckWrites } from './stuck-writes.ts'
 
 const offsetOutOfRange = 1
@@ -153,7 +153,7 @@ export class OldestRecords {
    */
   async find(
     commits: CommittedOffsets,
-    { latest: ends, readEarlierAt }: Pick<HighWatermarks, 'latest' | 'readEarlierAt'>,
+    { latest: ends, observedAt }: Pick<HighWatermarks, 'latest' | 'observedAt'>,
     partitions: Partitions,
     offsets: Observed<Offsets> | undefined,
     brokers: readonly AnsweringBroker[],
@@ -168,8 +168,7 @@ export class OldestRecords {
       const end = ends[row] ?? Number.NaN
       if (Number.isNaN(end)) return
       const partition = this.#partitionAt(row)
-      if (!partition.times.observe(end, readEarlierAt.get(row) ?? mono))
-        partition.positions = partition.index = undefined
+      if (!partition.times.observe(end, observedAt[row] ?? mono)) partition.positions = partition.index = undefined
     })
     const earlier = earlierCommits(this.#last, commits)
     this.#last = { layout: commits.layout, committed: commits.committed }

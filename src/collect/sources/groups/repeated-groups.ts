@@ -29,14 +29,11 @@ export function withRepeatedRows(commits: Commits, groups: readonly GroupCommits
   if (previous === undefined || !groups.some(({ isRepeated }) => isRepeated)) return commits
   const atOpenTransaction = new Set(commits.atOpenTransaction)
   const awaitsFetch = new Set(commits.awaitsFetch)
-  const earlierEnds = new Map(commits.earlierEnds)
   earlierRows(previous.layout, commits.layout).forEach((from, row) => {
     if (from < 0 || groups[commits.layout.groupOf[row] ?? -1]?.isRepeated !== true) return
     for (const column of columns) commits[column][row] = previous[column][from] ?? Number.NaN
     if (previous.atOpenTransaction?.has(from) === true) atOpenTransaction.add(row)
     if (previous.awaitsFetch?.has(from) === true) awaitsFetch.add(row)
-    const endReadAt = previous.earlierEnds?.get(from)
-    if (endReadAt !== undefined) earlierEnds.set(row, endReadAt)
   })
-  return { ...commits, atOpenTransaction, awaitsFetch, earlierEnds }
+  return { ...commits, atOpenTransaction, awaitsFetch }
 }

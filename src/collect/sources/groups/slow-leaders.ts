@@ -1,87 +1,121 @@
 /**
- * The high watermarks of slow leaders. While another broker is prompt, most polls of the source `groups` ask a slow
- * leader nothing about its partitions, and use what the source `offsets` has read in the background. Those high
- * watermarks predate the commits, so they can make a lag too low, but never too high.
+ * Decides which leaders a poll waits for. While another broker is prompt, a slow leader is read in the background. That
+ * read begins right after a poll has read the commits, and its end triggers a poll that reads them again. The two
+ * commits give the bounds of the lag (lag-ranges.ts).
  */
 import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
-import { stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
-import type { Commits } from '../../../model/facts/groups.ts'
-import type { Offsets, Partitions } from '../../../model/facts/topology.ts'
-import { sources } from '../../../model/sources.ts'
+import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { View } from '../../../model/view.ts'
+import type { Gates } from '../../kafka/gate/gates.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
+import type { TimedBrokerSetup } from '../broker-source.ts'
 import { maxAwaitedMs } from './coordinator.ts'
-import { earlierRows, type PolledCommits } from './earlier-commits.ts'
-
-export interface HighWatermarks extends Offsets {
-  /** A slow leader's partition (its row in the topology) -> when its high watermark was read, in `mono` ms. */
-  readonly readEarlierAt: ReadonlyMap<number, number>
-}
+import { minIntervalShare } from './coordinator-polls.ts'
 
 /**
  * The interval between patient polls. A patient poll also waits for the leaders that are only a little slow. Only such a
- * poll can fetch the age of an old record from them, or find a commit beyond the log end. Even a patient poll leaves out
- * the slower leaders, because waiting for them could take minutes.
+ * poll can fetch the age of an old record from them. Even a patient poll leaves out the slower leaders, because waiting
+ * for them could take minutes.
  */
 const patientPollEveryMs = 300_000
+/** How often a read that is due checks whether the leader has answered the exporter's other requests. */
+const idleCheckMs = 250
 
-/**
- * Selects the leaders that a poll does not wait for. A leader is "a little slow" if its probes take over a second, but
- * no more than `maxAwaitedMs`. A distant broker may always be that slow.
- */
-export class SlowLeaders {
+/** The background reads of one leader. Times are in `mono` ms. */
+interface Leader<Read> {
+  startedAt: number
+  isBeingRead: boolean
+  /** Undefined once a poll has taken the result. */
+  result?: Read | undefined
+  /** A slow coordinator's commits have arrived since `startedAt`. Each delay would loosen their upper bound. */
+  isUrgent: boolean
+  /** Until when the read that is due waits for the leader to answer the exporter's other requests. */
+  waitsUntil?: number | undefined
+  timer?: NodeJS.Timeout
+}
+
+export class SlowLeaders<Read> {
+  readonly #setup: TimedBrokerSetup
+  readonly #gates: Gates
+  readonly #leaders = new Map<number, Leader<Read>>()
   /** Since when the polls have left out a leader without a patient poll in between, in `mono` ms. */
   #leftOutSince: number | undefined
 
+  constructor(setup: TimedBrokerSetup, gates: Gates) {
+    this.#setup = setup
+    this.#gates = gates
+  }
+
   /**
-   * Returns broker id -> its response time in ms. Empty if all brokers are slow, or if the source `offsets` has no
-   * current result. Call it once in each poll.
+   * The leaders that this poll does not wait for: broker id -> its response time in ms. Empty if all brokers are slow.
+   * A leader is "a little slow" if it needs no more than `maxAwaitedMs`, as a distant broker always may. Call this once
+   * in each poll.
    */
-  next(view: View, brokers: readonly AnsweringBroker[], now: number): ReadonlyMap<number, number> {
-    // With a limit in records every poll is patient, because a lower bound can never resolve an alert on that limit.
-    const hasRecordLimit = view.groupLimits?.entries.some(({ maxRecords }) => maxRecords !== undefined) === true
-    const isPatient = hasRecordLimit || now - (this.#leftOutSince ?? now) >= patientPollEveryMs
+  select(view: View, brokers: readonly AnsweringBroker[]): ReadonlyMap<number, number> {
+    const now = this.#setup.clock().mono
+    const isPatient = now - (this.#leftOutSince ?? now) >= patientPollEveryMs
     const slow = new Map<number, number>()
-    for (const [id, { probeMs = 0, offsetsMs = 0 }] of slowBrokerTimes(view))
-      if (probeMs > (isPatient ? maxAwaitedMs : 0) || offsetsMs > maxAwaitedMs)
-        slow.set(id, Math.max(probeMs, offsetsMs))
-    if (view.offsets === undefined || brokers.every(({ id }) => slow.has(id))) slow.clear()
+    for (const [id, { probeMs = 0, offsetsMs = 0 }] of slowBrokerTimes(view)) {
+      const responseMs = Math.max(probeMs, offsetsMs)
+      if (responseMs > (isPatient ? maxAwaitedMs : 0)) slow.set(id, responseMs)
+    }
+    if (brokers.every(({ id }) => slow.has(id))) slow.clear()
     this.#leftOutSince = isPatient || slow.size === 0 ? undefined : (this.#leftOutSince ?? now)
+    for (const id of this.#leaders.keys()) if (!slow.has(id)) this.#forget(id)
     return slow
   }
-}
 
-/** Writes the `known` high watermarks of the slow leaders into the arrays of `read`, unless they are stale. */
-export function addEarlierEnds(
-  read: Offsets,
-  known: Offsets,
-  { leader }: Partitions,
-  slow: ReadonlyMap<number, number>,
-  now: number,
-): HighWatermarks {
-  const readEarlierAt = new Map<number, number>()
-  for (let row = 0; slow.size > 0 && row < leader.length; row++) {
-    const id = leader[row] ?? -1
-    const responseMs = slow.get(id)
-    if (responseMs === undefined || known.answeredBy[row] !== id) continue
-    const readAt = known.observedAt[row] ?? -Infinity
-    if (now - readAt > stretchedDeadlineMs(sources.offsets.pace.maxAgeMs, responseMs)) continue
-    read.latest[row] = known.latest[row] ?? Number.NaN
-    read.answeredBy[row] = id
-    readEarlierAt.set(row, readAt)
+  /** The results that have arrived since the last call. */
+  takeResults(): readonly Read[] {
+    return [...this.#leaders.values()].flatMap((leader) => {
+      const { result } = leader
+      leader.result = undefined
+      return result === undefined ? [] : [result]
+    })
   }
-  return { ...read, readEarlierAt }
-}
 
-/**
- * The rows whose commit was beyond the log end in the previous poll, and has not changed. Their negative lag is kept,
- * because it was first found with a high watermark that was read after the commit.
- */
-export function rowsStillBeyondEnd(previous: Commits | undefined, now: PolledCommits): ReadonlySet<number> {
-  const rows = new Set<number>()
-  if (previous?.lag.some((lag) => lag < 0) !== true) return rows
-  earlierRows(previous.layout, now.layout).forEach((from, row) => {
-    if ((previous.lag[from] ?? 0) < 0 && previous.committed[from] === now.committed[row]) rows.add(row)
-  })
-  return rows
+  /** Starts a background read of the leader, if one is due. Call this right after the commits have been read. */
+  readIfDue(broker: AnsweringBroker, responseMs: number, hasSlowCommits: boolean, read: () => Promise<Read>): void {
+    const { clock, pace, pollAgain } = this.#setup
+    const now = clock().mono
+    const leader = this.#leaders.get(broker.id) ?? { startedAt: -Infinity, isBeingRead: false, isUrgent: false }
+    this.#leaders.set(broker.id, leader)
+    leader.isUrgent ||= hasSlowCommits
+    const isDue = leader.isUrgent || now - leader.startedAt >= minIntervalShare * pace.calmMs
+    if (leader.isBeingRead || leader.result !== undefined || !isDue) return
+    clearTimeout(leader.timer)
+    leader.waitsUntil ??= now + stretchedWaitMs(0, responseMs)
+    if (!leader.isUrgent && this.#shouldWait(broker, leader)) {
+      this.#pollWhenIdle(broker, leader)
+      return
+    }
+    Object.assign(leader, { startedAt: now, isBeingRead: true, isUrgent: false, waitsUntil: undefined })
+    void Promise.allSettled([read()]).then(([outcome]) => {
+      leader.isBeingRead = false
+      if (outcome.status === 'rejected') return
+      leader.result = outcome.value
+      return pollAgain?.()
+    })
+  }
+
+  close(): void {
+    for (const id of this.#leaders.keys()) this.#forget(id)
+  }
+
+  #forget(id: number): void {
+    clearTimeout(this.#leaders.get(id)?.timer)
+    this.#leaders.delete(id)
+  }
+
+  /** A request that queues behind the exporter's other requests takes longer, which widens the range of the lag. */
+  #shouldWait({ address }: AnsweringBroker, { waitsUntil = -Infinity }: Leader<Read>): boolean {
+    return this.#gates.of(address).lane('offsets').isInUse && this.#setup.clock().mono < waitsUntil
+  }
+
+  #pollWhenIdle(broker: AnsweringBroker, leader: Leader<Read>): void {
+    leader.timer = setTimeout(() => {
+      if (this.#shouldWait(broker, leader)) this.#pollWhenIdle(broker, leader)
+      else this.#setup.pollAgain?.()
+    }, idleCheckMs).unref()
+  }
 }

@@ -8,7 +8,7 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { blockagesOf, mayBeBlockedTooLong, type Blockage } from './blockages.ts'
 import type { Diagnosis } from '../../subjects/groups/diagnosis.ts'
-import { isBlockedTooLong, mayHideBreach } from '../../subjects/groups/over-limit.ts'
+import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
 import { suspectGroups, verdictOnGroup } from './states.ts'
 import { isInUse } from '../../subjects/groups/usage.ts'
 import {
@@ -127,9 +127,9 @@ export function exceeds(
   const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
   if (topics.some((topic) => topic.isOverLimit)) return true
   // A consumer that returns after its offsets have expired has caught up only once it commits.
-  const isUnknown = ({ totals, usage, limit, isAgeUncertain }: TopicVerdict): boolean =>
+  const isUnknown = ({ totals, usage, isAgeUncertain, mayHideBreach }: TopicVerdict): boolean =>
     isAgeUncertain ||
-    mayHideBreach({ totals, limit }, verdict.usage.seenAt) ||
+    mayHideBreach ||
     totals.unknown + totals.undated > 0 ||
     (totals.known === 0 && totals.uncommitted > 0 && usage.wasComplete)
   return topics.some(isUnknown) ? undefined : false

@@ -2,8 +2,9 @@
  * Decides which of the reported consumer groups and committed offsets are still valid, and what one committed offset
  * means: the age of its lag, and how close that lag is to deletion.
  */
-import { topicNameAt, type Commits, type Group, type Groups } from '../../../model/facts/groups.ts'
+import { hasRange, topicNameAt, type Commits, type Group, type Groups } from '../../../model/facts/groups.ts'
 import type { BrokerVerdicts } from '../../subjects/brokers/brokers.ts'
+import { polledLagSeconds } from '../../subjects/held/rough-lag.ts'
 import type { Situation } from '../../situation.ts'
 
 export interface ValidCommits {
@@ -55,13 +56,15 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
 }
 
 /**
- * The age of the oldest unread record at the time of the poll. The age is not advanced to the present, because the
- * group may have committed since. 0 without lag. NaN: not known.
+ * The age of the oldest unread record at the time of the poll, or the held age if a slow broker leaves it only roughly
+ * known. 0 without lag. NaN: not known.
  */
-export function lagSeconds({ layout, lag, writtenAt }: Commits, row: number, { view, at }: Situation): number {
-  if (lag[row] === 0) return 0
-  const readAt = view.groups?.value.groups[layout.groupOf[row] ?? -1]?.readAt ?? (view.groups?.at ?? at).mono
-  return Math.max(0, (readAt - valueAt(writtenAt, row)) / 1_000)
+export function lagSeconds(commits: Commits, row: number, { view, history: { heldGroups } }: Situation): number {
+  if (hasRange(commits.ranges, row))
+    return heldGroups?.poll.value.commits.ranges === commits.ranges
+      ? valueAt(heldGroups.polledSeconds, row)
+      : Number.NaN
+  return view.groups === undefined ? Number.NaN : polledLagSeconds(view.groups, row)
 }
 
 /** The lag as a share of the retained records. NaN if it is not known, or if retention is unlimited. */
@@ -84,6 +87,6 @@ export function retentionUsed(commits: Commits, row: number, { view, at }: Situa
 }
 
 /** NaN means unknown, as it does inside the columns. */
-function valueAt(column: Float64Array, row: number): number {
-  return column[row] ?? Number.NaN
+function valueAt(column: Float64Array | undefined, row: number): number {
+  return column?.[row] ?? Number.NaN
 }

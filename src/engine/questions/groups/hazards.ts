@@ -88,8 +88,8 @@ const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { usage }, po
 }
 
 const beyondEnd: Check = ({ totals }, _, poll) => {
-  // A high watermark that predates the commit cannot show that the commit is beyond the log end.
-  if (totals.beyondEnd === 0) return totals.unknown === 0 && totals.earlierEndAt === Infinity ? 'ruled_out' : 'unknown'
+  // Without an upper bound, no high watermark was read after the commit, so the commit may be beyond the log end.
+  if (totals.beyondEnd === 0) return totals.unknown === 0 && totals.undercount < Infinity ? 'ruled_out' : 'unknown'
   const partitions: number[] = []
   for (let row = totals.firstRow; row < totals.endRow; row++) {
     if (poll.isValid(row) && (poll.commits.lag[row] ?? 0) < 0) partitions.push(partitionAt(poll, row))

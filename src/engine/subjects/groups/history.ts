@@ -17,7 +17,7 @@ import {
   limitsOfGroup,
   type LimitOf,
 } from '../../../model/settings/limit-matching.ts'
-import { mayHideBreach, measureTopics, type LimitFacts } from './over-limit.ts'
+import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { asOfReading } from './diagnosis.ts'
 import { detached } from './commit-history.ts'
 import { noProgress, CommitTracker, type Movement } from './progress.ts'
@@ -350,9 +350,9 @@ function followExpired(before: TopicUsage, movement: Movement, commits: number, 
  * recovered.
  */
 function withBreaches(topics: readonly TopicUsage[], facts: LimitFacts): readonly TopicUsage[] {
-  return measureTopics(topics, facts).map(({ usage, totals, limit, isOverLimit }) => {
+  return measureTopics(topics, facts).map(({ usage, totals, isOverLimit, mayHideBreach }) => {
     const wasOverLimit = usage.wasOverLimit
-      ? isOverLimit || totals.unknown + totals.undated > 0 || mayHideBreach({ totals, limit }, facts.nowMs)
+      ? isOverLimit || totals.unknown + totals.undated > 0 || mayHideBreach
       : isOverLimit && usage.wasAssigned && !usage.isDropped
     return wasOverLimit === usage.wasOverLimit ? usage : { ...usage, wasOverLimit }
   })
@@ -389,7 +389,7 @@ function withMark(
   const mark = { at: nowMs, lag: 0, committed: 0, partitions: 0, passedAgeMs }
   for (const { isDropped, totals } of topics) {
     if (isDropped) continue
-    if (totals.unknown > 0 || totals.earlierEndAt !== Infinity)
+    if (totals.unknown + totals.rough > 0)
       return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
     mark.lag += totals.records + totals.unstarted
     mark.committed += totals.committed + totals.unstartedFrom

@@ -1,5 +1,5 @@
 /** Sums the consumer lag of each group and topic over its partitions. */
-import type { Commits } from '../../../model/facts/groups.ts'
+import { hasRange, isCloseEnough, type Commits, type LagRanges } from '../../../model/facts/groups.ts'
 import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './commit-history.ts'
 import { settledMs } from './times.ts'
 
@@ -38,10 +38,16 @@ export interface LagTotals {
   deleted: number
   lost: number
   /**
-   * When the oldest high watermark that predates its commit was read (`Commits.earlierEnds`), in `mono` ms. `records`
-   * is a lower bound unless this is Infinity.
+   * The partitions in which a slow broker leaves the lag, or its age, only roughly known (`LagRanges`). They count with
+   * their lower bound.
    */
-  earlierEndAt: number
+  rough: number
+  roughlyDated: number
+  /** By how many records the ranges allow `readable` to be too high, and too low. */
+  overcount: number
+  undercount: number
+  /** The greatest age that the ranges allow for the oldest unread record. 0 without a range. */
+  maxAgeMs: number
 }
 
 export interface TopicTotals extends Readonly<LagTotals> {
@@ -78,7 +84,11 @@ function emptyTotals(
     trailing: 0,
     deleted: 0,
     lost: 0,
-    earlierEndAt: Infinity,
+    rough: 0,
+    roughlyDated: 0,
+    overcount: 0,
+    undercount: 0,
+    maxAgeMs: 0,
   }
 }
 
@@ -99,6 +109,10 @@ const summed = [
   'trailing',
   'deleted',
   'lost',
+  'rough',
+  'roughlyDated',
+  'overcount',
+  'undercount',
 ] as const
 
 export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals> {
@@ -107,7 +121,7 @@ export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals
   for (const part of parts) {
     for (const key of summed) sum[key] += part[key]
     sum.oldestAt = Math.min(sum.oldestAt, part.oldestAt)
-    sum.earlierEndAt = Math.min(sum.earlierEndAt, part.earlierEndAt)
+    sum.maxAgeMs = Math.max(sum.maxAgeMs, part.maxAgeMs)
   }
   return sum
 }
@@ -155,19 +169,40 @@ function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: Com
     return
   }
   totals.known++
-  const endAt = commits.earlierEnds?.get(row)
-  if (endAt !== undefined && endAt < totals.earlierEndAt) totals.earlierEndAt = endAt
-  if (lag < 0) totals.beyondEnd++
-  if (lag <= 0) return
-  totals.records += lag
+  const { ranges } = commits
+  const records = countedLag(commits, row)
   const writtenAt = commits.writtenAt[row] ?? Number.NaN
+  if (hasRange(ranges, row)) addRange(totals, ranges, row, records, lag > 0 ? Math.max(0, nowMs - writtenAt) : 0)
+  if (lag < 0) totals.beyondEnd++
+  if (records <= 0 && lag <= 0) return
+  totals.records += Math.max(0, records)
   if (commitHistory.mayLagBeProcessed) {
-    if (!(nowMs - writtenAt < settledMs)) totals.trailing++
+    if (lag > 0 && !(nowMs - writtenAt < settledMs)) totals.trailing++
     return
   }
-  if (writtenAt !== Infinity && !commitHistory.mayBeAborted) totals.readable += lag
+  if (writtenAt !== Infinity && !commitHistory.mayBeAborted && records > 0) {
+    totals.readable += records
+    if (hasRange(ranges, row)) totals.overcount += records - (ranges.min[row] ?? 0)
+  }
+  if (lag <= 0) return
   if (Number.isNaN(writtenAt)) totals.undated++
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
+}
+
+/** The lag that a row counts with. That is its lower bound, if a slow broker leaves it only roughly known. */
+export function countedLag({ lag, ranges }: Commits, row: number): number {
+  if (!hasRange(ranges, row) || Number.isNaN(lag[row])) return lag[row] ?? Number.NaN
+  return (Number.isNaN(ranges.measured[row]) ? ranges.min[row] : ranges.measured[row]) ?? Number.NaN
+}
+
+function addRange(totals: LagTotals, ranges: LagRanges, row: number, records: number, ageMs: number): void {
+  const max = ranges.max[row] ?? Infinity
+  if (max <= 0) return
+  const marginMs = ranges.ageMarginMs[row] ?? 0
+  if (Number.isNaN(ranges.measured[row])) totals.rough++
+  if (!isCloseEnough(ageMs, marginMs, marginMs)) totals.roughlyDated++
+  totals.undercount += max - records
+  totals.maxAgeMs = Math.max(totals.maxAgeMs, (ageMs || 0) + marginMs)
 }
 
 export interface Lag {
@@ -188,7 +223,7 @@ export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
   return {
     records: known === 0 ? undefined : totals.records,
     seconds: isDated ? Math.max(0, Math.round((nowMs - oldestAt) / 1_000)) : undefined,
-    isPartial: unknown > 0 || totals.earlierEndAt !== Infinity,
-    isAgePartial: unknown + undated > 0,
+    isPartial: unknown > 0 || totals.rough > 0,
+    isAgePartial: unknown + undated + totals.roughlyDated > 0,
   }
 }

@@ -22,6 +22,8 @@ export interface TopicMeasure {
   readonly isOverLimit: boolean
   /** The topic seems to be over its limit, but the group's next commit may refute that. */
   readonly isAgeUncertain: boolean
+  /** A slow broker leaves the lag only roughly known (`LagRanges`), and its upper bound is over the limit. */
+  readonly mayHideBreach: boolean
 }
 
 export interface LimitFacts {
@@ -50,19 +52,15 @@ export function measureTopics(topics: readonly TopicUsage[], facts: LimitFacts):
   const measures = topics.map((usage) => measureAge(usage, facts))
   if (!measures.some(countsRecords)) return measures
   for (const [{ maxRecords = Infinity }, ofLimit] of groupBy(measures.filter(countsRecords), ({ limit }) => limit)) {
-    if (ofLimit.reduce((sum, { records }) => sum + records, 0) <= maxRecords) continue
-    for (const topic of ofLimit) topic.isOverLimit ||= topic.records > maxRecords / ofLimit.length
+    const sum = (value: (topic: Draft) => number): number => ofLimit.reduce((total, topic) => total + value(topic), 0)
+    // Only a lower bound starts an alert, and only an upper bound resolves one.
+    const atLeast = ({ records, totals }: Draft): number => records - totals.overcount
+    if (sum(({ records, totals }) => records + totals.undercount) <= maxRecords) continue
+    for (const topic of ofLimit) topic.mayHideBreach ||= topic.totals.overcount + topic.totals.undercount > 0
+    if (sum(atLeast) <= maxRecords) continue
+    for (const topic of ofLimit) topic.isOverLimit ||= atLeast(topic) > maxRecords / ofLimit.length
   }
   return measures
-}
-
-/**
- * Whether the records that were written after a slow leader's high watermark was read could exceed the limit. Their
- * number is unknown, but none of them is older than that high watermark.
- */
-export function mayHideBreach({ totals, limit }: Pick<TopicMeasure, 'totals' | 'limit'>, nowMs: number): boolean {
-  const { earlierEndAt } = totals
-  return earlierEndAt !== Infinity && (limit.maxRecords !== undefined || nowMs - earlierEndAt > limit.maxLagMs)
 }
 
 /**
@@ -102,6 +100,7 @@ function measureAge(usage: TopicUsage, { nowMs, graceMs, mustCommit, limitOf }: 
     records,
     isOverLimit,
     isAgeUncertain,
+    mayHideBreach: counts && totals.maxAgeMs > limit.maxLagMs,
     diagnosis: undefined,
     findings: [],
   }

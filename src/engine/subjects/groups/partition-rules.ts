@@ -5,6 +5,7 @@
  */
 import { membersOf, topicNameAt, type Group, type Member } from '../../../model/facts/groups.ts'
 import type { GroupActivity, PartitionKind, PollFacts } from './diagnosis.ts'
+import { countedLag } from './lag-totals.ts'
 import type { TopicMeasure } from './over-limit.ts'
 import { CommitHistory, readCommitHistory } from './commit-history.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
@@ -85,7 +86,8 @@ export class Partition {
    */
   get isOverLimit(): boolean {
     const { isOverLimit, limit, totals } = this.#topic
-    const hasTooMany = limit.maxRecords !== undefined && this.lag * totals.known >= Math.max(1, totals.readable)
+    const lag = Number.isNaN(this.lag) ? Number.NaN : countedLag(this.#judge.poll.commits, this.#row)
+    const hasTooMany = limit.maxRecords !== undefined && lag * totals.known >= Math.max(1, totals.readable)
     return isOverLimit && (hasTooMany || this.ageMs > limit.maxLagMs)
   }
 
@@ -187,7 +189,11 @@ export class Partition {
   }
 
   get isOnlyOneWithLag(): boolean {
-    return this.commitHistory.hasMoved && this.#judge.topics.length === 1 && this.#topic.totals.readable === this.lag
+    return (
+      this.commitHistory.hasMoved &&
+      this.#judge.topics.length === 1 &&
+      this.#topic.totals.readable === countedLag(this.#judge.poll.commits, this.#row)
+    )
   }
 
   /**

@@ -209,7 +209,7 @@ export class CommitTracker {
     movement.passedAgeMs = Math.max(movement.passedAgeMs, passedAgeMs)
     movement.hasAdvanced = true
     movement.hasResumed ||= commitHistory.wasLate && commitHistory.backlogMs < pausedMs
-    movement.commitsExactly ||= this.#polled.lag[row] === 0 && this.#polled.earlierEnds?.has(row) !== true
+    movement.commitsExactly ||= this.#polled.lag[row] === 0 && !((this.#polled.ranges?.max[row] ?? 0) > 0)
   }
 
   /**

@@ -9,7 +9,7 @@ import { activityOf, diagnosisTraits, rankOf } from './diagnosis.ts'
 import type { GroupActivity, Diagnosis, GroupLevel, PollFacts, UnknownReason } from './diagnosis.ts'
 import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.ts'
 import type { Bounds, LimitOf } from '../../../model/settings/limit-matching.ts'
-import { mayHideBreach, measureTopics, type TopicMeasure } from './over-limit.ts'
+import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
 import { CommitHistory, readCommitHistory, type CommitHistoryRows } from './commit-history.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
@@ -140,9 +140,9 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   const counts = ({ limit }: SkippedRecords | TopicVerdict): boolean => isWanted && limit.isIgnored === isIgnored
 
   const byRules = !isReported ? unknown('unreported') : diagnoseGroup(isWanted ? group : undefined, activity, totals)
-  // A lag that is only a lower bound does not show that the group keeps up, if the real lag could be over the limit.
+  // A lag that is only roughly known does not show that the group keeps up, if the real lag could be over the limit.
   const isUnproven =
-    byRules.kind === 'keeping_up' && counted.some((topic) => !topic.limit.isIgnored && mayHideBreach(topic, nowMs))
+    byRules.kind === 'keeping_up' && counted.some((topic) => !topic.limit.isIgnored && topic.mayHideBreach)
   const ofGroup = isUnproven ? unknown('lower_bound') : byRules
   const hasNotStarted = !activity.hasOffsets && ['not_ready', 'rebalancing'].includes(ofGroup.kind)
   const isAbsent = facts.isAbsent || (isReported && !activity.hasOffsets && readsNothing(group))

@@ -12,13 +12,14 @@ import {
   type Groups,
 } from '../../../model/facts/groups.ts'
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
+import type { Observed } from '../../../model/view.ts'
 import { heldAge, isRecent, justRead, type Age } from './age.ts'
 
 /**
  * A group's held values. A value without an age is from the newest poll, so a plain `Group` is a valid `HeldGroup` with
  * nothing held.
  */
-export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown'> {
+export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown' | 'readAt'> {
   readonly commitsAge?: Age | undefined
   readonly membersAge?: Age | undefined
   /** The time (`mono` ms) at which the coordinator began to list the group without reporting its offsets or members. */
@@ -34,23 +35,26 @@ export interface HeldCommits extends Pick<Commits, 'layout' | 'committed' | 'end
   readonly polledAt: number
   /** In the order of `layout.ids`. */
   readonly groups: readonly HeldGroup[]
+  readonly poll: Observed<Groups>
+  /** For each row, its row in `poll`, or -1 if its commit is held. Undefined if the rows are those of `poll`. */
+  readonly polledRows?: Int32Array
 }
 
 /** Adds to the poll the last values of the groups that it lacks although they still exist. lag.ts holds their lag. */
 export function holdCommits(
   before: HeldCommits | undefined,
-  poll: Groups,
-  polledAt: number,
+  observed: Observed<Groups>,
   partitions: Partitions | undefined,
 ): HeldCommits {
+  const [poll, polledAt] = [observed.value, observed.at.mono]
   const { layout, committed, end, lag } = poll.commits
-  const polled: HeldCommits = { polledAt, groups: poll.groups, layout, committed, end, lag }
+  const polled: HeldCommits = { polledAt, poll: observed, groups: poll.groups, layout, committed, end, lag }
   const isComplete = poll.knownIds.length === poll.groups.length && poll.groups.every(isFullyRead)
   if (before === undefined || isComplete) return polled
 
   const groups = holdGroups(before, poll, polledAt, partitions)
   const hasSameRows = groups.length === poll.groups.length && groups.every(({ commitsAge }) => commitsAge === undefined)
-  return hasSameRows ? { ...polled, groups } : { polledAt, groups, ...mergeRows(groups, polled, before) }
+  return hasSameRows ? { ...polled, groups } : { ...polled, groups, ...mergeRows(groups, polled, before) }
 }
 
 function isFullyRead({ members, areOffsetsUnknown }: Group): boolean {
@@ -84,6 +88,7 @@ function holdGroups(
     return {
       id,
       members,
+      readAt: group?.readAt,
       areOffsetsUnknown: lacksCommits && commitsAge === undefined,
       commitsAge,
       membersAge,
@@ -109,7 +114,7 @@ function mergeRows(
   groups: readonly HeldGroup[],
   polled: HeldCommits,
   before: HeldCommits,
-): Pick<HeldCommits, 'layout' | 'committed' | 'end' | 'lag'> {
+): Pick<HeldCommits, 'layout' | 'committed' | 'end' | 'lag' | 'polledRows'> {
   const { partitions } = polled.layout
   const [polledRanges, earlierRanges] = [rowRanges(polled.layout), rowRanges(before.layout)]
   const partitionsNow = mapRows(partitions, before.layout.partitions)
@@ -118,6 +123,7 @@ function mergeRows(
   const [groupOf, partitionOf] = [new Int32Array(maxRows), new Int32Array(maxRows)]
   const unknown = (): Float64Array => new Float64Array(maxRows).fill(Number.NaN)
   const [committed, end, lag] = [unknown(), unknown(), unknown()]
+  const polledRows = new Int32Array(maxRows).fill(-1)
   let count = 0
   for (const [group, [firstRow, endRow]] of ranges.entries()) {
     const isHeld = groups[group]?.commitsAge !== undefined
@@ -130,6 +136,7 @@ function mergeRows(
       partitionOf[count] = partition
       committed[count] = source.committed[row] ?? Number.NaN
       if (!isHeld) {
+        polledRows[count] = row
         end[count] = polled.end[row] ?? Number.NaN
         lag[count] = polled.lag[row] ?? Number.NaN
       }
@@ -148,5 +155,6 @@ function mergeRows(
     committed: committed.subarray(0, count),
     end: end.subarray(0, count),
     lag: lag.subarray(0, count),
+    polledRows: polledRows.subarray(0, count),
   }
 }

@@ -23,7 +23,7 @@ export function nextHeldGroups(
   if (arrived !== 'groups' || groups === undefined)
     return before && hasLayoutChanged ? withoutDeletedTopics(before, layout) : before
   const partitions = topology?.value.partitions
-  const commits = holdCommits(before, groups.value, groups.at.mono, partitions)
+  const commits = holdCommits(before, groups, partitions)
   // A topic may have been deleted during the poll.
   return withoutDeletedTopics(holdLag(before, commits, offsets, partitions), layout)
 }

@@ -1,19 +1,26 @@
 /**
  * Keeps exporting (holds) the consumer lag that a poll could not measure, for as long as age.ts allows.
  *
+ * - If a slow broker leaves only a range for the lag, rough-lag.ts decides.
  * - If the committed offset is confirmed and no newer than the end offset, the lag is their difference. So the lag
  *   falls when the group commits in an offline partition, and grows while the group cannot commit.
  * - Otherwise the last lag stays. An old commit would invent lag, and an old end offset would hide it.
  */
+import { hasRange, sameTimeMs } from '../../../model/facts/groups.ts'
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
-import { rowRanges, type HeldCommits } from './commits.ts'
+import { rowRanges, type HeldCommits, type HeldGroup } from './commits.ts'
 import type { HeldOffsets } from './offsets.ts'
+import { polledLagSeconds, roughLag } from './rough-lag.ts'
 
 export interface HeldGroups extends HeldCommits {
   /** When the end offset in each lag was read, in `mono` ms. Undefined if the newest poll measured every lag. */
   readonly endsReadAt?: Float64Array
   /** Group id -> when its oldest held end offset was read, in `mono` ms. */
   readonly oldestEnds?: ReadonlyMap<string, number>
+  /** The last lag in seconds of each row that has a range or a held lag. Undefined if there is no such row. */
+  readonly seconds?: Float64Array
+  /** The lag in seconds of each row of `poll` that has a range. */
+  readonly polledSeconds?: Float64Array
 }
 
 interface End {
@@ -26,16 +33,22 @@ interface Lag extends End {
   readonly lag: number
 }
 
+interface LastLag extends Lag {
+  readonly seconds: number
+}
+
 export function holdLag(
   before: HeldGroups | undefined,
   commits: HeldCommits,
   offsets: HeldOffsets | undefined,
   partitions: Partitions | undefined,
 ): HeldGroups {
-  const { layout, committed, groups, polledAt: now } = commits
+  const { layout, committed, groups, polledAt: now, poll, polledRows } = commits
+  const { ranges } = poll.value.commits
   const lacksLag = (row: number): boolean => Number.isNaN(commits.lag[row]) && !Number.isNaN(committed[row])
   // Check with `includes` first, because it is several times faster and is all that a healthy cluster needs.
-  if (!commits.lag.includes(Number.NaN) || !committed.some((_, row) => lacksLag(row))) return commits
+  const lacksAny = commits.lag.includes(Number.NaN) && committed.some((_, row) => lacksLag(row))
+  if (!lacksAny && ranges === undefined) return commits
 
   const lastLagOf = before && lastLags(before, commits)
   const offsetRows = offsets && mapRows(offsets.layout, layout.partitions)
@@ -43,24 +56,40 @@ export function holdLag(
   const [end, lag] = [commits.end.slice(), commits.lag.slice()]
   const endsReadAt = new Float64Array(lag.length).fill(now)
   const oldestEnds = new Map<string, number>()
-  for (let row = 0; row < lag.length; row++) {
-    const group = groups[layout.groupOf[row] ?? -1]
-    if (group === undefined || !lacksLag(row)) continue
+  const seconds = new Float64Array(lag.length).fill(Number.NaN)
+  const polledSeconds = new Float64Array(ranges?.max.length ?? 0).fill(Number.NaN)
+  const unmeasured = (row: number, group: HeldGroup, last: Lag | undefined): Lag | undefined => {
     const partition = layout.partitionOf[row] ?? -1
     const isLeaderless = partitions?.leader[leaderRows?.[partition] ?? -1] === noLeader
-    const last = lastLagOf?.(group.id, partition)
-    const isCommitConfirmed = group.commitsAge === undefined || group.commitsAge.confirmedAt === now
+    const isFromThisPoll = group.commitsAge === undefined && group.readAt === undefined
+    const isCommitConfirmed = isFromThisPoll || group.commitsAge?.confirmedAt === now
     const commit = committed[row] ?? Number.NaN
     const ofPartition = offsets && endAt(offsets, offsetRows?.[partition] ?? -1)
-    const isEndAsNew = isLeaderless || commit === last?.committed || (ofPartition?.readAt ?? -Infinity) >= now
-    const held = isCommitConfirmed && isEndAsNew ? countLag(commit, last, ofPartition) : last && sameLag(commit, last)
-    if (held === undefined) continue
-    end[row] = held.end
-    lag[row] = held.lag
+    const endLaterByMs = (ofPartition?.readAt ?? -Infinity) - now
+    const isEndAsNew = isLeaderless || commit === last?.committed || (endLaterByMs >= 0 && endLaterByMs <= sameTimeMs)
+    return isCommitConfirmed && isEndAsNew ? countLag(commit, last, ofPartition) : last && sameLag(commit, last)
+  }
+  for (let row = 0; row < lag.length; row++) {
+    const group = groups[layout.groupOf[row] ?? -1]
+    const polledRow = polledRows?.[row] ?? row
+    if (group === undefined || !(lacksLag(row) || hasRange(ranges, polledRow))) continue
+    const last = lastLagOf?.(group.id, layout.partitionOf[row] ?? -1)
+    let held: Pick<Lag, 'end' | 'lag' | 'readAt'> | undefined
+    if (!lacksLag(row) && ranges !== undefined) {
+      const rough = roughLag(ranges, polledRow, polledLagSeconds(poll, polledRow), last)
+      seconds[row] = polledSeconds[polledRow] = rough.seconds
+      held = { ...rough, end: (committed[row] ?? Number.NaN) + rough.lag }
+    } else {
+      seconds[row] = last?.seconds ?? Number.NaN
+      held = unmeasured(row, group, last)
+    }
+    end[row] = held?.end ?? Number.NaN
+    lag[row] = held?.lag ?? Number.NaN
+    if (held === undefined || Number.isNaN(held.lag)) continue
     endsReadAt[row] = held.readAt
     oldestEnds.set(group.id, Math.min(held.readAt, oldestEnds.get(group.id) ?? Infinity))
   }
-  return { ...commits, end, lag, endsReadAt, oldestEnds }
+  return { ...commits, end, lag, endsReadAt, oldestEnds, seconds, polledSeconds }
 }
 
 function endAt(offsets: HeldOffsets, row: number): End | undefined {
@@ -88,15 +117,26 @@ function countLag(committed: number, last: Lag | undefined, ofPartition: End | u
 }
 
 /** Returns a function that finds the last lag of a group in a partition of the new poll. */
-function lastLags(before: HeldGroups, { layout }: HeldCommits): (group: string, partition: number) => Lag | undefined {
+function lastLags(
+  before: HeldGroups,
+  { layout }: HeldCommits,
+): (group: string, partition: number) => LastLag | undefined {
   const ranges = rowRanges(before.layout)
   const partitionsBefore = mapRows(before.layout.partitions, layout.partitions)
   return (group, partition) => {
     const row = findSorted(before.layout.partitionOf, partitionsBefore[partition] ?? -1, ranges.get(group) ?? [0, 0])
     const lag = before.lag[row] ?? Number.NaN
     if (Number.isNaN(lag)) return undefined
-    const readAt = before.endsReadAt?.[row] ?? before.polledAt
-    return { committed: before.committed[row] ?? Number.NaN, end: before.end[row] ?? Number.NaN, lag, readAt }
+    const polledRow = before.polledRows?.[row] ?? row
+    const { commits } = before.poll.value
+    const wasExact = !Number.isNaN(commits.lag[polledRow] ?? Number.NaN) && !hasRange(commits.ranges, polledRow)
+    return {
+      committed: before.committed[row] ?? Number.NaN,
+      end: before.end[row] ?? Number.NaN,
+      lag,
+      seconds: wasExact ? polledLagSeconds(before.poll, polledRow) : (before.seconds?.[row] ?? Number.NaN),
+      readAt: before.endsReadAt?.[row] ?? before.polledAt,
+    }
   }
 }
 

@@ -1,0 +1,45 @@
+/**
+ * The lag to export for a row whose commit and high watermark were read at different times (`LagRanges`). If the
+ * readings determine the lag closely enough, that is the lag. Otherwise the last lag is held, with its age. A held lag
+ * outside the range is known to be wrong, so it moves to the nearer bound.
+ */
+import { isCloseEnough, type Groups, type LagRanges } from '../../../model/facts/groups.ts'
+import type { Observed } from '../../../model/view.ts'
+
+export interface ExportedLag {
+  readonly lag: number
+  readonly seconds: number
+  /** When the older of the two values was measured, in `mono` ms. */
+  readonly readAt: number
+}
+
+/**
+ * The age of a row's oldest unread record when the commit was requested. The age is not advanced to the present, because
+ * the group may have committed since. 0 without lag. NaN: not known.
+ */
+export function polledLagSeconds({ value: { groups, commits }, at }: Observed<Groups>, row: number): number {
+  if (commits.lag[row] === 0) return 0
+  const readAt = groups[commits.layout.groupOf[row] ?? -1]?.readAt ?? at.mono
+  return Math.max(0, (readAt - (commits.writtenAt[row] ?? Number.NaN)) / 1_000)
+}
+
+/** `minSeconds` is the row's `polledLagSeconds`. A value is NaN if it is neither measured nor held. */
+export function roughLag(
+  ranges: LagRanges,
+  row: number,
+  minSeconds: number,
+  last: ExportedLag | undefined,
+): ExportedLag {
+  const valueOf = (column: Float64Array): number => column[row] ?? Number.NaN
+  const [measured, marginMs, readAt] = [valueOf(ranges.measured), valueOf(ranges.ageMarginMs), valueOf(ranges.readAt)]
+  if (measured === 0 && minSeconds === 0) return { lag: 0, seconds: 0, readAt }
+  const maxSeconds = minSeconds + marginMs / 1_000
+  const holdsLag = Number.isNaN(measured)
+  const holdsSeconds = !Number.isNaN(minSeconds) && !isCloseEnough(1_000 * minSeconds, marginMs, marginMs)
+  const lag = holdsLag ? within(last?.lag, valueOf(ranges.min), valueOf(ranges.max)) : measured
+  const seconds = holdsSeconds ? within(last?.seconds, minSeconds, maxSeconds) : (minSeconds + maxSeconds) / 2
+  const isHeld = holdsLag || (holdsSeconds && !Number.isNaN(seconds))
+  return { lag, seconds, readAt: isHeld ? Math.min(readAt, last?.readAt ?? readAt) : readAt }
+}
+
+const within = (value = Number.NaN, min: number, max: number): number => Math.min(Math.max(value, min), max)
