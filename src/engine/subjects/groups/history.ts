@@ -20,7 +20,7 @@ import {
 import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { asOfReading } from './diagnosis.ts'
 import { detached } from './commit-history.ts'
-import { noProgress, CommitTracker, type Movement } from './progress.ts'
+import { noProgress, CommitTracker, type Movement } from './commit-tracker.ts'
 import { nextResets, type Reset } from './resets.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
@@ -389,8 +389,7 @@ function withMark(
   const mark = { at: nowMs, lag: 0, committed: 0, partitions: 0, passedAgeMs }
   for (const { isDropped, totals } of topics) {
     if (isDropped) continue
-    if (totals.unknown + totals.rough > 0)
-      return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
+    if (totals.unknown + totals.rough > 0) return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
     mark.lag += totals.records + totals.unstarted
     mark.committed += totals.committed + totals.unstartedFrom
     mark.partitions += totals.known + totals.uncommitted

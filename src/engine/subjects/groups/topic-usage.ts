@@ -3,7 +3,7 @@ import type { Commits, Group, GroupType } from '../../../model/facts/groups.ts'
 import { topicsByName, type Offsets } from '../../../model/facts/topology.ts'
 import { positionsIn, withLogEnds } from './expired-offsets.ts'
 import { noTopicTotals, type TopicTotals } from './lag-totals.ts'
-import { noProgress, type Movement, type TopicProgress } from './progress.ts'
+import { noProgress, type Movement, type TopicProgress } from './commit-tracker.ts'
 import type { Position } from './skips.ts'
 import { keepExpiredMs, pollMs } from './times.ts'
 
