@@ -5,6 +5,7 @@
 import type { Configs } from '../../../model/facts/configs.ts'
 import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
 import { isRebalancingOrNotReady, type Group, type Groups } from '../../../model/facts/groups.ts'
+import { topicsByName } from '../../../model/facts/topology.ts'
 import type { Observed, View } from '../../../model/view.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { resumptionOf, vanishedPositions, withoutUndone, type Resumption } from './expired-offsets.ts'
@@ -317,12 +318,23 @@ function followTopics(before: GroupUsage, polled: Polled, graceMs: number, poll:
   for (const gone of remaining.values()) {
     const expired = ifExpired(gone, before.type, poll)
     if (expired !== undefined) found.topics.push(group.assignment?.size ? { ...expired, isDropped: true } : expired)
-    else if (gone.partitions > 0 && poll.hiddenTopics.has(gone.topic)) found.topics.push(asHidden(gone))
+    else if (gone.partitions > 0 && isHidden(gone, group, poll)) found.topics.push(asHidden(gone))
     // Keep a topic without commits while the group has no assignment. Only the assignment shows that the group reads
     // such a topic, and a rebalance hides the assignment.
     else if (gone.partitions === 0 && !group.assignment?.size) found.topics.push(withoutAssignment(gone, group, poll))
   }
   return found
+}
+
+/**
+ * Whether an ACL hides the topic. After ten minutes the metadata no longer says so, because a topic that was deleted
+ * with its ACL looks the same. But consumers drop a deleted topic, so it stays hidden while they may still read it.
+ */
+function isHidden({ topic, totals }: TopicUsage, { members, assignment }: Group, poll: Poll): boolean {
+  if (poll.hiddenTopics.has(topic)) return true
+  const wasHidden = totals.unknown > 0 && totals.firstRow === totals.endRow
+  const isListed = topicsByName(poll.commits.layout.partitions).has(topic)
+  return wasHidden && !isListed && members !== 0 && assignment?.has(topic) !== false
 }
 
 /**

@@ -24,5 +24,16 @@ it('still alerts on the visible topics', () => {
 it('forgets a hidden topic once it counts as deleted', () => {
   const story = behind().deny('orders').run(30)
   story.partitions.pop()
+  story.with({ group: { assignment: new Map([['audit', [0]]]) } })
   expect(story.deny().run(30).outcome).toBe('keeping_up, silent')
+})
+
+it.each([
+  ['it is assigned to a member', { assignment: new Map(['audit', 'orders'].map((topic) => [topic, [0]])) }],
+  ['the assignment is not known', {}],
+])('keeps the lag of a hidden topic unknown while %s', (_, group) => {
+  const story = behind().deny('orders').run(30)
+  story.partitions.pop()
+  expect(story.with({ group }).deny().run(3_600, 300).outcome).toBe('unknown, not known')
+  expect(story.stop().run(30).outcome).toMatch(/silent$/)
 })
