@@ -2,6 +2,7 @@
 import { isPrintable, tool } from '../advice/commands.ts'
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts'
+import type { LoggedError } from '../../model/facts/log-errors.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import {
   count,
@@ -27,6 +28,7 @@ import type { Position } from '../../engine/subjects/groups/skips.ts'
 import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
 import { pausedMs } from '../../engine/subjects/groups/times.ts'
 import { withoutAbandoned, type GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import { repeatedErrorQuote } from '../../engine/subjects/repeated-errors.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
@@ -132,6 +134,13 @@ export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): Diagnosis
   }
 }
 
+export function coordinatorErrorText(error: LoggedError): DiagnosisText {
+  return said(
+    `The group's coordinator has logged: ${repeatedErrorQuote(error)}.`,
+    'First check whether that error keeps the group from committing or rebalancing.',
+  )
+}
+
 const maxPositionsShown = 6
 
 function positionsText(positions: readonly Position[] = [], label = 'Last committed offsets'): string {
@@ -183,8 +192,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     verdict.totals.readable <= partitions
       ? ' A lag of one record can also mean that it commits the last offset instead of the next.'
       : ''
-  const check = (): string =>
-    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.${offByOne}${connectorHint(verdict)}`
+  const check = (): string => `${consumerCheck(memberOf(diagnosis, verdict))}${offByOne}${connectorHint(verdict)}`
   switch (kind) {
     case 'waiting_for_kafka':
       return said(
@@ -354,12 +362,22 @@ export function memberOf({ topic, worst }: OfPartition, { group }: GroupVerdict)
   return group && membersOf(group).find(({ assignment }) => assignment?.get(topic)?.includes(partition) === true)
 }
 
-/** Names a member by its client id and host. Kafka reports a host as `/10.0.0.7`, so the slash is dropped. */
-export const memberText = ({ clientId, host }: Member): string =>
-  `${nameText(clientId)} at ${nameText(host.slice(host.lastIndexOf('/') + 1))}`
+/**
+ * Names a member by its client id and host, and a static member also by its instance id. Kafka reports a host as
+ * `/10.0.0.7`, so the slash is dropped.
+ */
+export function memberText({ clientId, host, instanceId }: Member): string {
+  const instance = instanceId === undefined ? '' : ` (group.instance.id ${nameText(instanceId)})`
+  return `${nameText(clientId)} at ${nameText(host.slice(host.lastIndexOf('/') + 1))}${instance}`
+}
 
-const consumerText = (member: Member | undefined): string =>
-  member === undefined ? 'its consumer' : `the consumer ${memberText(member)}`
+/** A static member (KIP-345) does not leave its group when it exits, so Kafka still lists it with its partitions. */
+function consumerCheck(member: Member | undefined): string {
+  const consumer = member === undefined ? 'its consumer' : `the consumer ${memberText(member)}`
+  return member?.instanceId === undefined
+    ? `Check whether ${consumer} hangs, or fails on a record at or after that offset.`
+    : `Check whether ${consumer} is still running: a static member that has exited keeps its partitions until its session expires. If it is running, check whether it fails on a record at or after that offset, or is blocked.`
+}
 
 export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): string {
   if (isIgnored) return 'ignored'

@@ -1,7 +1,8 @@
 /** The JSON of `/api/v1/groups`. This is a public contract, like that of status-json.ts. docs/reference/api.md describes each key. */
 import type { State } from '../../engine/store.ts'
 import { exceeds } from '../../engine/questions/groups/breaches.ts'
-import { diagnosisTraits, type DiagnosisKind, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
+import { causeOf } from '../../engine/questions/groups/cause.ts'
+import type { DiagnosisKind, GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { memberOf, memberText } from './group-diagnosis.ts'
 import { groupListOf, wordingOf, withLabel } from './groups.ts'
@@ -44,22 +45,22 @@ export function groupsJsonOf(state: State, query: URLSearchParams): GroupsJson {
   const wanted = query.get('group')
   const groups = all && withLabel(all, query.get('label')).filter(({ id }) => wanted === null || id === wanted)
   return {
-    groups: groups?.slice(0, maxGroups).map(groupJsonOf),
+    groups: groups?.slice(0, maxGroups).map((verdict) => groupJsonOf(verdict, state)),
     moreGroups: Math.max(0, (groups?.length ?? 0) - maxGroups),
     gaps,
   }
 }
 
-export function groupJsonOf(verdict: GroupVerdict): GroupJson {
+function groupJsonOf(verdict: GroupVerdict, state: State): GroupJson {
   const { id, diagnosis, level, lag, losses, limits } = verdict
   const ofPartition = 'worst' in diagnosis ? diagnosis : undefined
   const member = ofPartition && memberOf(ofPartition, verdict)
   return {
     id,
     diagnosis: diagnosis.kind,
-    cause: diagnosisTraits[diagnosis.kind].cause,
+    cause: causeOf(verdict, state).cause,
     level,
-    ...wordingOf(verdict),
+    ...wordingOf(verdict, state),
     lagRecords: lag.isPartial ? undefined : lag.records,
     lagSeconds: lag.isAgePartial ? undefined : lag.seconds,
     isOverLimit: exceeds(verdict),

@@ -119,7 +119,7 @@ function readClassicMembers(reader: Reader, response: Buffer, version: number): 
   reader.skipString(flexible) // protocol_data: the assignor's name
   return readEach(reader, flexible, () => {
     reader.skipString(flexible) // member_id
-    if (version >= 4) reader.skipString(flexible) // group_instance_id
+    const instanceId = version >= 4 ? reader.nullableString(flexible) : undefined
     const [clientId, host] = [reader.string(flexible), reader.string(flexible)]
     reader.skipBytes(flexible) // member_metadata
     const length = flexible ? reader.uvarint() - 1 : reader.int32()
@@ -128,6 +128,7 @@ function readClassicMembers(reader: Reader, response: Buffer, version: number): 
     return {
       clientId,
       host,
+      instanceId,
       assignment: isConsumer ? classicAssignment(response.subarray(start, reader.at)) : undefined,
     }
   })
@@ -149,7 +150,9 @@ function classicAssignment(bytes: Buffer): Assignment | undefined {
 function readConsumerOrShareMembers(reader: Reader, isShare: boolean, version: number): readonly Member[] {
   reader.skipString(true) // assignor_name
   return readEach(reader, true, () => {
-    for (let i = 0; i < (isShare ? 2 : 3); i++) reader.skipString(true) // member_id, instance_id, rack_id
+    reader.skipString(true) // member_id
+    const instanceId = isShare ? undefined : reader.nullableString(true)
+    reader.skipString(true) // rack_id
     reader.skip(4) // member_epoch
     const [clientId, host] = [reader.string(true), reader.string(true)]
     reader.skipStrings(true) // subscribed_topic_names
@@ -157,7 +160,7 @@ function readConsumerOrShareMembers(reader: Reader, isShare: boolean, version: n
     const assignment = readAssignment(reader)
     if (!isShare) readAssignment(reader) // target_assignment
     if (!isShare && version >= 1) reader.skip(1) // member_type
-    return { clientId, host, assignment }
+    return { clientId, host, instanceId, assignment }
   })
 }
 
@@ -221,7 +224,7 @@ interface StreamsTopology {
   readonly inputs: ReadonlyMap<string, readonly string[]>
 }
 
-interface StreamsMember extends Pick<Member, 'clientId' | 'host'> {
+interface StreamsMember extends Pick<Member, 'clientId' | 'host' | 'instanceId'> {
   readonly topologyEpoch: number
   readonly activeTasks: readonly (readonly [subtopology: string, partitions: readonly number[]])[]
 }
@@ -234,9 +237,10 @@ function readStreamsMembers(reader: Reader): readonly Member[] {
   const topology = isPresent(reader) ? readTopology(reader) : undefined
   const members = readEach(reader, true, () => readStreamsMember(reader))
   const inputs = topology !== undefined && explainsTasks(topology, members) ? topology.inputs : undefined
-  return members.map(({ clientId, host, activeTasks }) => ({
+  return members.map(({ clientId, host, instanceId, activeTasks }) => ({
     clientId,
     host,
+    instanceId,
     assignment:
       inputs &&
       new Map(
@@ -281,7 +285,9 @@ function readTopology(reader: Reader): StreamsTopology {
 }
 
 function readStreamsMember(reader: Reader): StreamsMember {
-  skipFields(reader, ['string', 4, 'string', 'string']) // member_id, member_epoch, instance_id, rack_id
+  skipFields(reader, ['string', 4]) // member_id, member_epoch
+  const instanceId = reader.nullableString(true)
+  reader.skipString(true) // rack_id
   const [clientId, host, topologyEpoch] = [reader.string(true), reader.string(true), reader.int32()]
   reader.skipString(true) // process_id
   if (isPresent(reader)) skipFields(reader, ['string', 2, 'tags']) // user_endpoint: host, port
@@ -289,5 +295,5 @@ function readStreamsMember(reader: Reader): StreamsMember {
   const activeTasks = readEach(reader, true, () => [reader.string(true), reader.ids(Infinity, true)] as const)
   skipFields(reader, [tasks, tasks, 'tags']) // standby_tasks and warmup_tasks, which read only changelogs
   skipFields(reader, [tasks, tasks, tasks, 'tags', 1]) // target_assignment, is_classic
-  return { clientId, host, topologyEpoch, activeTasks }
+  return { clientId, host, instanceId, topologyEpoch, activeTasks }
 }

@@ -16,6 +16,8 @@ export type Assignment = ReadonlyMap<string, readonly number[]>
 export interface Member {
   readonly clientId: string
   readonly host: string
+  /** The group.instance.id of a static member. */
+  readonly instanceId?: string | undefined
   /** Undefined if the member's assignment is not a list of topic partitions, as in Kafka Connect and streams groups. */
   readonly assignment: Assignment | undefined
 }
@@ -65,18 +67,29 @@ type MemberRow = readonly [
   clientId: string,
   host: string,
   assignment: readonly (readonly [string, readonly number[]])[],
+  instanceId?: string | null | undefined,
 ]
 
 export function membersJsonOf(members: readonly Member[]): string {
   return JSON.stringify(
-    members.map(({ clientId, host, assignment = [] }): MemberRow => [clientId, host, [...assignment]]),
+    members.map(({ clientId, host, assignment = [], instanceId }): MemberRow => [
+      clientId,
+      host,
+      [...assignment],
+      instanceId,
+    ]),
   )
 }
 
 export function membersOf({ memberList, membersJson = '[]' }: Group): readonly Member[] {
   if (memberList !== undefined) return memberList
   const rows = JSON.parse(membersJson) as readonly MemberRow[]
-  return rows.map(([clientId, host, assignment]) => ({ clientId, host, assignment: new Map(assignment) }))
+  return rows.map(([clientId, host, assignment, instanceId]) => ({
+    clientId,
+    host,
+    assignment: new Map(assignment),
+    instanceId: instanceId ?? undefined,
+  }))
 }
 
 /** The states of both rebalance protocols in which partitions are changing hands. */

@@ -6,7 +6,8 @@ import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { labelsOf } from '../../model/settings/limit-matching.ts'
 import { exceeds, isKnownInUse } from '../../engine/questions/groups/breaches.ts'
-import { diagnosisTraits, groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
+import { causeOf } from '../../engine/questions/groups/cause.ts'
+import { groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { aggregation, counter, gauge, series, type Family, type Row } from './family.ts'
@@ -44,9 +45,11 @@ export const groupVerdictFamilies: readonly Family[] = [
     'kafka_ha_consumergroup_diagnosis',
     `The group's diagnosis, with its level: ${levels.map((level, i) => `${i} ${level}`).join(', ')}. ${aggregation.max}`,
     ['consumergroup', 'diagnosis', 'cause'],
-    forEachGroup(({ id, level, diagnosis: { kind } }) => [
-      series({ consumergroup: id, diagnosis: kind, cause: diagnosisTraits[kind].cause ?? '' }, levels.indexOf(level)),
-    ]),
+    forEachGroup((verdict, situation) => {
+      const { id, level, diagnosis } = verdict
+      const { cause = '' } = causeOf(verdict, situation)
+      return [series({ consumergroup: id, diagnosis: diagnosis.kind, cause }, levels.indexOf(level))]
+    }),
   ),
   gauge(
     'kafka_ha_consumergroup_over_limit',

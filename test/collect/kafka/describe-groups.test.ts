@@ -44,6 +44,13 @@ describe.each(known)('%s groups, %s v%i', (type, api, version) => {
     ])
   })
 
+  it('decodes the instance id of a static member, if the version has one', () => {
+    const reply = describeGroupsBody(type, version, [{ group: 'g', members: 1, reads, instanceId: 'pod-0' }])
+    const hasInstanceId = type === 'classic' ? version >= 4 : type !== 'share'
+    const [group] = valueOf(decodeDescribeGroups(reply, type, version))
+    expect(group?.members[0]?.instanceId).toBe(hasInstanceId ? 'pod-0' : undefined)
+  })
+
   it('rejects truncation and invalid lengths', () => {
     expectRejectsBadLengths(
       (reply) => decodeDescribeGroups(reply, type, version),

@@ -96,6 +96,7 @@ export interface FakeDescribedGroup {
   readonly error?: number
   readonly state?: string
   readonly members?: number
+  readonly instanceId?: string
   /** The assignment of each member. */
   readonly reads?: Readonly<Record<string, readonly number[]>> | undefined
   /** Only classic groups have a protocol type. */
@@ -138,6 +139,7 @@ export function describeGroupsBody(
   const texts = (count: number): void => each(count, () => text('a'))
   const ints = (count: number): void => each(count, () => void writer.int32(1))
   let reads: FakeDescribedGroup['reads'] = {}
+  let instanceId: string | null = null
   const pairs = (): void => each(1, () => (text('key', 'value'), end()))
   const bytes = (content: string | Buffer): void => {
     writer.count(content.length, flexible).raw(Buffer.from(content))
@@ -156,13 +158,13 @@ export function describeGroupsBody(
   const members: Readonly<Record<GroupType, () => void>> = {
     classic: () => {
       text('id')
-      if (version >= 4) text(null)
+      if (version >= 4) text(instanceId)
       text('client', '/127.0.0.1')
       bytes('metadata')
       bytes(consumerAssignment(reads))
     },
     consumer: () => {
-      text('id', null, 'rack')
+      text('id', instanceId, 'rack')
       writer.int32(5)
       text('client', '/127.0.0.1')
       texts(2)
@@ -181,7 +183,7 @@ export function describeGroupsBody(
     streams: () => {
       text('id')
       writer.int32(5)
-      text(null, 'rack', 'client', '/127.0.0.1')
+      text(instanceId, 'rack', 'client', '/127.0.0.1')
       writer.int32(2)
       text('process')
       writer.int8(1)
@@ -237,6 +239,7 @@ export function describeGroupsBody(
   each(groups.length, () => undefined)
   for (const { group, error = 0, state = '', members: count = 0, protocolType = 'consumer', ...described } of groups) {
     reads = described.reads
+    instanceId = described.instanceId ?? null
     writer.int16(error)
     if (!isClassic || version >= 6) text(error === 0 ? null : 'refused')
     text(group, state)

@@ -15,10 +15,12 @@ import { graceMsOf, hasNoConsumers, idleMsOf, isEndless, type GroupUsage } from 
 export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
 export type GroupLevel = (typeof groupLevels)[number]
 
+export type Cause = 'kafka' | 'application' | 'producer'
+
 interface DiagnosisTraits {
   readonly level: GroupLevel
-  /** Which side causes the problem. Absent if nothing is wrong, or if the cause is unknown. */
-  readonly cause?: 'kafka' | 'application' | 'producer'
+  /** Which side the diagnosis points to. Outputs use `causeOf`, which also considers the coordinator's log. */
+  readonly cause?: Cause
 }
 
 const ofApplication = { level: 'warning', cause: 'application' } as const

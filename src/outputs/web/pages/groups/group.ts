@@ -3,6 +3,7 @@ import { markup, type Html, type HtmlValue } from '../../../../model/text/html.t
 import { count, durationText, truncate } from '../../../../model/text/text.ts'
 import { commandsFor, diagnosisLabels, memberText } from '../../../../answers/status/group-diagnosis.ts'
 import {
+  causeOf,
   diagnosisTraits,
   exceeds,
   groupDetailOf,
@@ -33,8 +34,8 @@ export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'l
     `type: ${group.type}`,
     `coordinator: broker ${group.coordinator}`,
   ]
-  const { label, text, advice } = wordingOf(verdict)
-  const { cause } = diagnosisTraits[diagnosis.kind]
+  const { label, text, advice } = wordingOf(verdict, state)
+  const { cause } = causeOf(verdict, state)
   const commands = commandsFor(diagnosis, verdict, state).map(
     (each) => markup`<p>${each.text}</p><pre class="command"><code>${each.command}</code></pre>`,
   )
