@@ -9,6 +9,7 @@ import type { GroupLayout } from '../../model/facts/groups.ts'
 import { mapRows, type Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Situation } from '../situation.ts'
+import { pollMs } from '../subjects/groups/times.ts'
 import { isRecent, type Age } from '../subjects/held/age.ts'
 import type { HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
@@ -133,8 +134,11 @@ export function groupHeldSeconds(situation: Situation): ReadonlyMap<string, numb
   const readEarlier = new Map<string, number>()
   for (const group of view.groups?.value.groups ?? [])
     if (group.readAt !== undefined) readEarlier.set(group.id, group.readAt)
+  // A poll waits for a broker that has only just become slow, so the last poll's values can grow old.
+  const isPollOverdue = at.mono - polledAt > 1.5 * pollMs && slowBrokerTimes(view).size > 0
+  const areAllOld = view.groups === undefined || isPollOverdue
   for (const { id, commitsAge, membersAge } of groups) {
-    const ofPoll = readEarlier.get(id) ?? (view.groups === undefined || outdated.has(id) ? polledAt : Infinity)
+    const ofPoll = readEarlier.get(id) ?? (areAllOld || outdated.has(id) ? polledAt : Infinity)
     const oldest = Math.min(ofPoll, readAt(commitsAge), readAt(membersAge), oldestEnds?.get(id) ?? Infinity)
     if (oldest < Infinity) seconds.set(id, (at.mono - oldest) / 1_000)
   }

@@ -22,7 +22,11 @@ it.each([2.5, 25])('a leader that needs %d s delays neither the other partitions
   for (let i = 0; i < 30; i++) {
     const { commits, lags } = await cluster.after(5)
     expect((cluster.mock.end - lag - (commits[0] ?? 0)) / recordsPerSecond).toBeLessThanOrEqual(15)
-    expect(lags).toEqual([lag, lag, expect.toSatisfy((records: number) => records >= 0 && records <= lag)])
+    expect(lags).toEqual([
+      lag,
+      lag,
+      expect.toSatisfy((records: number) => records >= lag && records <= lag + 3 * recordsPerSecond),
+    ])
   }
   cluster.mock.stopConsumers()
   await cluster.pass(330)
@@ -82,9 +86,10 @@ it('the earlier high watermark of a slow leader resolves no alert', async () => 
 })
 
 it.each([
-  ['unknown', `max-records: ${5 * lag}`],
+  ['unknown', `max-records: ${3.1 * lag}`],
+  ['keeping_up', `max-records: ${5 * lag}`],
   ['keeping_up', 'max-lag: 10m'],
-])('a lag that is only a lower bound is diagnosed as %s under the limit %s', async (diagnosis, limit) => {
+])('a lag that is only roughly known is diagnosed as %s under the limit %s', async (diagnosis, limit) => {
   const cluster = await slowedDown(leader, 7, limit)
   await cluster.pass(60)
   expect(/diagnosis="(\w+)"/.exec(await cluster.run(15))?.[1]).toBe(diagnosis)

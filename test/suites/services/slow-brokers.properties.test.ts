@@ -86,8 +86,9 @@ it.each(stories)('reads a slow cluster: %j', async (story) => {
   }
 
   const maxAge = 15 + 8 * seconds
-  const isComplete = ({ offsetAges, lags }: (typeof settled)[number]): boolean =>
-    offsetAges.length === 3 && Math.max(...offsetAges) <= maxAge && lags.length === 3
+  // A new exporter has no lag to hold, and cannot measure a small one through a slow broker.
+  const isComplete = ({ offsetAges, commits, lags }: (typeof settled)[number]): boolean =>
+    offsetAges.length === 3 && Math.max(...offsetAges) <= maxAge && (isFromStart ? commits : lags).length === 3
   if (isSteady) expect(settled.filter((seen) => !isComplete(seen))).toEqual([])
   else expect(settled.filter(isComplete).length).toBeGreaterThan(settled.length / 2)
   expect(new Set(settled.flatMap(({ commits }) => commits[0] ?? [])).size, 'new commits').toBeGreaterThan(1)

@@ -146,3 +146,9 @@ it.each(everyKind.filter(({ slow }) => roles[slow].brokers[0] === 3))(
     }
   },
 )
+
+it('shows the age of the lag while a poll waits for a coordinator that has just become slow', async () => {
+  const cluster = await slowedDown({ slow: 'all', delayed: 'request', seconds: 7, mode: 'zookeeper' }, 1_000)
+  const steps = await cluster.watch(50)
+  for (const { lagHeldSeconds = 0 } of steps.slice(5)) expect(lagHeldSeconds).toBeGreaterThan(0)
+})
