@@ -4,10 +4,11 @@
  * Example: 20 records arrive in each second, and the true lag is always 100. The commit is 1,000 when a leader is asked,
  * and 1,140 when that leader responds with 1,170 after 7 s. So the lag was between 30 and 170.
  */
-import { hasRange, isCloseEnough, type Commits, type Group, type LagRanges } from '../../../model/facts/groups.ts'
+import { hasRange, isCloseEnough, type Group, type Groups, type LagRanges } from '../../../model/facts/groups.ts'
 import { slowResponseMs, stretchedDeadlineMs } from '../../../model/facts/response-times.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
 import { sources } from '../../../model/sources.ts'
+import type { Observed } from '../../../model/view.ts'
 import type { CommittedColumns, GroupCommits } from './commits.ts'
 import type { CommitsReading } from './coordinator.ts'
 import { earlierRows, type PolledCommits } from './earlier-commits.ts'
@@ -32,21 +33,18 @@ export interface Readings {
   readonly slow: ReadonlyMap<number, number>
   /** The background reads that have finished since the previous poll. */
   readonly arrived: readonly LeaderRead[]
-  readonly previous: { readonly commits: Commits; readonly polledAt: number } | undefined
+  readonly previous: Observed<Groups> | undefined
   readonly now: number
 }
 
 /** One row of `LagRanges`. */
 type Range = { readonly [Column in keyof LagRanges]: number }
 
-/** A bound of the lag. Times are in `mono` ms. */
-interface Bound {
-  readonly lag: number
-  readonly readAt: number
-}
-
 /** The difference between a commit and a high watermark that was requested after it. */
-interface UpperBound extends Bound {
+interface UpperBound {
+  readonly lag: number
+  /** When the commit was requested, in `mono` ms. */
+  readonly readAt: number
   /** The longest time that can lie between the two readings. */
   readonly apartMs: number
 }
@@ -70,63 +68,87 @@ export function* lagRanges(readings: Readings): Generator<undefined, LagRanges> 
 const rangeColumns = ['min', 'max', 'measured', 'readAt', 'ageMarginMs'] as const
 const at = (column: ArrayLike<number> | undefined, index = -1): number => column?.[index] ?? Number.NaN
 
+/** What the readings show of one row. */
+interface Row {
+  readonly reading: CommitsReading
+  readonly partition: number
+  /** The poll's high watermark minus the commit. */
+  readonly lag: number
+  /** The lower bound: the high watermark from before the commit's request, minus the commit. */
+  readonly min: number
+  /** The upper bound from a background read, if it is newer than `last`. */
+  readonly arrived: UpperBound | undefined
+  readonly last: Range | undefined
+  /** When the previous poll's commit was requested, if it was the same commit. */
+  readonly unmovedSince: number | undefined
+}
+
 /** Returns a function that gives a row's range, or undefined if its lag is exact or unknown. */
 function rangeFinder(readings: Readings): (row: number) => Range | undefined {
   const { columns, groups, ends, slow, previous, now } = readings
   const { layout, committed, reportedLag } = columns
-  const previousRows = previous && earlierRows(previous.commits.layout, layout)
+  const before = previous?.value.commits
+  const previousRows = before && earlierRows(before.layout, layout)
   const lowerBoundAt = lowerBounds(readings)
   const upperBoundAt = arrivedUpperBounds(readings)
-  return (row) => {
-    const { group, isRepeated = false } = groups[at(layout.groupOf, row)] ?? {}
+  return (index) => {
+    const { group, isRepeated = false } = groups[at(layout.groupOf, index)] ?? {}
     const reading = group && readings.readingOf(group)
-    const partition = at(layout.partitionOf, row)
     if (reading === undefined) return undefined
-    const { fetchedAt, answeredAt } = reading
-    const previousRow = previousRows?.[row] ?? -1
-    const last = previous && rangeIn(previous.commits, previousRow, previous.polledAt)
-    const lower = lowerBoundAt(reading, row)
-    const arrived = upperBoundAt(row)
-    const isNewer =
-      arrived !== undefined && (last?.max === Infinity || !(arrived.readAt <= (last?.readAt ?? -Infinity)))
+    const partition = at(layout.partitionOf, index)
+    const previousRow = previousRows?.[index] ?? -1
+    const last = previous && rangeIn(previous, previousRow)
+    const upper = upperBoundAt(index)
+    const isNewer = last === undefined || last.max === Infinity || (upper?.readAt ?? -Infinity) > last.readAt
+    const isUnmoved = previous !== undefined && at(before?.committed, previousRow) === committed[index]
+    const row: Row = {
+      reading,
+      partition,
+      lag: at(ends.latest, partition) - at(committed, index),
+      min: lowerBoundAt(reading, index),
+      arrived: isNewer ? upper : undefined,
+      last,
+      unmovedSince: isUnmoved ? commitTime(previous, previousRow) : undefined,
+    }
     if (isRepeated) {
-      if (isNewer) return between(lower, arrived, last?.ageMarginMs ?? 0)
-      return hasRange(previous?.commits.ranges, previousRow) ? last : undefined
+      if (row.arrived !== undefined) return between(row.min, row.arrived, last?.ageMarginMs ?? 0)
+      return hasRange(before?.ranges, previousRow) ? last : undefined
     }
-
-    const lag = at(ends.latest, partition) - at(committed, row)
-    if (Number.isNaN(lag)) return undefined
+    if (Number.isNaN(row.lag)) return undefined
     const responseMs = slow.get(at(ends.answeredBy, partition))
-    const reported = at(reportedLag, row)
-    if (responseMs === undefined) {
-      const apartMs = at(ends.observedAt, partition) - fetchedAt
-      if (apartMs <= slowResponseMs) return undefined
-      if (!Number.isNaN(reported)) return exactly({ lag: reported, readAt: fetchedAt }, now - fetchedAt)
-      const upper = { lag, readAt: fetchedAt, apartMs }
-      const range = between({ ...lower, lag: Math.min(lower.lag, lag) }, upper, now - fetchedAt)
-      // If the commit has not moved, it was also the commit when the earlier high watermark was read.
-      const hasStayed = at(previous?.commits.committed, previousRow) === committed[row] && lower.lag >= (last?.max ?? 0)
-      const isEarlierExact = hasStayed && last !== undefined && lower.lag <= lag && lower.lag > 0
-      return Number.isNaN(range.measured) && isEarlierExact
-        ? { ...range, measured: lower.lag, readAt: lower.readAt }
-        : range
-    }
-
-    // A record beyond the slow leader's high watermark may have been written right after the request.
-    const endRequestedAt = at(ends.requestedAt, partition)
-    const ageMarginMs =
-      lag > 0 ? answeredAt - fetchedAt + at(ends.observedAt, partition) - endRequestedAt : answeredAt - endRequestedAt
-    if (!Number.isNaN(reported)) return exactly({ lag: reported, readAt: fetchedAt }, ageMarginMs)
-    if (isNewer) return between(lower, arrived, ageMarginMs)
-    const maxAgeMs = stretchedDeadlineMs(sources.groups.pace.maxAgeMs, responseMs)
-    if (last === undefined || fetchedAt - last.readAt > maxAgeMs)
-      return between(lower, { lag: Infinity, readAt: fetchedAt, apartMs: Infinity }, ageMarginMs)
-    if (lower.lag > Math.max(0, last.max)) return exactly({ lag: lower.lag, readAt: last.readAt }, ageMarginMs)
-    return { ...last, ageMarginMs }
+    const range = responseMs === undefined ? withLaterEnd(row, ends, now) : withEarlierEnd(row, ends, responseMs)
+    // The broker computes a share group's lag itself.
+    const reported = at(reportedLag, index)
+    return range && !Number.isNaN(reported) ? exactly(reported, reading.fetchedAt, range.ageMarginMs) : range
   }
 }
 
-function exactly({ lag, readAt }: Bound, ageMarginMs: number): Range {
+/** The range of a row whose high watermark this poll has requested after the commit. */
+function withLaterEnd(row: Row, ends: HighWatermarks, now: number): Range | undefined {
+  const { reading, partition, lag, min, last, unmovedSince } = row
+  const apartMs = at(ends.observedAt, partition) - reading.fetchedAt
+  if (apartMs <= slowResponseMs) return undefined
+  const range = between(Math.min(min, lag), { lag, readAt: reading.fetchedAt, apartMs }, now - reading.fetchedAt)
+  // If the commit has not moved since the previous poll, the lower bound was the exact lag at some time since then.
+  const wasExact = unmovedSince !== undefined && min > 0 && min >= (last?.max ?? Infinity) && min <= lag
+  return wasExact && Number.isNaN(range.measured) ? { ...range, measured: min, readAt: unmovedSince } : range
+}
+
+/** The range of a row whose leader is read in the background. Between two such reads, the last range stays. */
+function withEarlierEnd(row: Row, ends: HighWatermarks, responseMs: number): Range {
+  const { partition, lag, min, arrived, last } = row
+  const { fetchedAt, answeredAt } = row.reading
+  // A record beyond the leader's high watermark may have been written right after the request.
+  const endRequestedAt = at(ends.requestedAt, partition)
+  const ageMarginMs =
+    lag > 0 ? answeredAt - fetchedAt + at(ends.observedAt, partition) - endRequestedAt : answeredAt - endRequestedAt
+  if (arrived !== undefined) return between(min, arrived, ageMarginMs)
+  if (last === undefined || fetchedAt - last.readAt > stretchedDeadlineMs(sources.groups.pace.maxAgeMs, responseMs))
+    return between(min, { lag: Infinity, readAt: fetchedAt, apartMs: Infinity }, ageMarginMs)
+  return min > Math.max(0, last.max) ? exactly(min, last.readAt, ageMarginMs) : { ...last, ageMarginMs }
+}
+
+function exactly(lag: number, readAt: number, ageMarginMs: number): Range {
   return { min: lag, max: lag, measured: lag, readAt, ageMarginMs }
 }
 
@@ -134,17 +156,22 @@ function exactly({ lag, readAt }: Bound, ageMarginMs: number): Range {
  * A negative upper bound is a commit beyond the log end. Otherwise an upper bound below the lower bound is the older of
  * the two, and the lag has grown since.
  */
-function between(lower: Bound, upper: UpperBound, ageMarginMs: number): Range {
-  const max = lower.lag > 0 ? Math.max(lower.lag, upper.lag) : upper.lag
-  const min = Math.min(lower.lag, max)
+function between(lower: number, upper: UpperBound, ageMarginMs: number): Range {
+  const max = lower > 0 ? Math.max(lower, upper.lag) : upper.lag
+  const min = Math.min(lower, max)
   const measured = isCloseEnough(min, max - min, upper.apartMs) ? max : Number.NaN
   return { min, max, measured, readAt: upper.readAt, ageMarginMs }
 }
 
+function commitTime({ value: { groups, commits }, at: polledAt }: Observed<Groups>, row: number): number {
+  return groups[at(commits.layout.groupOf, row)]?.readAt ?? polledAt.mono
+}
+
 /** The range of a row in an earlier poll. An exact lag is a range too. */
-function rangeIn({ lag, ranges }: Commits, row: number, polledAt: number): Range | undefined {
+function rangeIn(poll: Observed<Groups>, row: number): Range | undefined {
+  const { lag, ranges } = poll.value.commits
   if (!hasRange(ranges, row))
-    return Number.isNaN(at(lag, row)) ? undefined : exactly({ lag: at(lag, row), readAt: polledAt }, 0)
+    return Number.isNaN(at(lag, row)) ? undefined : exactly(at(lag, row), commitTime(poll, row), 0)
   const { min, max, measured, readAt, ageMarginMs } = ranges
   return {
     min: at(min, row),
@@ -156,7 +183,7 @@ function rangeIn({ lag, ranges }: Commits, row: number, polledAt: number): Range
 }
 
 /** Returns a function that subtracts a row's commit from the high watermark that was known before its request. */
-function lowerBounds({ columns: { layout, committed } }: Readings): (reading: CommitsReading, row: number) => Bound {
+function lowerBounds({ columns: { layout, committed } }: Readings): (reading: CommitsReading, row: number) => number {
   const known = new Map<CommitsReading, { readonly ends: HighWatermarks; readonly rows: Int32Array }>()
   return (reading, row) => {
     if (!known.has(reading)) {
@@ -165,8 +192,7 @@ function lowerBounds({ columns: { layout, committed } }: Readings): (reading: Co
     }
     const { ends, rows } = known.get(reading) ?? {}
     const partition = at(rows, layout.partitionOf[row])
-    const lag = Math.max(0, at(ends?.latest, partition) - at(committed, row)) || 0
-    return { lag, readAt: at(ends?.observedAt, partition) }
+    return Math.max(0, at(ends?.latest, partition) - at(committed, row)) || 0
   }
 }
 

@@ -101,7 +101,7 @@ export class LagReadings {
               ends,
               slow,
               arrived,
-              previous: previous && { commits: previous.value.commits, polledAt: previous.at.mono },
+              previous,
               now: clock().mono,
             }),
           )
