@@ -21,6 +21,7 @@ import type { TimedBrokerSetup } from '../broker-source.ts'
 import { commitCount, type CommitsResponse, type GroupCommits } from './commits.ts'
 import { shareResponseMs } from './coordinator-share-probe.ts'
 import type { HighWatermarks } from './high-watermarks.ts'
+import { OffsetBatches } from './offset-batches.ts'
 import { timed } from '../source.ts'
 
 /** The batch size is chosen so that decoding one response takes only a few milliseconds. */
@@ -154,6 +155,7 @@ export class Coordinator {
   /** If a poll runs out of time, the next poll continues with the OffsetFetch request at this index. */
   #nextRequestIndex = 0
   readonly #commits: ResponseCache<CommitsResponse> = new Map()
+  readonly #batches = new OffsetBatches()
   readonly #described = new Map<string, Description>()
   /** Counts polls, to rotate through the batches of groups to describe. */
   #polls = 0
@@ -286,7 +288,7 @@ export class Coordinator {
     const share = askable.filter(({ type }) => type === 'share').map(({ id }) => id)
     const others = [...askable.filter(({ type }) => type !== 'share').map(({ id }) => id), ...missing]
     const keyed = (ids: readonly string[]) => ({ ids, key: ids.join('\n') })
-    const requests = chunks(others, canBatch ? groupsPerRequest : 1).map(keyed)
+    const requests = this.#batches.split(others, canBatch ? groupsPerRequest : 1).map(keyed)
     const shareRequests = chunks(share, groupsPerRequest).map(keyed)
     const keys = new Set([...requests, ...shareRequests].map(({ key }) => key))
     for (const key of this.#commits.keys()) if (!keys.has(key)) this.#commits.delete(key)
@@ -300,6 +302,7 @@ export class Coordinator {
         if (errorCode === errorCodes.groupAuthorizationFailed) this.#deniedUntil.set(group, mono + deniedRetryMs)
         // After any other error the group's commits are unknown, which is different from having no commits.
         else if (errorCode === 0) found.set(group, { response, index })
+        if (errorCode === 0) this.#batches.note(group, commitCount({ response, index }))
         if (notHere.includes(errorCode)) found.set(group, { response: undefined, index: -1 })
         // After a failover, a new coordinator takes seconds to load its groups. Meanwhile their consumers can neither
         // commit nor join.

@@ -48,6 +48,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     'ShareGroupDescribe',
     'StreamsGroupDescribe',
     'ListOffsets',
+    'DescribeLogDirs',
     'DescribeProducers',
     'Fetch',
   ]
