@@ -86,7 +86,7 @@ it('the earlier high watermark of a slow leader resolves no alert', async () => 
 })
 
 it.each([
-  ['unknown', `max-records: ${3.1 * lag}`],
+  ['unknown', `max-records: ${2.9 * lag}`],
   ['keeping_up', `max-records: ${5 * lag}`],
   ['keeping_up', 'max-lag: 10m'],
 ])('a lag that is only roughly known is diagnosed as %s under the limit %s', async (diagnosis, limit) => {
