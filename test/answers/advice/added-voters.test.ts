@@ -74,6 +74,14 @@ describe('a controller that keeps exiting', () => {
     },
   )
 
+  it('has the step even if the last known quorum does not list it', () => {
+    const ofNewVoter = fixture('exiting-node2').replaceAll(
+      /(?<=\b(?:id=|nodeId=|localId=|broker[- ]|controller-))2\b/g,
+      '9',
+    )
+    expect(stepsIn(follow(without([]), ofNewVoter, '09:41:52'))).toEqual(['repair 9 (keeps_exiting)'])
+  })
+
   it('does not displace the start of an intact controller that restores the quorum', () => {
     expect(stepsIn(follow(without(['c2', 'c3']), log, '09:41:52'))).toEqual(['start c2:9093 (quorum)', repair])
   })

@@ -57,8 +57,9 @@ function exitingVoterOf(situation: Situation, writer: LogWriter): ExitingVoter |
   if (error === undefined || id === undefined || own?.kind === 'broker') return undefined
   const isVoter =
     writer.isZookeeper ||
-    (kraftVoters(situation)?.some((voter) => voter.id === id) ??
-      writer.events.some(({ event }) => event === 'kraft_controller_starting'))
+    kraftVoters(situation)?.some((voter) => voter.id === id) === true ||
+    // The known voters lack a new one until the quorum has worked once with it.
+    writer.events.some(({ event }) => event === 'kraft_controller_starting')
   if (!isVoter || isOfOtherCluster(situation, writer, error.host)) return undefined
   const runs = own?.state === 'up' || lastTimeOf(writer.events, [...startedEvents]) > exitAt
   const runsSince = Math.max(exitAt, lastTimeOf(writer.events, [...startEvents]))
