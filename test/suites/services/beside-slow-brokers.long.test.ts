@@ -134,7 +134,8 @@ it.each(['every request', 'ListGroups'])('a broker that delays %s adds no lag to
   cluster.start()
   await cluster.pass(150)
   const { lags } = await cluster.after(0)
-  expect(lags).toEqual([expect.any(Number), lag, lag])
+  // A leader that has been slow since the start has no lag, because none was ever measured.
+  expect(lags).toEqual(kind === 'ListGroups' ? [lag, lag, lag] : [lag, lag])
 })
 
 it.each([
