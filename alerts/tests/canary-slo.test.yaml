@@ -20,7 +20,6 @@ tests:
             exp_annotations:
               summary: Failed writes are using up the error budget.
               description: 'Canary writes to k fail at least 23.3 times as often as the availability objective allows. The dashboard for brokers shows the failures by broker and reason.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaerrorbudgetburning
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="KafkaErrorBudgetBurning",alertstate="firing"})
         eval_time: 15m

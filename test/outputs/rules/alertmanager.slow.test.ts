@@ -50,7 +50,7 @@ it.each([
   "with an interval of %s, shared messages wait %s or %s, which outlasts Prometheus' resends",
   (interval, ...waits) => {
     const [route] = fileFor(`--interval=${interval}`).route.routes ?? []
-    expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(waits)
+    expect([route?.group_interval, route?.routes?.[0]?.routes?.[0]?.group_interval]).toEqual(waits)
   },
 )
 

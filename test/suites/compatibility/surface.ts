@@ -145,6 +145,7 @@ async function subcommandFlags(name: string, candidates: Entries): Promise<Entri
   for (const flag of new Set([...flagsIn((await run(name, ['--help'])).text), ...candidates])) {
     // A subcommand reports only the first unknown flag. If it reports the sentinel, it accepted `flag`.
     const { code, text } = await run(name, [flag, 'value', '--unknown-flag'])
+    if (text.includes(`${flag}: removed in`)) continue
     if (code === 0 || text.includes('--unknown-flag')) accepted.push(flag)
   }
   return accepted

@@ -368,9 +368,12 @@ describe('what it installs', () => {
       ({ kind }) => kind === 'PrometheusRule',
     )
     const { groups } = rules?.spec as {
-      readonly groups: readonly { readonly rules: readonly { readonly labels?: object }[] }[]
+      readonly groups: readonly { readonly rules: readonly Rule[] }[]
     }
-    expect(groups.flatMap((group) => group.rules.map(({ labels }) => labels))).toContainEqual({ url: runbooks })
+    const alerts = groups.flatMap((group) => group.rules)
+    expect(alerts.map(({ annotations }) => annotations['runbook_url'])).toEqual(
+      alerts.map(({ alert }) => `${runbooks}#${alert.toLowerCase()}`),
+    )
   })
 
   const variable = (name: string, value: string) => ({ env: [{ name: `KAFKA_HA_${name}`, value }] })
