@@ -241,7 +241,7 @@ groups:
       max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (
         kafka_ha_alert_firing_text_id{alertname="KafkaLogDirOffline"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaLogDirOffline"}[5m])
       ) > 0
-      unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) min by (job, namespace, cluster, kafka_cluster, broker, log_dir) (kafka_ha_alert_state{alertname="KafkaLogDirOffline"}) == 0
+      unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) min by (job, namespace, cluster, kafka_cluster, broker, log_dir) (last_over_time(kafka_ha_alert_state{alertname="KafkaLogDirOffline"}[2m])) == 0
       unless on (job, namespace, cluster, kafka_cluster, broker, log_dir) (last_over_time(kafka_ha_alert_planned{alertname="KafkaLogDirOffline"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaLogDirOffline"}[2m]) == 1)
     labels: *critical
     annotations:
@@ -258,7 +258,7 @@ groups:
       max by (job, namespace, cluster, kafka_cluster, source) (
         kafka_ha_alert_firing_text_id{alertname="KafkaHaBlind"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaHaBlind"}[5m])
       ) > 0
-      unless on (job, namespace, cluster, kafka_cluster, source) min by (job, namespace, cluster, kafka_cluster, source) (kafka_ha_alert_state{alertname="KafkaHaBlind"}) == 0
+      unless on (job, namespace, cluster, kafka_cluster, source) min by (job, namespace, cluster, kafka_cluster, source) (last_over_time(kafka_ha_alert_state{alertname="KafkaHaBlind"}[2m])) == 0
       unless on (job, namespace, cluster, kafka_cluster, source) (last_over_time(kafka_ha_alert_planned{alertname="KafkaHaBlind"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaHaBlind"}[2m]) == 1)
       or 0 * (max by (job, namespace, cluster, kafka_cluster, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
       and on (job, namespace, cluster, kafka_cluster) max by (job, namespace, cluster, kafka_cluster) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1
@@ -359,7 +359,7 @@ groups:
       max by (job, namespace, cluster, kafka_cluster) (
         kafka_ha_alert_firing_text_id{alertname="KafkaNoBrokerFailureMargin"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaNoBrokerFailureMargin"}[5m])
       ) > 0
-      unless on (job, namespace, cluster, kafka_cluster) min by (job, namespace, cluster, kafka_cluster) (kafka_ha_alert_state{alertname="KafkaNoBrokerFailureMargin"}) == 0
+      unless on (job, namespace, cluster, kafka_cluster) min by (job, namespace, cluster, kafka_cluster) (last_over_time(kafka_ha_alert_state{alertname="KafkaNoBrokerFailureMargin"}[2m])) == 0
       unless on (job, namespace, cluster, kafka_cluster) (last_over_time(kafka_ha_alert_planned{alertname="KafkaNoBrokerFailureMargin"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaNoBrokerFailureMargin"}[2m]) == 1)
     labels: *warning
     annotations:
@@ -375,7 +375,7 @@ groups:
       max by (job, namespace, cluster, kafka_cluster, kind) (
         kafka_ha_alert_firing_text_id{alertname="KafkaQuorumNoFailureMargin"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaQuorumNoFailureMargin"}[5m])
       ) > 0
-      unless on (job, namespace, cluster, kafka_cluster, kind) min by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha_alert_state{alertname="KafkaQuorumNoFailureMargin"}) == 0
+      unless on (job, namespace, cluster, kafka_cluster, kind) min by (job, namespace, cluster, kafka_cluster, kind) (last_over_time(kafka_ha_alert_state{alertname="KafkaQuorumNoFailureMargin"}[2m])) == 0
       unless on (job, namespace, cluster, kafka_cluster, kind) (last_over_time(kafka_ha_alert_planned{alertname="KafkaQuorumNoFailureMargin"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaQuorumNoFailureMargin"}[2m]) == 1)
     labels: &warning-quorum { severity: warning, component: quorum }
     annotations:

@@ -43,6 +43,37 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: 'KafkaHaBlind: the veto outlasts a missed scrape, and ends 2 minutes after its exporter is gone'
+    interval: 15s
+    input_series:
+      - series: kafka_ha_alert_state{job="kafka-ha",instance="a",source="topology",alertname="KafkaHaBlind",agreement="all"}
+        values: 1x4 2x35
+      - series: kafka_ha_alert_state{job="kafka-ha",instance="b",source="topology",alertname="KafkaHaBlind",agreement="all"}
+        values: 0x11 stale 0x7 stale
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",source="topology",alertname="KafkaHaBlind"}
+        values: _x5 1x35
+    promql_expr_test:
+      - expr: count(count_over_time(ALERTS{alertname="KafkaHaBlind"}[10m]))
+        eval_time: 6m45s
+        exp_samples: []
+      - expr: count(ALERTS{alertname="KafkaHaBlind",alertstate="firing"})
+        eval_time: 7m15s
+        exp_samples: [{ labels: '{}', value: 1 }]
+
+  - name: 'KafkaHaClusterUnreachable: an exporter that is gone does not delay it'
+    interval: 15s
+    input_series:
+      - series: kafka_ha_alert_state{job="kafka-ha",instance="a",alertname="KafkaHaClusterUnreachable",agreement="all"}
+        values: 0x3 1 2x5
+      - series: kafka_ha_alert_state{job="kafka-ha",instance="b",alertname="KafkaHaClusterUnreachable",agreement="all"}
+        values: 0x3 stale
+      - series: kafka_ha_alert_firing{job="kafka-ha",instance="a",alertname="KafkaHaClusterUnreachable"}
+        values: _x5 1x5
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="KafkaHaClusterUnreachable",alertstate="firing"})
+        eval_time: 1m30s
+        exp_samples: [{ labels: '{}', value: 1 }]
+
   - name: 'KafkaHaBlind: an exporter that has restarted and waits again does not veto it'
     interval: 15s
     input_series:

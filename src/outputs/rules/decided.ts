@@ -45,15 +45,19 @@ function firing(name: AlertName): string {
  * - `any`: Kafka reports the fault, so no exporter may see it. An exporter that saw it still counts after a missed scrape.
  *
  * An alert with faults of both kinds is refuted only if each of them is.
+ *
+ * For an `all` alert that waits for minutes, a healthy view also counts after a missed scrape. The alerts about an outage
+ * use only current views, because the last sample of a dead exporter would delay their page.
  */
 function refuted(name: AlertName): string {
   const alerts = alertingKinds.map((kind) => faultKinds[kind].alert).filter((alert) => alert.name === name)
   const agreements = [...new Set(alerts.map(({ agreement }) => agreement))]
   const isMixed = agreements.length > 1
+  const isSlow = alerts.every(({ forMs }) => forMs > 0)
   const parts = agreements.map((agreement) => {
     const state = `kafka_ha_alert_state{alertname="${name}"${isMixed ? `,agreement="${agreement}"` : ''}}`
     return agreement === 'all'
-      ? `min by (${identityOf(name)}) (${state}) == 0`
+      ? `min by (${identityOf(name)}) (${isSlow ? `last_over_time(${state}[2m])` : state}) == 0`
       : `max by (${identityOf(name)}) (${state} or last_over_time(${state}[2m]) > 0) == 0`
   })
   return isMixed ? `(${parts.join(' and ')})` : parts.join('')

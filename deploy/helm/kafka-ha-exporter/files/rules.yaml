@@ -416,7 +416,7 @@ groups:
             max by (@cluster@, broker, log_dir) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaLogDirOffline"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaLogDirOffline"}[5m])
             ) > 0
-            unless on (@cluster@, broker, log_dir) min by (@cluster@, broker, log_dir) (kafka_ha_alert_state{@selector,@alertname="KafkaLogDirOffline"}) == 0
+            unless on (@cluster@, broker, log_dir) min by (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaLogDirOffline"}[2m])) == 0
             unless on (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaLogDirOffline"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaLogDirOffline"}[2m]) == 1)
           labels:
             severity: critical
@@ -440,7 +440,7 @@ groups:
             max by (@cluster@, source) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaHaBlind"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaBlind"}[5m])
             ) > 0
-            unless on (@cluster@, source) min by (@cluster@, source) (kafka_ha_alert_state{@selector,@alertname="KafkaHaBlind"}) == 0
+            unless on (@cluster@, source) min by (@cluster@, source) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaHaBlind"}[2m])) == 0
             unless on (@cluster@, source) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaHaBlind"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaBlind"}[2m]) == 1)
             or 0 * (max by (@cluster@, source) (max_over_time(kafka_ha_source_up{@selector,@source="liveness"}[2m])) == 0)
             and on (@cluster@) max by (@cluster@) (min_over_time(kafka_ha_cluster_reachable@{selector}@[2m])) == 1
@@ -591,7 +591,7 @@ groups:
             max by (@cluster@) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaNoBrokerFailureMargin"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaNoBrokerFailureMargin"}[5m])
             ) > 0
-            unless on (@cluster@) min by (@cluster@) (kafka_ha_alert_state{@selector,@alertname="KafkaNoBrokerFailureMargin"}) == 0
+            unless on (@cluster@) min by (@cluster@) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaNoBrokerFailureMargin"}[2m])) == 0
             unless on (@cluster@) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaNoBrokerFailureMargin"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaNoBrokerFailureMargin"}[2m]) == 1)
           labels:
             severity: warning
@@ -615,7 +615,7 @@ groups:
             max by (@cluster@, kind) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaQuorumNoFailureMargin"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaQuorumNoFailureMargin"}[5m])
             ) > 0
-            unless on (@cluster@, kind) min by (@cluster@, kind) (kafka_ha_alert_state{@selector,@alertname="KafkaQuorumNoFailureMargin"}) == 0
+            unless on (@cluster@, kind) min by (@cluster@, kind) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaQuorumNoFailureMargin"}[2m])) == 0
             unless on (@cluster@, kind) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaQuorumNoFailureMargin"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaQuorumNoFailureMargin"}[2m]) == 1)
           labels:
             severity: warning
