@@ -245,6 +245,9 @@ describe('the answer for brokers', () => {
       ['the only shared host, if it is a bootstrap server', 'zk1 zk2 spare', 'spare', 'no only-copy'],
       ["the only shared host, if it is named like the brokers'", 'zk1 zk2 kafka3', undefined, 'no only-copy'],
       ['a host of its own', 'zk1 zk2 spare', 'kafka3', 'yes'],
+      ["a host of its own that is named like the brokers'", 'kafka4 kafka5 kafka6', 'kafka3', 'yes'],
+      ['a shared host, if the bootstrap server is its IP address', 'kafka1 kafka2 kafka3', '10.0.0.3', 'no only-copy'],
+      ['a shared host, if the bootstrap server is outdated', 'kafka1 kafka2 kafka4', 'kafka3', 'no only-copy'],
     ])('answers for ZooKeeper on %s', (_, names, thirdBootstrap, expected) => {
       const hosts = names.split(' ')
       const servers = new Map([follows(), leads(2), follows()].map((server, i) => [`${hosts[i]}:2181`, server]))

@@ -131,9 +131,10 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
  * The brokers whose host is not known, and that may run on `host`. Empty if `host` has a known broker. Otherwise the
  * first rule that applies decides:
  * 1. They may if `host` is that of a bootstrap server which is down.
- * 2. They do not if the bootstrap servers show the host of every broker.
- * 3. They may if the kind of server on `host` (ZooKeeper or controller) runs beside a broker elsewhere, or if `host` is
- *    named like a broker's. So a cluster with a host or pod for each server is not affected.
+ * 2. They may if `host` has both marks of a broker's host: it is named like one, and its kind of server (ZooKeeper or
+ *    controller) runs beside a broker elsewhere. The bootstrap servers may be outdated, or use another name for `host`.
+ * 3. They do not if the bootstrap servers show the host of every broker.
+ * 4. They may if `host` has one of the two marks. So a cluster with a host or pod for each server is not affected.
  */
 export function brokersPossiblyOn(situation: Watched, host: string): readonly number[] {
   const servers = serverNames(situation)
@@ -150,15 +151,17 @@ export function brokersPossiblyOn(situation: Watched, host: string): readonly nu
     (server) => !isBesideBroker(server) && situation.history.liveness?.targets.get(server.address)?.up === false,
   )
   if (onHost.some((server) => unmatched.some((other) => shareHost(server, other)))) return unplaced
-  const listsPlaced = placed.every((broker) => bootstrap.some((server) => shareHost(broker, server)))
-  if (listsPlaced && unmatched.length === unplaced.length) return []
 
   const sharingKinds = new Set(
     servers.filter((each) => !isBroker(each) && isBesideBroker(each)).map(({ kind }) => kind),
   )
-  const mayShare = (server: NamedServer): boolean =>
-    sharingKinds.has(server.kind) || placed.some((broker) => areNamedAlike(broker, server))
-  return onHost.some(mayShare) ? unplaced : []
+  const hasSharingKind = onHost.some(({ kind }) => sharingKinds.has(kind))
+  const isNamedAlike = onHost.some((server) => placed.some((broker) => areNamedAlike(broker, server)))
+  if (hasSharingKind && isNamedAlike) return unplaced
+
+  const listsPlaced = placed.every((broker) => bootstrap.some((server) => shareHost(broker, server)))
+  if (listsPlaced && unmatched.length === unplaced.length) return []
+  return hasSharingKind || isNamedAlike ? unplaced : []
 }
 
 const shareHost = (a: Hosted, b: Hosted): boolean => isAt(a, b.host) || isAt(b, a.host)
