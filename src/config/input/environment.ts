@@ -15,7 +15,8 @@ const serviceVariable =
 
 /**
  * Variables that were removed in 2.0, each with its option. They are errors, because replicas that ignored the Lease's
- * variable would silently stop sharing their turns.
+ * variable would silently stop sharing their turns. They are errors beside their successors too: the chart sets those,
+ * and would silently override a user's old variable.
  */
 const removedVariables = [
   ['EXPORTER_EVICTIONS_SERVICE', 'evictions.service'],
@@ -55,7 +56,7 @@ export function parseEnvironment(env: Readonly<Record<string, string | undefined
     return `${showName(key)}: unknown variable; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   })
   for (const [variable, name] of removedVariables) {
-    if (env[variable] && !given.has(name))
+    if (env[variable])
       problems.push(`${variable}: was removed; set ${environmentName(name)}, or upgrade the Helm chart with the image`)
   }
   return { given, problems }

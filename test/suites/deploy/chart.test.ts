@@ -573,6 +573,16 @@ describe('drain protection', () => {
     })
   })
 
+  it.each([
+    ['a value', { value: 'own' }, { value: 'own' }],
+    ['a reference', { valueFrom: { secretKeyRef: { name: 'a', key: 'b' } } }, undefined],
+    ['an empty value, which counts as unset', { value: '' }, { value: name }],
+  ])("sets one of its own variables once if the user's env has %s", (_, given, expected) => {
+    const lease = 'KAFKA_HA_KUBERNETES_LEASE'
+    const { env } = containerOf(render({ ...safe, env: [{ name: lease, ...given }] }))
+    expect(env.filter((variable) => variable.name === lease)).toEqual([{ name: lease, ...(expected ?? given) }])
+  })
+
   it("spreads replicas beside a user's node affinity, but not against the user's own anti-affinity", () => {
     const isSpread = (affinity: object) => stringify(render({ ...safe, affinity })).includes('kubernetes.io/hostname')
     expect([{ nodeAffinity: {} }, { podAntiAffinity: {} }].map(isSpread)).toEqual([true, false])
@@ -702,7 +712,9 @@ describe('the tokens', () => {
     const tokens = [first, second].flatMap((from) => secretsOf(from).map((secret) => tokenIn(from, secret)))
     expect(new Set(tokens).size).toBe(4)
     const { env, volumeMounts } = containerOf(first)
-    const variables = env.filter(({ name }) => name.endsWith('_TOKEN_FILE'))
+    const variables = ['WEB', 'EVICTIONS'].flatMap((port) =>
+      env.filter(({ name }) => name === `KAFKA_HA_${port}_TOKEN_FILE`),
+    )
     expect(variables.map(({ value = '' }) => dirname(value))).toEqual(
       volumeMounts.slice(-2).map(({ mountPath }) => mountPath),
     )

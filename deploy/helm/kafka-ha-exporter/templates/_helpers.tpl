@@ -135,34 +135,40 @@ httpGet: { path: {{ .path }}, port: metrics }
 {{- end -}}
 {{- end }}
 
+{{/*
+The container's variables. The user's env overrides those of the chart, unless its value is empty. Each name is listed
+once, because server-side apply rejects duplicates.
+*/}}
+{{- define "exporter.env" -}}
+{{- $own := dict "KAFKA_HA_CONFIG_FILE" "/etc/kafka-ha-exporter/config.yaml" }}
+{{- if .usesApi }}
+  {{- $_ := set $own "KAFKA_HA_KUBERNETES_LEASE" .job }}
+  {{- with include "exporter.watchedNamespaces" . | fromJsonArray }}{{ $_ := set $own "KAFKA_HA_KUBERNETES_POD_NAMESPACE" (join "," .) }}{{ end }}
+{{- end }}
+{{- with .logNamespaces }}{{ $_ := set $own "KAFKA_HA_LOGS_POD_NAMESPACE" (join "," .) }}{{ end }}
+{{- if include "exporter.handsOver" . }}{{ $_ := set $own "KAFKA_HA_EVICTIONS_SERVICE" (printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace) }}{{ end }}
+{{- if include "exporter.hasWebToken" . }}{{ $_ := set $own "KAFKA_HA_WEB_TOKEN_FILE" "/etc/kafka-ha-exporter-token/token" }}{{ end }}
+{{- if include "exporter.hasEvictionsToken" . }}{{ $_ := set $own "KAFKA_HA_EVICTIONS_TOKEN_FILE" "/etc/kafka-ha-exporter-evictions-token/token" }}{{ end }}
+{{- $given := list }}
+{{- range .Values.env }}
+  {{- if or .value .valueFrom }}{{ $_ := unset $own .name }}{{ end }}
+  {{- if not (hasKey $own .name) }}{{ $given = append $given . }}{{ end }}
+{{- end }}
+{{- range $name, $value := $own }}
+- { name: {{ $name }}, value: {{ quote $value }} }
+{{- end }}
+{{- with $given }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
 {{/* The exporter's container, for the Deployment and for the sidecar. */}}
 {{- define "exporter.container" -}}
 - name: kafka-ha-exporter
   image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   env:
-    - { name: KAFKA_HA_CONFIG_FILE, value: /etc/kafka-ha-exporter/config.yaml }
-    {{- if .usesApi }}
-    - { name: KAFKA_HA_KUBERNETES_LEASE, value: {{ quote .job }} }
-    {{- with include "exporter.watchedNamespaces" . | fromJsonArray }}
-    - { name: KAFKA_HA_KUBERNETES_POD_NAMESPACE, value: {{ join "," . | quote }} }
-    {{- end }}
-    {{- end }}
-    {{- with .logNamespaces }}
-    - { name: KAFKA_HA_LOGS_POD_NAMESPACE, value: {{ join "," . | quote }} }
-    {{- end }}
-    {{- if include "exporter.handsOver" . }}
-    - { name: KAFKA_HA_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
-    {{- end }}
-    {{- if include "exporter.hasWebToken" . }}
-    - { name: KAFKA_HA_WEB_TOKEN_FILE, value: /etc/kafka-ha-exporter-token/token }
-    {{- end }}
-    {{- if include "exporter.hasEvictionsToken" . }}
-    - { name: KAFKA_HA_EVICTIONS_TOKEN_FILE, value: /etc/kafka-ha-exporter-evictions-token/token }
-    {{- end }}
-    {{- with .Values.env }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "exporter.env" . | trim | nindent 4 }}
   ports:
     - { name: metrics, containerPort: {{ include "exporter.port" . }} }
     {{- if .Values.evictions.enabled }}
