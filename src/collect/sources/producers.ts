@@ -14,7 +14,7 @@ import { unblockedNow } from '../net/deadline.ts'
 /** One call sends no further request once its responses have this size in all, which is about 100,000 producers. */
 const maxBytesPerCall = 4_000_000
 /**
- * How many requests are pipelined in the first round, in the second, and in each later one. A broker builds the
+ * How many requests are pipelined at most in the first round, in the second, and in each later one. A broker builds the
  * responses of one connection one after the other, so pipelining saves round trips without raising the peak of its heap.
  */
 const roundSizes = [1, 4, 16]
@@ -29,7 +29,10 @@ export interface DescribedPartitions<T> {
   readonly failed: Result<never> | undefined
 }
 
-/** Asks in the order of `partitions`. No request begins in the second half of `deadlineMs`, so that each has time. */
+/**
+ * Asks in the order of `partitions`, during the first half of `deadlineMs`. A round has only as many requests as the
+ * broker can begin in that half at the pace of the previous round, because one timeout makes the whole call fail.
+ */
 export async function describeProducers<T extends PartitionName>(
   pool: Pool,
   address: Address,
@@ -56,10 +59,15 @@ export async function describeProducers<T extends PartitionName>(
     else failed ??= answer
   }
 
+  let fitting = Infinity
   for (let round = 0; responses.size < partitions.length; round++) {
-    const size = roundSizes[Math.min(round, roundSizes.length - 1)] ?? 1
+    const size = Math.min(fitting, roundSizes[Math.min(round, roundSizes.length - 1)] ?? 1)
+    const startedAt = unblockedNow()
     await Promise.all(partitions.slice(responses.size, responses.size + size).map(describe))
-    if (failed !== undefined || bytes >= maxBytesPerCall || until - unblockedNow() < deadlineMs / 2) break
+    const now = unblockedNow()
+    const leftMs = until - deadlineMs / 2 - now
+    if (failed !== undefined || bytes >= maxBytesPerCall || leftMs <= 0) break
+    fitting = Math.ceil((size * leftMs) / Math.max(1, now - startedAt))
   }
   return { responses, failed }
 }

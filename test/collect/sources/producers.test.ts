@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { oversizedPauseMs } from '../../../src/collect/kafka/gate/response-sizes.ts'
 import { describeProducers } from '../../../src/collect/sources/producers.ts'
 import { announces } from '../../../testbed/fake-kafka/behaviours.ts'
+import { SlowResponses } from '../../../testbed/fake-kafka/slow-responses.ts'
 import { callOf, GatedBrokers, type GatedBroker } from '../../support/gated-brokers.ts'
 import { respondWithProducers } from '../../support/producers.ts'
 
@@ -26,6 +27,22 @@ it.each([
   expect(broker.fake.count('DescribeProducers')).toBe(expected)
   expect(cluster.gates.sizes.isPaused(broker.text, 'DescribeProducers')).toBe(isPaused)
 })
+
+it.each([100, 200, 700, 950])(
+  'asks a broker that needs %d ms for each request only for what it can answer',
+  async (ms) => {
+    const cluster = new GatedBrokers()
+    const { address, fake } = await cluster.add()
+    respondWithProducers(fake, () => 1)
+    new SlowResponses(fake, () => undefined).delayMs = ({ api }) => (api === 'DescribeProducers' ? ms : 0)
+    const partitions = Array.from({ length: 100 }, (_, partition) => ({ topic: 'orders', partition }))
+    const described = describeProducers(cluster.pool(), address, partitions, 3_000)
+    for (let i = 0; i < 60; i++) await cluster.pass(0.05)
+    const { responses, failed } = await cluster.finish(described)
+    expect(failed).toBeUndefined()
+    expect(responses.size).toBe(Math.ceil(1_500 / ms))
+  },
+)
 
 it('pauses only that request at that broker, for every source, and for a day even if the broker restarts', async () => {
   const cluster = new GatedBrokers()
