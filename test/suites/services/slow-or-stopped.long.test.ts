@@ -51,6 +51,20 @@ describe('a slow broker', () => {
     expect(cluster.alertNames()).toEqual(['KafkaBrokerDegraded'])
   })
 
+  it('serves again as soon as an overdue response has arrived', async () => {
+    const cluster = await calm('zookeeper')
+    cluster.delay([1], () => 1_500)
+    await cluster.pass(60)
+    cluster.delay([1], () => 4_500)
+    const summaries = (await samples(cluster, 25)).map(({ summary }) => summary.replace(/ \(.*/, ''))
+    expect(new Set(summaries)).toEqual(
+      new Set([
+        'Serving, but broker 1 responds slowly',
+        'Not known whether Kafka is serving: broker 1 was slow, and its next response is overdue.',
+      ]),
+    )
+  })
+
   it('makes a stall in one of its ISRs unknown, until that is confirmed or has ended', async () => {
     const cluster = await calm('zookeeper')
     cluster.delay([3], () => 7_000)

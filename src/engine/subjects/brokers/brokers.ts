@@ -180,6 +180,11 @@ export function isProbeLate(verdict: BrokerVerdict | undefined): boolean {
   return verdict?.state === 'unknown' && verdict.isLate === true
 }
 
+/** Whether the broker has answered its last completed probe. The next one may be late. */
+export function hasAnsweredLastProbe(verdict: BrokerVerdict | undefined): boolean {
+  return verdict?.state === 'up' || isProbeLate(verdict)
+}
+
 export function probeFailureIfRunning(verdict: BrokerVerdict | undefined): Failure | undefined {
   return verdict?.state === 'unknown' ? verdict.runningUnreachable : undefined
 }

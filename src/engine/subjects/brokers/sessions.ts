@@ -9,7 +9,7 @@ import { sessionMaxAgeMs, timeoutOf, type SessionDump, type Sessions } from '../
 import type { FactName, Observed, View } from '../../../model/view.ts'
 import type { Registration, Znodes } from '../../../model/facts/znodes.ts'
 import { leadingServer } from '../../../model/facts/zookeeper.ts'
-import type { BrokerVerdicts } from './brokers.ts'
+import { hasAnsweredLastProbe, type BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { isLeaderDump, type AcceptedDump } from './leader-dump.ts'
 import { lastResponseAt, nextResponseHistory, type ResponseHistory } from './responses.ts'
@@ -94,7 +94,7 @@ function nextStillFetching(
   before: ReadonlySet<number>,
   { view, brokers, brokersBefore }: SessionContext,
 ): ReadonlySet<number> {
-  const isUnbroken = (id: number): boolean => before.has(id) || brokersBefore.get(id)?.state === 'up'
+  const isUnbroken = (id: number): boolean => before.has(id) || hasAnsweredLastProbe(brokersBefore.get(id))
   const unresponsive = [...brokers].flatMap(([id, { state }]) => (state === 'down' && isUnbroken(id) ? [id] : []))
   return new Set(unresponsive.filter((id) => metadataFetchOf(view, id) === 'fetching'))
 }

@@ -10,7 +10,7 @@
 import { type SlowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
 import { stretchedWaitMs } from '../../../model/facts/response-times.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
-import { hasClosedPort, isProbeLate, type BrokerVerdicts } from './brokers.ts'
+import { hasAnsweredLastProbe, hasClosedPort, type BrokerVerdicts } from './brokers.ts'
 import { sharingAnIsr } from './handovers.ts'
 
 interface Wait {
@@ -78,7 +78,7 @@ export function nextUndecidedBrokers(
     const isInSync = sharingAnIsr(partitions).has(id)
     const stateBefore = last.brokers.get(id)?.state
     let wait = before.get(id)
-    const hasJustClosed = (stateBefore === 'up' || isProbeLate(last.brokers.get(id))) && hasClosedPort(broker)
+    const hasJustClosed = hasAnsweredLastProbe(last.brokers.get(id)) && hasClosedPort(broker)
     if (hasJustClosed && (isInSync || partitions.leader.includes(id)))
       wait = { awaits: 'metadata', since: now, responseMs }
     if (stateBefore === 'down' && isInSync && hasJoinedAndLeads(id, last, partitions))

@@ -21,7 +21,14 @@ import {
   type ReplicaEnds,
 } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
-import { reach, reachOf, hasClosedPort, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
+import {
+  reach,
+  reachOf,
+  hasAnsweredLastProbe,
+  hasClosedPort,
+  type BrokerVerdicts,
+  type ReachOf,
+} from '../brokers/brokers.ts'
 import { judgeUnanswered } from '../brokers/unanswered.ts'
 import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
 import { awaitedSlowBrokers } from './late-commits.ts'
@@ -403,9 +410,12 @@ function nextUnprovenLeaders(
   return next
 }
 
-/** The leaders that do not respond, although their process may run. */
+/**
+ * The leaders that do not respond, although their process may run. A late probe does not count, because the
+ * offsets are still read meanwhile.
+ */
 function unresponsiveLeaders({ leader }: Partitions, brokers: BrokerVerdicts): readonly number[] {
-  const unresponsive = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
+  const unresponsive = [...brokers].filter(([, verdict]) => !hasAnsweredLastProbe(verdict) && !hasClosedPort(verdict))
   return unresponsive.map(([id]) => id).filter((id) => leader.includes(id))
 }
 

@@ -204,8 +204,8 @@ export function stallsUnwatched(situation: Watched): readonly Detection<'disable
 }
 
 /**
- * Stalls would go unnoticed, because some offsets are not read, or a slow broker may explain late commits. If only a few leaders are unresponsive, the exporter
- * keeps up with the others, so the fault is in those brokers.
+ * Stalls would go unnoticed, because some offsets are not read, or a slow broker may explain late commits. If only a few
+ * leaders are unresponsive, the exporter keeps up with the others, so the fault is in those brokers.
  */
 export function writesUnproven(situation: Watched): readonly Detection<UnprovenWrites>[] {
   if (writesGapOf(situation) !== 'unread') return []

@@ -128,6 +128,15 @@ describe('a combined KRaft node', () => {
     expect(stepsIn(store).join()).not.toContain('start 3')
   })
 
+  it('is also shutting down if it was slow, and its last probe was late', () => {
+    const store = healthy()
+    const all3 = liveness({ 1: live, 2: live, 3: live })
+    store.pass(1_000).receives('liveness', { ...all3, late: [...all3.targets.keys()].slice(2) })
+    expect(store.state.judgement.brokers.get(3)?.state).toBe('unknown')
+    for (let i = 0; i < 8; i++) poll(store, false, 100, [1, 2])
+    expect(sessionStateOf(store.state, 3)).toEqual({ isStopping: true })
+  })
+
   it('is shutting down while its controller has never stopped, and starting after it has', () => {
     const store = healthy()
     for (let i = 0; i < 8; i++) poll(store, false, 100, [1, 2])
