@@ -73,6 +73,23 @@ it('a slow coordinator is read once in a poll interval, and promptly again after
   expect((cluster.mock.end - lag - (commits[0] ?? 0)) / recordsPerSecond).toBeLessThanOrEqual(15)
 })
 
+it('a slow leader is read once in a poll interval, also if each poll waits for a coordinator', async () => {
+  const cluster = await slowedDown(leader, 0)
+  let polls = 0
+  // The group's own coordinator is read after broker 1, so its commits are requested late in each poll.
+  cluster.delay([1], ({ api }) => {
+    if (api === 'ListGroups') polls++
+    return api === 'ListGroups' ? 1_500 : 0
+  })
+  cluster.delay([leader], ({ api }) => (api === 'ListOffsets' ? 1_500 : 0))
+  await cluster.pass(60)
+  polls = 0
+  await cluster.pass(150)
+  // The end of each read of the leader adds one poll.
+  expect(polls).toBeGreaterThanOrEqual(10)
+  expect(polls).toBeLessThanOrEqual(22)
+})
+
 it('the earlier high watermark of a slow leader resolves no alert', async () => {
   // The lag of all three partitions exceeds the limit, and that of two does not.
   const cluster = await slowedDown(leader, 0, `max-records: ${2.5 * lag}, wait: 0s`)

@@ -19,6 +19,8 @@ import { SlowLeaders } from './slow-leaders.ts'
 
 /** What a poll knows before it reads the commits. */
 export interface PollStart {
+  /** When the poll began, in `mono` ms. */
+  readonly startedAt: number
   readonly partitions: Partitions
   readonly brokers: readonly AnsweringBroker[]
   /** The last offsets of the source `offsets`, in the layout of `partitions`. */
@@ -56,7 +58,8 @@ export class LagReadings {
     const readings = [{ ...known, requestedAt: known.observedAt }, this.#lastEnds, ...arrived.map(({ ends }) => ends)]
     const knownEnds = () => newestOf(partitions.layout, readings)
     const prompt = brokers.filter(({ id }) => !slow.has(id))
-    return { partitions, brokers, known, previous: view.groups, slow, prompt, arrived, knownEnds }
+    const startedAt = this.#setup.clock().mono
+    return { startedAt, partitions, brokers, known, previous: view.groups, slow, prompt, arrived, knownEnds }
   }
 
   /**
@@ -111,7 +114,7 @@ export class LagReadings {
   }
 
   #readSlowLeaders(
-    { partitions, brokers, slow }: PollStart,
+    { startedAt, partitions, brokers, slow }: PollStart,
     columns: CommittedColumns,
     groups: readonly GroupCommits[],
     byCoordinator: ReadonlyMap<number, CoordinatorReport>,
@@ -119,7 +122,11 @@ export class LagReadings {
     for (const broker of brokers) {
       const responseMs = slow.get(broker.id)
       if (responseMs === undefined) continue
-      const hasSlowCommits = groups.some(({ group, isRepeated }) => group.readAt !== undefined && isRepeated !== true)
+      // Only commits from a background read make the leader's read urgent. That read ends with another poll, so counting
+      // the commits that a poll has waited for would make the polls follow each other without a pause.
+      const hasSlowCommits = groups.some(
+        ({ group: { readAt = Infinity }, isRepeated }) => readAt < startedAt && isRepeated !== true,
+      )
       this.#slowLeaders.readIfDue(broker, responseMs, hasSlowCommits, async () => ({
         commits: columns,
         fetchedAt: groups.map(({ group }) => byCoordinator.get(group.coordinator)?.fetchedAt ?? -Infinity),
