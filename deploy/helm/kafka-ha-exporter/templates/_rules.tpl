@@ -1,6 +1,6 @@
 {{/*
 The rule groups of files/rules.yaml with the user's settings, as `kafka-ha-exporter rules` prints them.
-Each setting has a default here too, because `helm upgrade --reuse-values` does not add new values.
+Each setting has a default here too, because a null in the values removes its key.
 */}}
 {{- define "exporter.ruleGroups" }}
 {{- $table := .root.Files.Get "files/rules.yaml" | fromYaml }}
