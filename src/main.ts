@@ -52,7 +52,11 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
   },
   async rules() {
     const { runRules } = await import('./commands/cli/rules.ts')
-    return runRules(rest, { write: (text) => process.stdout.write(text), warn: (text) => process.stderr.write(text) })
+    const { print } = await import('./commands/cli/output.ts')
+    const written: Promise<boolean>[] = []
+    const write = (text: string): void => void written.push(print(process.stdout, text))
+    const code = runRules(rest, { write, warn: (text) => process.stderr.write(text) })
+    return (await Promise.all(written)).includes(false) ? 1 : code
   },
   async sidecar() {
     surviveHangups()

@@ -68,6 +68,16 @@ export interface ClientOptions {
 
 type Flags = ReturnType<typeof parseCommandFlags<{ help: { type: 'boolean' } }>>['values']
 
+/** The given flags that another command needs to reach the same cluster with the same credentials. None holds a secret. */
+export function connectionFlags(values: Flags): readonly string[] {
+  const names = ['token-file', 'username', 'password-file', 'ca-file', 'cert-file', 'key-file'] as const
+  return [
+    ...(values.cluster ?? []).slice(0, 1).map((name) => `--cluster=${name}`),
+    ...names.flatMap((name) => (values[name] === undefined ? [] : `--${name}=${values[name]}`)),
+    ...(values['insecure-skip-verify'] === true ? ['--insecure-skip-verify'] : []),
+  ]
+}
+
 /** Throws an error that is fit to show to the user. */
 export function connectionOf(values: Flags, env: Readonly<Record<string, string | undefined>>): ClientOptions {
   const seconds = Number(values.timeout)
@@ -86,26 +96,28 @@ export function connectionOf(values: Flags, env: Readonly<Record<string, string 
     headers: { Accept: 'application/json', ...(authorization !== undefined && { Authorization: authorization }) },
     tls: {
       rejectUnauthorized: values['insecure-skip-verify'] !== true,
-      ...(ca !== undefined && { ca: fileText(ca) }),
-      ...(cert !== undefined && { cert: fileText(cert) }),
-      ...(key !== undefined && { key: fileText(key) }),
+      ...(ca !== undefined && { ca: fileText('ca-file', ca) }),
+      ...(cert !== undefined && { cert: fileText('cert-file', cert) }),
+      ...(key !== undefined && { key: fileText('key-file', key) }),
     },
   }
 }
 
 /** The Authorization header. A token has precedence over a password, because it permits at least as much. */
 function authorizationOf(values: Flags, env: Readonly<Record<string, string | undefined>>): string | undefined {
-  const firstLineOf = (path: string | undefined): string | undefined =>
-    path === undefined ? undefined : (fileText(path, readSecretText).split(/\r?\n/)[0] ?? '')
+  const firstLineOf = (flag: 'token-file' | 'password-file'): string | undefined => {
+    const path = values[flag]
+    return path === undefined ? undefined : (fileText(flag, path, readSecretText).split(/\r?\n/)[0] ?? '')
+  }
   // An empty variable counts as unset, and a flag has precedence over a variable.
   const isInVariable = env['EXPORTER_TOKEN'] !== '' && values.username === undefined
-  const token = (firstLineOf(values['token-file']) ?? (isInVariable ? env['EXPORTER_TOKEN'] : undefined))?.trim()
+  const token = (firstLineOf('token-file') ?? (isInVariable ? env['EXPORTER_TOKEN'] : undefined))?.trim()
   if (token !== undefined) {
     if (!/^[!-~]+$/.test(token)) throw new Error('the token must be one word of ASCII characters')
     return `Bearer ${token}`
   }
   const username = values.username ?? env['EXPORTER_USERNAME']
-  const password = firstLineOf(values['password-file']) ?? env['EXPORTER_PASSWORD']
+  const password = firstLineOf('password-file') ?? env['EXPORTER_PASSWORD']
   if ((username === undefined) !== (password === undefined)) {
     throw new Error(
       'basic authentication requires --username and --password-file, or EXPORTER_USERNAME and EXPORTER_PASSWORD',
@@ -128,9 +140,9 @@ export function pageUrl(address: string, page: string): URL {
   return url
 }
 
-function fileText(path: string, reader = readText): string {
+function fileText(flag: string, path: string, reader = readText): string {
   const read = reader(path, readSmallFile)
-  if (isInvalid(read)) throw new Error(read.problem)
+  if (isInvalid(read)) throw new Error(`--${flag}: ${read.problem}`)
   return read.text
 }
 

@@ -11,7 +11,15 @@ import {
   type FailoverTestStatus,
 } from '../../model/records/failover-test.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
-import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags, PermanentFailure } from './client.ts'
+import {
+  connectionFlags,
+  connectionHelp,
+  connectionOf,
+  defaultUrl,
+  messageOf,
+  parseCommandFlags,
+  PermanentFailure,
+} from './client.ts'
 import { Exporters } from './exporters.ts'
 import { startCommand, type CommandState, type StartCommand } from './fault-command.ts'
 import {
@@ -176,7 +184,7 @@ function planOf(argv: readonly string[], command: readonly string[] | undefined,
   return {
     command,
     targets: [targetAt(first), ...others.map(targetAt)],
-    releaseCommand: releaseCommand(servers, holder, [first, ...others], connection.cluster),
+    releaseCommand: releaseCommand(servers, holder, [first, ...others], connectionFlags(values)),
     holder,
     query,
     maxUnavailableMs: durationOf('max-unavailable', values['max-unavailable']),

@@ -4,7 +4,7 @@
  */
 import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
+import { connectionFlags, connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
 import { Exporters, type ExportersAnswer } from './exporters.ts'
 import { ExporterClient } from './target.ts'
 import type { RestartPlan, StopAnswer } from '../../answers/may-stop/answers.ts'
@@ -145,7 +145,7 @@ async function mayStop(argv: readonly string[], { write, warn = write, env, time
       servers: positionals,
       holder,
       urls: values.url,
-      cluster: connection.cluster,
+      flags: connectionFlags(values),
       turn: values.turn,
     }
     const take = async (): Promise<ExportersAnswer> => {
@@ -285,16 +285,17 @@ function waitEndText({ answer, reasons, accept, canWait }: StopAnswer, hasTime: 
 interface TurnCall {
   readonly servers: readonly string[]
   readonly holder: string
-  /** The values of --url, --cluster and --turn, if given. */
+  /** The values of --url and --turn, if given. */
   readonly urls: readonly string[] | undefined
-  readonly cluster: string | undefined
   readonly turn: string | undefined
+  /** See `connectionFlags`. */
+  readonly flags: readonly string[]
 }
 
 /** States when the turn expires and how to release it; undefined if the answer took no turn. */
 function turnNotice(
   { turnUntil, isRenewed }: TurnAnswer,
-  { servers, holder, urls = [], cluster, turn }: TurnCall,
+  { servers, holder, urls = [], flags, turn }: TurnCall,
 ): string | undefined {
   if (typeof turnUntil !== 'string') return undefined
   // With --turn=0, the caller normally holds no turn afterwards. But a caller that already held the turn keeps it,
@@ -302,7 +303,7 @@ function turnNotice(
   if (turn !== undefined && parseDuration(turn) === 0 && isRenewed !== true) {
     return `No turn is held (--turn=${turn}): another caller can get a yes for other servers at the same time.`
   }
-  const command = releaseCommand(servers, holder, urls, cluster)
+  const command = releaseCommand(servers, holder, urls, flags)
   return `You hold the turn until the restart is over, or ${turnUntil.replace(/\.\d+Z$/, 'Z')} at the latest. To release it: ${command}`
 }
 
@@ -310,10 +311,9 @@ export function releaseCommand(
   servers: readonly string[],
   holder: string,
   urls: readonly string[],
-  cluster: string | undefined,
+  flags: readonly string[],
 ): string {
-  const words = [...servers, `--holder=${holder}`, ...urls.map((url) => `--url=${url}`)]
-  if (cluster !== undefined) words.push(`--cluster=${cluster}`)
+  const words = [...servers, `--holder=${holder}`, ...urls.map((url) => `--url=${url}`), ...flags]
   return `kafka-ha-exporter may-stop --release ${words.map(shellWord).join(' ')}`
 }
 

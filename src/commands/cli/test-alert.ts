@@ -103,7 +103,7 @@ async function sendTest(config: Config, write: (text: string) => void, wait: Wai
   const about = alertContextOf(config, alerts)
   const { labels, runbookUrl } = about
   const now = { mono: performance.now(), wall: Date.now() }
-  const description = `This is a test of kafka-ha-exporter on ${hostname()}. Nothing is wrong.`
+  const description = `kafka-ha-exporter on ${hostname()} has sent this test. Nothing is wrong.`
   const test: OutgoingAlert = {
     labels: { ...labels, alertname: 'KafkaHaTest', severity: alerts.severity, component: 'exporter' },
     status: 'firing',

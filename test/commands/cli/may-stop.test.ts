@@ -168,6 +168,14 @@ describe('kafka-ha-exporter may-stop', () => {
     expect(await run('2', `--url=${url}`)).toEqual([0, 'Not checked: the quorum. Grant it.\nyes, says the test.\n'])
   })
 
+  it('keeps the flags for credentials in the release command', async () => {
+    const { url } = await exporter('yes', { answer: 'yes', turnUntil: '2026-11-22T12:05:00.000Z' })
+    const notes: string[] = []
+    const io = { write: () => undefined, warn: (text: string) => notes.push(text), env: { EXPORTER_PASSWORD: 'pw' } }
+    await runMayStop(['2', '--holder=me', `--url=${url}`, '--username=ops', '--insecure-skip-verify'], io)
+    expect(notes.join()).toContain(`--release 2 --holder=me --url=${url} --username=ops --insecure-skip-verify\n`)
+  })
+
   it("prints the turn's expiry and the release command separately from the answer", async () => {
     const { url } = await exporter('yes', { answer: 'yes', turnUntil: '2026-11-22T12:05:00.000Z' })
     const [out, notes]: [string[], string[]] = [[], []]

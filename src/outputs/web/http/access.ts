@@ -38,7 +38,9 @@ export function whyForbidden(request: IncomingMessage, access: AccessPolicy | un
     const isAllowed = user !== undefined || certificate !== undefined || access.allowsRemoteChanges
     const why = isAllowed ? undefined : whyNotLocal(request)
     if (why === undefined) return undefined
-    return `without credentials, only the exporter's own host may ${changes}, and this request ${why}. ${remedy(request, access)}`
+    if (access.token !== undefined && bearerTokenOf(request) !== undefined)
+      return "the token is not the one in the exporter's --web.token-file."
+    return `without credentials, only the exporter's own host may ${changes}, and this request ${why}. ${remedy(access)}`
   }
   const names = [
     ...(user === undefined ? [] : [`user:${user}`]),
@@ -53,12 +55,9 @@ export function hasToken(request: IncomingMessage, access: AccessPolicy | undefi
   return isToken(bearerTokenOf(request), access?.token)
 }
 
-function remedy(request: IncomingMessage, { token, verifiesCertificates }: AccessPolicy): string {
-  if (token !== undefined) {
-    return bearerTokenOf(request) === undefined
-      ? "Pass the token of the exporter's --web.token-file with --token-file or EXPORTER_TOKEN, or send it as a bearer token."
-      : "Its token is not the one in the exporter's --web.token-file."
-  }
+function remedy({ token, verifiesCertificates }: AccessPolicy): string {
+  if (token !== undefined)
+    return "Pass the token of the exporter's --web.token-file with --token-file or EXPORTER_TOKEN, or send it as a bearer token."
   if (verifiesCertificates) return 'Pass a client certificate with --cert-file and --key-file.'
   return 'Use localhost on that host, or start the exporter with --web.token-file=FILE and pass that token with --token-file. To allow every client, start the exporter with --web.allow-remote-changes.'
 }
