@@ -140,8 +140,10 @@ function withEarlierEnd(row: Row, ends: HighWatermarks, responseMs: number): Ran
   const { fetchedAt, answeredAt } = row.reading
   // A record beyond the leader's high watermark may have been written right after the request.
   const endRequestedAt = at(ends.requestedAt, partition)
-  const ageMarginMs =
-    lag > 0 ? answeredAt - fetchedAt + at(ends.observedAt, partition) - endRequestedAt : answeredAt - endRequestedAt
+  // An age is interpolated between two high watermarks. The earlier one may have come late, even if the leader has
+  // just recovered and this one came promptly.
+  const endMarginMs = Math.max(responseMs, at(ends.observedAt, partition) - endRequestedAt)
+  const ageMarginMs = lag > 0 ? answeredAt - fetchedAt + endMarginMs : answeredAt - endRequestedAt
   if (arrived !== undefined) return between(min, arrived, ageMarginMs)
   if (last === undefined || fetchedAt - last.readAt > stretchedDeadlineMs(sources.groups.pace.maxAgeMs, responseMs))
     return between(min, { lag: Infinity, readAt: fetchedAt, apartMs: Infinity }, ageMarginMs)
