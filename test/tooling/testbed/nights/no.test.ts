@@ -4,15 +4,15 @@ import type { Process } from '../../../../testbed/nights/oracle/plan.ts'
 import { NightBuilder, outcomes } from './night-builder.ts'
 
 test.each([
-  ['yes', 'Yes.', [], 'held'],
-  ['no', 'No: audit-0 has no other replica. Add --accept=single-replica.', ['single-replica'], 'held'],
-  ['no', 'No. Add --accept=single-replica,only-copy.', ['single-replica', 'only-copy'], 'held'],
-  ['no', 'Not yet: audit-0 has no other replica.', ['single-replica'], 'violated'],
-  ['no', 'No. Add --accept=single-replica.', ['single-replica', 'unwritable'], 'violated'],
-  ['unknown', 'Not known.', [], 'violated'],
-] as const)('after the recovery %s, "%s" %j: %s', (answer, text, names, outcome) => {
+  ['yes', [], [], 'held'],
+  ['no', ['single-replica'], ['single-replica'], 'held'],
+  ['no', ['single-replica', 'only-copy'], ['single-replica', 'only-copy'], 'held'],
+  ['no', [], ['single-replica'], 'violated'],
+  ['no', ['single-replica'], ['single-replica', 'unwritable'], 'violated'],
+  ['unknown', [], [], 'violated'],
+] as const)('after the recovery %s, offering %j for %j: %s', (answer, accept, names, outcome) => {
   const reasons = names.map((reason) => ({ reason, isAccepted: false }))
-  const night = new NightBuilder().question(['kafka1'], { purpose: 'recheck', answer, text, reasons })
+  const night = new NightBuilder().question(['kafka1'], { purpose: 'recheck', answer, accept, reasons })
   expect(outcomes(judgeNoes(night.record()))).toEqual([outcome])
 })
 
