@@ -308,13 +308,19 @@ describe('with a slow broker', () => {
     return cluster
   }
 
-  it.each<[why: string, id: number, times: Parameters<typeof slowOn>[1], seconds: number]>([
-    ['four of its round trips later if it is the leader', 1, { probeMs: 2_000 }, 11],
-    ['or a follower', 3, { probeMs: 2_000 }, 11],
-    ['as soon as ever if only its offsets are slow', 3, { offsetsMs: 11_000 }, 3],
-  ])('finds a stall %s', (_, id, times, seconds) => {
+  it.each<[why: string, id: number, times: Parameters<typeof slowOn>[1], seconds: number, before: [] | undefined]>([
+    [
+      'four of its round trips later if it is the leader, and does not know until then',
+      1,
+      { probeMs: 2_000 },
+      11,
+      undefined,
+    ],
+    ['or a follower', 3, { probeMs: 2_000 }, 11, undefined],
+    ['as soon as ever if only its offsets are slow', 3, { offsetsMs: 11_000 }, 3, []],
+  ])('finds a stall %s', (_, id, times, seconds, before) => {
     const cluster = slowOn(id, times)
-    expect(cluster.poll(stuck, seconds - 1).stalled).toEqual([])
+    expect(cluster.poll(stuck, seconds - 1).stalled).toEqual(before)
     expect(cluster.poll(stuck).stalled).toEqual([0])
   })
 
