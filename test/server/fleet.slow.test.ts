@@ -151,7 +151,7 @@ describe('a reload', () => {
       incidents: (await exporter.json<{ incidents: { id: string }[] }>('/api/v1/incidents')).incidents.map(
         ({ id }) => id,
       ),
-      turns: (await exporter.status()).turns?.length,
+      turns: (await exporter.status()).turns.length,
       brokers: Object.values(series(await exporter.metrics(), 'kafka_ha_broker_up')),
     })
     const probes = async (): Promise<number> =>

@@ -39,7 +39,7 @@ export class Outputs {
       nextSteps.map(({ action, reason, targets }) => [action, reason, targets]),
       nodes.map(({ servers }) => servers.map(({ state, degraded }) => degraded ?? state)),
       quorums.map(({ available, serving }) => [available, serving]),
-      turns?.length,
+      turns.length,
     ])
   }
 }

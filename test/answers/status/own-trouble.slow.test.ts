@@ -80,8 +80,7 @@ class Scene extends TestStore {
   }
 
   get status() {
-    const status = statusOf(this.state, { version: '', changes: [] })
-    return { ...status, failovers: status.failovers ?? [] }
+    return statusOf(this.state, { version: '', changes: [] })
   }
 
   get steps(): readonly string[] {

@@ -45,7 +45,7 @@ function agreementsWith(status: Status): readonly string[] {
   const [warning, critical] = [verdicts.indexOf('maintenance'), verdicts.indexOf('records_lost')]
   const verdict = { ok: `>= 0 < ${warning}`, warning: `>= ${warning}`, critical: `>= ${critical}`, unknown: '< 0' }
   const tolerated = Math.min(margin?.leader ?? notKnown, margin?.acksAll ?? Infinity)
-  const steps = [brief?.remark, ...(brief?.steps ?? []).map(({ why }) => why)]
+  const steps = [brief.remark, ...brief.steps.map(({ why }) => why)]
   const forbidsRestarts = steps.join().includes('Do not restart running brokers')
   return [
     `${queryOf('Is Kafka serving?')} ${verdict[level]}`,

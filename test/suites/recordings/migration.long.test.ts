@@ -20,7 +20,7 @@ beforeAll(async () => {
 })
 
 function endOf(routes: Routes): object {
-  const { level, turns = [] } = routes.status() as Status
+  const { level, turns } = routes.status() as Status
   const incidents = routes.incidents() as readonly { readonly until: string | null }[]
   return { level, turns, openIncidents: incidents.filter(({ until }) => until === null) }
 }

@@ -60,7 +60,7 @@ export function* noticeableFailures({
   truth,
   outputs,
 }: Moment): Iterable<{ partition: Partition; noticedMs: number; text: string }> {
-  const { turns = [], summary } = outputs.status
+  const { turns, summary } = outputs.status
   const { now, partitions } = truth.cluster
   for (const [row, partition] of partitions.entries()) {
     const { write, replicas, minIsr } = partition

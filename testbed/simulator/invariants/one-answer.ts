@@ -21,7 +21,7 @@ function partitionReasonOf({ reasons }: StopAnswer): string | undefined {
  * Whether a turn is held according to both the status and the story. The story must agree, so that a turn which the
  * exporter never ends exempts nothing.
  */
-function isTurnHeld(truth: Moment['truth'], { status: { turns = [] } }: Moment['outputs']): boolean {
+function isTurnHeld(truth: Moment['truth'], { status: { turns } }: Moment['outputs']): boolean {
   return truth.turns.isAnyOpen && turns.some(({ isHeld }) => isHeld)
 }
 

@@ -27,7 +27,7 @@ function refusalsOf({ brokers }: Cluster, outputs: Outputs): readonly string[] {
 }
 
 function isInMaintenance(outputs: Outputs, id: number): boolean {
-  const planned = outputs.status.turns?.flatMap(({ servers }) => servers.filter((each) => each.isInMaintenance)) ?? []
+  const planned = outputs.status.turns.flatMap(({ servers }) => servers.filter((each) => each.isInMaintenance))
   const isInTurn = planned.some((server) => server.kind === 'broker' && server.id === String(id))
   return isInTurn || rowOf(outputs, id)?.includes('in maintenance') === true
 }

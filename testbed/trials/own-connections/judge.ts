@@ -48,8 +48,8 @@ export interface History {
 
 const seconds = (ms: number): string => `${Math.round(ms / 1_000)} s`
 const nameOf = ({ name, labels }: AlertSubject): string => [name, ...Object.values(labels)].join(' ')
-const firstLineOf = ({ level, summary, brief, advice }: Status): string =>
-  `${level.toUpperCase()}: ${summary} ${brief?.action ?? advice}`.trim()
+const firstLineOf = ({ level, summary, brief }: Status): string =>
+  `${level.toUpperCase()}: ${summary} ${brief.action}`.trim()
 
 /** Follows one exporter through one episode. */
 export class EpisodeJudge {

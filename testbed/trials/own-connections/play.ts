@@ -70,7 +70,7 @@ export async function playSeed(cluster: Cluster, seed: number, settings: Setting
       const { failovers } = (await exporter.json('/api/v1/failovers')) as FailoverList
       const { incidents } = (await exporter.json('/api/v1/incidents')) as IncidentListJson
       const status = await statusOf(exporter)
-      judge.finish({ failovers: [...failovers, ...(status.failovers ?? [])], incidents }, impacts)
+      judge.finish({ failovers: [...failovers, ...status.failovers], incidents }, impacts)
       writeFileSync(join(out, `seed-${seed}.json`), JSON.stringify({ status, failovers, incidents }, undefined, 2))
 
       const writes = writesSince(from, producers)

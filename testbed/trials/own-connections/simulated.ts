@@ -66,7 +66,7 @@ export async function simulate(setup: Setup, episode: Episode): Promise<EpisodeJ
     while (!judge.isOver) await sample()
 
     const { incidents } = incidentListJson(exporter.incidents(), instantAt(pollers.now).wall)
-    judge.finish({ failovers: [...exporter.failovers(), ...(exporter.status().failovers ?? [])], incidents })
+    judge.finish({ failovers: [...exporter.failovers(), ...exporter.status().failovers], incidents })
     return judge
   } finally {
     watch.close()

@@ -67,9 +67,9 @@ async function readAlerts(exporter: Exporter): Promise<string> {
 async function sampleOf(exporter: Exporter, alerts: string | undefined): Promise<Sample> {
   if (!exporter.isRunning)
     return { at: Date.now(), level: 'unknown', headline: NOT_RUNNING, firstStep: '(none)', steps: [], alerts: '(none)' }
-  const { level, summary, advice, brief, nextSteps } = await readStatus(exporter.url)
+  const { level, summary, brief, nextSteps } = await readStatus(exporter.url)
   const steps = nextSteps.map(({ text }) => text)
-  const headline = `${level.toUpperCase()}: ${summary} ${brief?.action ?? advice}`.trim()
+  const headline = `${level.toUpperCase()}: ${summary} ${brief.action}`.trim()
   return {
     at: Date.now(),
     level,

@@ -78,7 +78,7 @@ describe('a standalone server beside others', () => {
     const stray = play(healthy(), 3, (s) => [alone(s), follows(), leads()])
     const cluster = play(stray, 20, () => [dead(), follows(), leads()])
     expect(stepsIn(cluster)[0]).toBe('repair zk1:2181 (standalone)')
-    expect(statusIn(cluster).brief?.action).toContain('its data may have diverged')
+    expect(statusIn(cluster).brief.action).toContain('its data may have diverged')
   })
 
   it('is over when the server has rejoined', () => {
