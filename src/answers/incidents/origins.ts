@@ -340,6 +340,7 @@ const asCause = {
   no_access: noCause,
   starting: noCause,
   over_limit: noCause,
+  groups_unlisted: noCause,
   leaders_unprobed: noCause,
   brokers_unsettled: noCause,
   probe_late: noCause,

@@ -41,6 +41,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   outage_unresolved: own,
   starting: own,
   over_limit: own,
+  groups_unlisted: own,
   brokers_unsettled: own,
   partitions_unknown: own,
   stalls_unwatched: own,

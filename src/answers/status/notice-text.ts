@@ -18,6 +18,7 @@ import { hangingTransactionText, slowLoadTexts, stalledGroupTexts, stalledTransa
 import { truncationText, uncheckedText, uncleanElectionText } from './data-loss.ts'
 import type { TypedFinding, Wording } from './finding.ts'
 import { managedAdvice } from './managed-notices.ts'
+import { oversizedText } from './oversized-text.ts'
 import { partitionsIn, quorumHas } from './problem-text.ts'
 import { tooLargeText } from './size-limit.ts'
 import * as unknowns from './unknowns.ts'
@@ -89,6 +90,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       'Check that the change has not locked out brokers or clients, too. If it was intended, restart the exporter.',
   })),
   over_limit: each(unknowns.overLimitText),
+  groups_unlisted: each(oversizedText),
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
   brokers_unsettled: (faults) => faults.map(unknowns.undecidedBrokersText),
   follower_unconfirmed: (faults) => faults.map(unknowns.unconfirmedFollowersText),

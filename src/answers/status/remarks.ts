@@ -98,8 +98,10 @@ function requestQuota(state: State): readonly TypedFinding[] {
   return [note(text, advice)]
 }
 
+/** A list of groups that is too large is no note, but the fault `groups_unlisted`. */
 function oversizedNotes(state: State): readonly TypedFinding[] {
   return oversizedResponses(state)
+    .filter(({ lists }) => lists === 'producers')
     .map(oversizedText)
     .map(({ text, advice }) => note(text, advice))
 }

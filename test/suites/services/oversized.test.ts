@@ -49,5 +49,6 @@ it('reports a flood of groups after one request, and exports no lag of that coor
       `consumer groups on broker ${coordinator} has reached 300 MiB.* lag of those groups is not known`,
     ),
   ])
+  expect(view.status().level).toBe('warning')
   expect(view.state().view.groups?.value.commits.lag).toHaveLength(0)
 })

@@ -992,6 +992,14 @@ export const faultKinds = {
     runbook: 'KafkaBrokerDegraded',
     forStop: { blocks: 'other_brokers', clause: 'a request of the canary is unanswered' },
   },
+  /** A warning and not `unknown`, because it lasts for a day and must not hide other warnings from the headline. */
+  groups_unlisted: {
+    detect: unknowns.groupsUnlisted,
+    severity: 'warning',
+    shows: 'text',
+    runbook: 'KafkaHaSourceStale',
+    forStop: { harmless: 'no premise needs the list of groups' },
+  },
   // The next two kinds are notes, because a permanent cause must not hide warnings from the headline.
   stalls_unwatched: {
     ...note,

@@ -19,6 +19,7 @@ import { areLogEndsWithheld } from '../../questions/partitions/stalled-writes.ts
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { quorumProofs, type QuorumProof } from '../../questions/quorum/proof.ts'
+import { oversizedResponses, type OversizedBrokers } from '../../questions/oversized-responses.ts'
 import { isClusterSeen } from '../../questions/freshness.ts'
 import type { Situation, Watched } from '../../situation.ts'
 import { present, presentIf, presentWith, type Detection } from './fault.ts'
@@ -137,6 +138,11 @@ export const maxTimelyPartitions = 300_000
 export function tooLarge({ history }: Situation): readonly Detection<number>[] {
   const partitions = history.topology?.partitions.leader.length ?? 0
   return partitions > maxTimelyPartitions ? presentWith(partitions) : []
+}
+
+/** Some coordinators have too many groups to list, so the lag of those groups raises no alert. */
+export function groupsUnlisted(situation: Situation): readonly Detection<OversizedBrokers>[] {
+  return presentWith(oversizedResponses(situation).find(({ lists }) => lists === 'groups'))
 }
 
 const runningBrokers = ({ judgement }: Situation): readonly number[] =>
