@@ -235,11 +235,17 @@ describe.each([2_000, 30_000])('a login that takes %i ms', (delayMs) => {
   it.each(['PLAIN', 'SCRAM-SHA-256'] as const)('opens connections with %s, one at a time', async (mechanism) => {
     const { broker, options } = await withSasl(mechanism)
     let most = 0
-    broker.behaviours.every = slowLogins(delayMs, (count) => (most = Math.max(most, count)))
+    /** How many ApiVersions requests the broker had got when each message of the login arrived. */
+    const versionRequests: number[] = []
+    broker.behaviours.every = slowLogins(delayMs, (count) => {
+      most = Math.max(most, count)
+      versionRequests.push(broker.count('ApiVersions'))
+    })
     const open = async () => (await Connection.open(broker.address, options, {}, deadlineMs)).ok
     expect(await finished(open(), 100)).toBe(true)
     // A ping between two SCRAM messages would make a real broker close the connection.
-    expect(broker.count('ApiVersions') === 1).toBe(mechanism !== 'PLAIN')
+    if (mechanism === 'PLAIN') expect(broker.count('ApiVersions')).toBeGreaterThan(1)
+    else expect(versionRequests).toEqual([1, 1])
     expect([await finished(Promise.all([open(), open()]), 100), most]).toEqual([[true, true], 1])
   })
 
