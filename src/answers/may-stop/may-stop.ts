@@ -316,8 +316,6 @@ const costsOfAnyRestart: readonly ObjectionCause[] = [
   'canary_failing',
   'progress_unknown',
   'open_fault',
-  'just_recovered',
-  'unstable_server',
   'slow_broker',
   'slow_response',
   'migration_repair',

@@ -3,9 +3,8 @@ import { degradedFamilies } from '../../../src/outputs/metrics/degraded.ts'
 import { configs } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 
-const gauges = degradedFamilies.filter(({ type }) => type !== 'counter')
 const seriesOf = ({ store }: ReplicatingCluster): readonly string[] =>
-  gauges.flatMap((family) =>
+  degradedFamilies.flatMap((family) =>
     [...family.rows(store.state)].map(({ labels, value }) => `${family.name}{${labels}} ${value}`),
   )
 
