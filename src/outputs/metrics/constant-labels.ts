@@ -18,7 +18,7 @@ export interface Collision {
 }
 
 /** The labels whose values the shipped rules filter on. They use other labels only for display or grouping. */
-const selectedByRules = ['alertname', 'agreement', 'trouble', 'log_origin']
+const selectedByRules = ['alertname', 'agreement', 'log_origin']
 
 /** Matches one `name="value"` including the whole value, so that text inside a value is never mistaken for a name. */
 const labelPair = /(\w+)(="(?:[^"\\]|\\.)*")/gs

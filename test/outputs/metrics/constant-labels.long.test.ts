@@ -130,11 +130,11 @@ describe('a constant label that collides with a family’s label', () => {
   })
 
   it('is a warning of --config.check', () => {
-    const argv = ['--import', 'tsx', 'src/main.ts', '--config.check', '--kafka.labels=trouble=x,env=test']
+    const argv = ['--import', 'tsx', 'src/main.ts', '--config.check', '--kafka.labels=alertname=x,env=test']
     const { status, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env: {} })
     expect(status).toBe(0)
     expect(stderr.match(/^warning: .*/gm)).toEqual([
-      expect.stringMatching(/--kafka.labels: trouble .* exported_trouble; .* rules that select by it never fire$/),
+      expect.stringMatching(/--kafka.labels: alertname .* exported_alertname; .* rules that select by it never fire$/),
     ])
   })
 

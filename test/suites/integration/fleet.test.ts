@@ -279,7 +279,8 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
     await exporter.kill()
     await isNotified('chat: process KafkaHaExporterDown firing')
     expect(await query('ALERTS{alertname="KafkaHaExporterDown"}')).toEqual({ process: 1 })
-    expect(await query('ALERTS{alertname="KafkaHaNoExporter"}')).toEqual({ pay: 1 })
+    // This alert becomes pending only 2 minutes after the last sample.
+    await eventuallyQuery('ALERTS{alertname="KafkaHaNoExporter"}').toEqual({ pay: 1 })
     expect(await dashboardRows()).toEqual({ pay: 'NO EXPORTER', shop: 'NO EXPORTER' })
     await isNotified('page: pay KafkaHaNoExporter firing')
     expect(notified().filter((text) => text.includes(': shop '))).toEqual([])
