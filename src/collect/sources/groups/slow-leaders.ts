@@ -27,7 +27,7 @@ interface Leader<Read> {
   isBeingRead: boolean
   /** Undefined once a poll has taken the result. */
   result?: Read | undefined
-  /** A slow coordinator's commits have arrived since `startedAt`. Each delay would loosen their upper bound. */
+  /** Whether to read again at once, because a slow coordinator's commits have arrived since `startedAt`. */
   isUrgent: boolean
   /** Until when the read that is due waits for the leader to answer the exporter's other requests. */
   waitsUntil?: number | undefined

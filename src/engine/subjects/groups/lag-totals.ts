@@ -189,7 +189,7 @@ function addRow(totals: LagTotals, poll: Polled, row: number, commitHistory: Com
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
 }
 
-/** The lag that a row counts with. That is its lower bound, if a slow broker leaves it only roughly known. */
+/** The lag that totals use for a row. If a slow broker leaves only a range, this is its lower bound. */
 export function countedLag({ lag, ranges }: Commits, row: number): number {
   if (!hasRange(ranges, row) || Number.isNaN(lag[row])) return lag[row] ?? Number.NaN
   return (Number.isNaN(ranges.measured[row]) ? ranges.min[row] : ranges.measured[row]) ?? Number.NaN

@@ -115,7 +115,7 @@ export function nextLedger(before: Ledger, last: Moment, current: Moment): Ledge
   const topics = {
     affectedBefore: before.unwritable.open,
     affected: ledger.unwritable.open,
-    // The ledger's clock stands still while availability is unknown, as when brokers respond but serve no metadata.
+    // The ledger counts no time while availability is unknown, as when brokers respond but serve no metadata.
     secondsOf: (topic: string) => unwritableSecondsOf(ledger, topic) + (current.at.mono - ledger.now) / 1_000,
   }
   return { ...ledger, unwritten: nextUnwritten(before.unwritten, topics, last, current) }
