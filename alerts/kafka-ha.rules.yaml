@@ -336,6 +336,22 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker keeps being unresponsive, slow or stalled, or has stopped three times in 10 minutes without a turn.
+  # Default wait: none.
+  - alert: KafkaBrokerUnstable
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster, broker) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaBrokerUnstable"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaBrokerUnstable"}[5m])
+      ) > 0
+      unless on (job, namespace, cluster, kafka_cluster, broker) min by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha_alert_state{alertname="KafkaBrokerUnstable"}) == 0
+      unless on (job, namespace, cluster, kafka_cluster, broker) (last_over_time(kafka_ha_alert_planned{alertname="KafkaBrokerUnstable"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaBrokerUnstable"}[2m]) == 1)
+    labels: *warning
+    annotations:
+      summary: A broker pauses or restarts again and again.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker pauses or restarts again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+      <<: *texts
+
   # The exporter fires this when a broker responds, but has replicas outside the ISR.
   # Default wait: 2 min without progress; 15 min if progress is unknown.
   - alert: KafkaPartitionsUnderReplicated
@@ -398,6 +414,22 @@ groups:
       summary: The migration to KRaft cannot go on.
       description: |-
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+      <<: *texts
+
+  # The exporter fires this when a voter keeps being unresponsive, or has stopped three times in 10 minutes without a turn.
+  # Default wait: 25 s.
+  - alert: KafkaVoterUnstable
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster, address) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaVoterUnstable"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaVoterUnstable"}[5m])
+      ) > 0
+      unless on (job, namespace, cluster, kafka_cluster, address) min by (job, namespace, cluster, kafka_cluster, address) (last_over_time(kafka_ha_alert_state{alertname="KafkaVoterUnstable"}[2m])) == 0
+      unless on (job, namespace, cluster, kafka_cluster, address) (last_over_time(kafka_ha_alert_planned{alertname="KafkaVoterUnstable"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{alertname="KafkaVoterUnstable"}[2m]) == 1)
+    labels: *warning-quorum
+    annotations:
+      summary: A controller or a ZooKeeper server pauses or restarts again and again.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A controller or a ZooKeeper server pauses or restarts again and again. (address={{ $labels.address }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
   # The exporter fires this when more leaders were elected in 5 minutes than restarts explain.
@@ -560,6 +592,9 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
+- name: kafka-ha-kafka-2
+  interval: 5s
+  rules:
   # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
   # Default wait: 4 min.
   - alert: KafkaHaRemoteLogsNotRead

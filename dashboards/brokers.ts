@@ -18,7 +18,7 @@ export function brokers(): Dashboard {
         title: 'Which broker is down, and what would the next failure cost?',
         panels: [table(), availability(), margins()],
       },
-      { title: 'Is a broker slow?', panels: [responseTimes()] },
+      { title: 'Is a broker slow?', panels: [responseTimes(), episodes()] },
       { title: 'Which partitions, and since when?', panels: [partitions(), unhealthyOverTime()] },
       { title: 'Outage impact in the selected time range', panels: [withoutWrites(), unavailable(), failovers()] },
       { title: 'What changed?', panels: changes() },
@@ -90,6 +90,21 @@ function responseTimes(): AnyPanel {
       description:
         'The slowest of the last three probes, from the exporter that measures the least. A broker that needs over a second for 30 s is degraded. A broker that is down has a gap.',
       queries: [[minOf('kafka_ha_broker_response_seconds', 'broker'), 'broker {{broker}}']],
+    },
+    { unit: 's' },
+  )
+}
+
+function episodes(): AnyPanel {
+  const seconds = `increase(${select('kafka_ha_broker_episode_seconds_total')}[$__rate_interval])`
+  return graph(
+    {
+      width: 24,
+      height: 6,
+      title: 'Time in episodes',
+      description:
+        'The time in each interval in which a broker was unresponsive, slow, stalled, or stopped without a turn, from the exporter that has seen the least. Short pauses add up here.',
+      queries: [[over('min', ['broker'], seconds), 'broker {{broker}}']],
     },
     { unit: 's' },
   )

@@ -79,14 +79,14 @@ const mayImport = {
 
   'engine/': [],
   [lifecycle]: verdicts,
-  [store]: [...verdicts, 'engine/clock-steps.ts', sources],
+  [store]: [...verdicts, 'engine/clock-steps.ts', `${lifecycle}recovery.ts`, sources],
 
   // Options name alerts, and those are columns of the table of faults.
   'config/': [`${faults}alerts.ts`],
 
   'answers/incidents/': [...verdicts, lifecycle],
   [incidentLog]: [...judged, store],
-  'answers/advice/': [...verdicts, 'answers/incidents/exit-cause-text.ts'],
+  'answers/advice/': [...verdicts, 'answers/incidents/exit-cause-text.ts', 'answers/incidents/episode-text.ts'],
   [turns]: [...verdicts, store, net],
   [journal]: [...judged, store],
   'answers/may-stop/': [...judged, store, turns, journal],

@@ -41,6 +41,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     overload: onBuild('testbed/trials/overload/main.ts', 'brokers that respond to every request seconds late'),
     repair: onBuild('testbed/trials/repair/main.ts', 'an operator follows each step at once'),
     'own-connections': onBuild('testbed/trials/own-connections/main.ts', "only the exporter's connections fail"),
+    recurring: onBuild('testbed/trials/recurring/main.ts', 'faults that come and go'),
     alerts: onBuild('testbed/monitoring/matrix.ts', 'outages with a real Prometheus and Alertmanager'),
     upgrade: onBuild('testbed/monitoring/upgrade.ts', 'an upgrade and a rollback in the middle of an outage'),
     vmalert: onSource('test/outputs/rules/vmalert.ts', 'the rules on a real vmalert'),

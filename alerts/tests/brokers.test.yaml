@@ -3,6 +3,7 @@ evaluation_interval: 15s
 group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
+  - kafka-ha-kafka-2
   - kafka-ha-consumers
   - kafka-ha-exporter
 
@@ -170,6 +171,27 @@ tests:
       - expr: ALERTS{alertname="KafkaLogDirOffline",alertstate="firing"} + 0
         eval_time: 8m
         exp_samples: []
+
+  - name: 'KafkaBrokerUnstable: fires unless a second exporter sees no episodes'
+    interval: 15s
+    input_series:
+      - series: kafka_ha_alert_state{job="kafka",instance="a",broker="2",alertname="KafkaBrokerUnstable",agreement="all"}
+        values: 2x16
+      - series: kafka_ha_alert_firing{job="kafka",instance="a",broker="2",alertname="KafkaBrokerUnstable"}
+        values: 1x16
+      - series: kafka_ha_alert_state{job="kafka",instance="b",broker="2",alertname="KafkaBrokerUnstable",agreement="all"}
+        values: 0x7 2x8
+    promql_expr_test:
+      - expr: ALERTS{alertname="KafkaBrokerUnstable",alertstate="firing"} + 0
+        eval_time: 1m30s
+        exp_samples: []
+      - expr: ALERTS{alertname="KafkaBrokerUnstable",alertstate="firing"} + 0
+        eval_time: 3m30s
+        exp_samples:
+          - {
+              labels: '{alertname="KafkaBrokerUnstable",alertstate="firing",severity="warning",component="kafka",job="kafka",broker="2"}',
+              value: 1,
+            }
 
   - name: 'KafkaBrokerCrashLooping: fires, outlasts a gap in the series, resolves'
     interval: 15s

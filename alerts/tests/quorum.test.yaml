@@ -3,6 +3,7 @@ evaluation_interval: 15s
 group_eval_order:
   - kafka-ha-outage
   - kafka-ha-kafka
+  - kafka-ha-kafka-2
   - kafka-ha-consumers
   - kafka-ha-exporter
 

@@ -58,6 +58,7 @@ import { nothingRecognized, type Recognition } from './subjects/service/recognit
 import { noMigration, type MigrationMemory } from './subjects/migration/memory.ts'
 import type { ServerLifecycles } from './subjects/server-lifecycle/lifecycle.ts'
 import type { ServerLog } from './subjects/server-lifecycle/server-logs.ts'
+import type { EpisodeRecords } from './subjects/episodes/server-episodes.ts'
 
 /** The state accumulated from all facts so far. It is immutable: each new fact produces a new history. */
 export interface History extends Coordination {
@@ -130,6 +131,8 @@ export interface History extends Coordination {
    * because they use verdicts as evidence.
    */
   readonly lives: ServerLifecycles
+  /** The recent episodes of each server. The store advances them with each judgement, after the lifecycles. */
+  readonly episodes: EpisodeRecords
   /**
    * The newest list of consumer groups. It is kept however old it is, because it is the only way to name the stalled
    * groups while their coordinators are down.
@@ -196,6 +199,7 @@ export function firstHistory(now: Instant): History {
     logs: undefined,
     serverLogs: [],
     lives: new Map(),
+    episodes: new Map(),
     groups: undefined,
     groupUsages: noGroupUsages,
     stalledGroups: undefined,
@@ -214,6 +218,7 @@ export function forgetCluster(history: History): History {
     uncleanTopics: noUncleanTopics,
     topologyAt: undefined,
     slowPeriods: noSlowPeriods,
+    episodes: new Map(),
     runningUnreachable: noneRunningUnreachable,
     quorums: forgetKraftVoters(history.quorums),
     migration: noMigration,

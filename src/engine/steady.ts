@@ -35,6 +35,9 @@ const noBrokerIsSuspected: Rule = ({ history: { degradation } }) =>
 
 const noBrokerIsSlow: Rule = ({ history }) => history.slowPeriods.size === 0
 
+const noServerIsUnstable: Rule = ({ history }) =>
+  [...history.episodes.values()].every(({ instability }) => instability === undefined)
+
 const allRequestsAreAnswered: Rule = ({ history }) => history.liveness?.unanswered === undefined
 
 const allSourcesAgree: Rule = ({ history: { disagreements, znodeDisagreements } }) =>
@@ -61,6 +64,7 @@ const rules: readonly Rule[] = [
   allReplicasAreInSync,
   noBrokerIsSuspected,
   noBrokerIsSlow,
+  noServerIsUnstable,
   allRequestsAreAnswered,
   allSourcesAgree,
   noCheckIsPending,

@@ -6,6 +6,7 @@
  * keeps each source's newest repeat, and catches up before anything else happens: a new fact, a request, or a fact
  * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { ClientFiles } from '../model/settings/client-files.ts'
 import type { GroupLimits } from '../model/settings/group-limits.ts'
 import type { Clock, Instant } from '../model/time/instant.ts'
@@ -46,6 +47,9 @@ import { applyNewFact } from './update/apply-fact.ts'
 import { nextLifecycles } from './tracking/server-lifecycle/lifecycles.ts'
 import { nextRepeatedErrors } from './tracking/repeated-errors.ts'
 import type { Situation } from './situation.ts'
+import { nextEpisodeRecords } from './tracking/episodes/episodes.ts'
+import { haveAllRecovered, pagesAmong } from './tracking/alert-lifecycle/recovery.ts'
+import type { AlertSubject } from './tracking/faults/alerts.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant
@@ -64,6 +68,7 @@ export interface State extends WithClockSteps {
   /** Source name -> status, in the order in which the sources were added. */
   readonly sources: ReadonlyMap<string, SourceStatus>
   readonly repeatedErrors?: Situation['repeatedErrors']
+  readonly recoveredAlerts?: Situation['recoveredAlerts']
 }
 
 export interface StoreOptions {
@@ -158,6 +163,8 @@ export class Store {
   /** Conditions restored from the state file that have not been confirmed since the start. */
   #restoredConditions: readonly ConditionState[] = []
   #startupEndsAt = -Infinity
+  /** The critical alerts that are firing. */
+  #pages: readonly AlertSubject[] = []
   /** Judgements may be postponed before this time (`mono` ms), unless a fact goes stale. */
   #steadyUntil = -Infinity
   /** Each source's newest repeat that has not been judged yet, in the order of arrival. */
@@ -280,6 +287,15 @@ export class Store {
 
   setPods(pods: ServerPods | undefined): void {
     this.#restore({ pods })
+    this.tick()
+  }
+
+  /** Takes the alerts that the outputs have firing, because the status is not OK while a critical one outlasts its fault. */
+  setFiringAlerts(firing: readonly AlertSubject[]): void {
+    const pages = pagesAmong(firing)
+    if (isDeepStrictEqual(pages, this.#pages)) return
+    this.catchUp()
+    this.#pages = pages
     this.tick()
   }
 
@@ -455,10 +471,11 @@ export class Store {
     this.#restoredConditions = this.#restoredConditions.filter(
       (restored) => isStarting && !conditions.some((current) => current.holds && isSameCondition(current, restored)),
     )
-    const situation = { at, view: fresh, history, judgement, conditions, turns, podRestarts }
+    const situation = withEpisodes({ ...facts, conditions, turns, podRestarts }, before.at)
     const ledger = nextLedger(before.ledger, before, situation)
     const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
-    const judged = { ...before, ...situation, failovers, ledger, sources }
+    const tracked = { ...before, ...situation, failovers, ledger, sources }
+    const judged = { ...tracked, recoveredAlerts: haveAllRecovered(this.#pages, tracked) ? this.#pages : undefined }
     const repeatedErrors = nextRepeatedErrors(judged)
     this.#state = repeatedErrors === before.repeatedErrors ? judged : { ...judged, repeatedErrors }
     for (const listener of this.#listeners) listener(this.#state, before)
@@ -491,6 +508,12 @@ function judgeWithLifecycles(before: State, view: View, known: History, at: Inst
   if (lifecycles === known.lives) return { history: known, judgement }
   const history = { ...known, lives: lifecycles }
   return { history, judgement: judge(view, history, at) }
+}
+
+function withEpisodes<Known extends Situation>(situation: Known, previousAt: Instant): Known {
+  const { history } = situation
+  const episodes = nextEpisodeRecords(situation, previousAt.mono)
+  return episodes === history.episodes ? situation : { ...situation, history: { ...history, episodes } }
 }
 
 /** Until when (`mono` ms) the judgements after this state may be postponed. */

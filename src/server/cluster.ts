@@ -277,6 +277,12 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     contain('incidents', () => incidents.tick(alerts !== undefined))
     contain('alerts', () => (sending = alerts?.tick(store.state)))
     contain('alerts', () => forRules.tick(store.state))
+    contain('verdicts', () =>
+      store.setFiringAlerts([
+        ...forRules.held.reported.filter(({ isFiring }) => isFiring),
+        ...(alerts?.openAlerts ?? []),
+      ]),
+    )
     return Promise.allSettled([sending])
   }
   const logFollowedLogs = (): void => {

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import type { Violation } from './checker.ts'
 import { searchConsumers, traceConsumers } from './consumers/search.ts'
 import { drawStory } from './draw.ts'
+import { drawRecurring } from './draw-recurring.ts'
 import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
@@ -17,8 +18,8 @@ import { Tally } from './tally.ts'
 import { varied } from './variations.ts'
 import { YesShare } from './yes-share.ts'
 
-const usage = `npm run trial -- simulate [--operations|--turns|--starts|--restarts] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
-npm run trial -- simulate [--operations|--turns|--starts|--restarts] --trace SEED|NAME|FILE
+const usage = `npm run trial -- simulate [--operations|--turns|--starts|--restarts|--recurring] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
+npm run trial -- simulate [--operations|--turns|--starts|--restarts|--recurring] --trace SEED|NAME|FILE
 npm run trial -- simulate --consumers [--stories N] [--seed S] [--only TEXT] [--trace SEED]
 
   --consumers  a seed draws a consuming application, which a calm and a disturbed exporter watch
@@ -26,6 +27,7 @@ npm run trial -- simulate --consumers [--stories N] [--seed S] [--only TEXT] [--
   --turns      a seed draws a short story of competing turns, turns just after a fault, and failing logins
   --starts     a seed draws restarts that fail, second processes and missed log lines
   --restarts   a seed draws a story in which the exporter restarts with its state file
+  --recurring  a seed draws a fault that comes and goes with a random period, or work that resembles one
   --varied     varies every story, and not half of them: small clusters, failed starts, restarts of the exporter
   --plain      varies no story
   --share      also counts the safe stops that get a yes, and lists why the others do not
@@ -47,6 +49,7 @@ const { values } = parseArgs({
     turns: { type: 'boolean', default: false },
     starts: { type: 'boolean', default: false },
     restarts: { type: 'boolean', default: false },
+    recurring: { type: 'boolean', default: false },
     plain: { type: 'boolean', default: false },
     varied: { type: 'boolean', default: false },
     share: { type: 'boolean', default: false },
@@ -60,7 +63,8 @@ const { values } = parseArgs({
 })
 
 const drawPlain = values.operations ? drawLife : values.turns ? drawTurns : values.starts ? drawStarts : drawStory
-const draw = values.restarts ? drawRestart : values.plain ? drawPlain : varied(drawPlain, values.varied)
+const drawUnvaried = values.restarts ? drawRestart : values.recurring ? drawRecurring : undefined
+const draw = drawUnvaried ?? (values.plain ? drawPlain : varied(drawPlain, values.varied))
 
 async function traceStory(name: string): Promise<number> {
   if (values.consumers) return traceConsumers(Number(name), print)

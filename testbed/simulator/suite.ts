@@ -1,4 +1,5 @@
 /** The random stories of `npm run suite -- long`. In batches, so that none comes near the timeout on a busy machine. */
+import { drawRecurring } from './draw-recurring.ts'
 import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
@@ -24,4 +25,6 @@ export const batches = [
   { kind: 'varied turns', draw: varied(drawTurns, true), seed: 101, stories: 10 },
   { kind: 'restarts', draw: drawRestart, seed: 1, stories: 20 },
   { kind: 'restarts', draw: drawRestart, seed: 21, stories: 10 },
+  { kind: 'recurring faults', draw: drawRecurring, seed: 1, stories: 6 },
+  { kind: 'recurring faults', draw: drawRecurring, seed: 7, stories: 6 },
 ] as const

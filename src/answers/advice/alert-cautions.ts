@@ -134,6 +134,7 @@ const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   KafkaBrokerNotAcceptingConnections: [askFirst],
   // The exporter's own text has this caution already, with its duration.
   KafkaBrokerCrashLooping: [{ ...askFirst, given: () => [] }],
+  KafkaBrokerUnstable: [askFirst],
   KafkaPartitionsUnderReplicated: [askFirst],
   KafkaLogDirOffline: [askFirst],
   KafkaBrokerDegraded: [askBeforeAnyStop],

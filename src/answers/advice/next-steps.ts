@@ -79,6 +79,8 @@ import {
 import { migrationStep } from './migration-steps.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
 import { currentAttempt, isStarting } from '../../engine/questions/servers/exits.ts'
+import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
+import { unstableStep } from './unstable-steps.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 
@@ -90,6 +92,7 @@ export interface Problem {
   readonly quorum?: QuorumKind
   readonly disk?: DiskProblem
   readonly migration?: MigrationProblemName
+  readonly unstable?: UnstableServer
   readonly deferral?: Deferral | undefined
   readonly steps: readonly Step[]
 }
@@ -226,6 +229,7 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
   log_dir_offline: { plan: logDirs, cautions: ofLogDir },
   disk_filling: { plan: logDirs, cautions: none },
   replicas_offline: { plan: logDirs, cautions: ofLogDir },
+  broker_unstable: { plan: ofUnstable, cautions: none },
   throttled: { plan: together(throttleSteps), cautions: none },
   catching_up: { plan: (situation, faults) => faults.flatMap((fault) => catchingUp(situation, fault)), cautions: none },
   voters_missing: {
@@ -237,6 +241,7 @@ const planners: { readonly [Kind in ProblemKind]: ProblemPlanner<Kind> } = {
       }),
     cautions: none,
   },
+  voter_unstable: { plan: ofUnstable, cautions: none },
   controller_disputed: {
     plan: (_, faults) =>
       faults.map(({ detail: { byBrokers, inZookeeper } }) => ({
@@ -545,6 +550,12 @@ function ofMigration(
     migration: detail.name,
     steps: [migrationStep(detail, situation)],
   }))
+}
+
+function ofUnstable(_: Situation, faults: ShownFaults<'broker_unstable' | 'voter_unstable'>): readonly ProblemPlan[] {
+  return faults.flatMap(({ brokers, detail }) =>
+    detail === undefined ? [] : [{ brokers, unstable: detail, steps: [unstableStep(detail)] }],
+  )
 }
 
 function minIsrRaised({ judgement }: Situation): readonly Step[] {

@@ -54,6 +54,7 @@ import { hasJustReturned } from '../../engine/questions/servers/exits.ts'
 import { isQuorumUnproven, lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { noRestartWithoutQuorum, sparedBrokers } from './shared-cautions.ts'
 import { withRepeatedError } from './repeated-error-text.ts'
+import { restartLoopWords, unstableWords } from './unstable-steps.ts'
 
 interface Row {
   /**
@@ -493,6 +494,8 @@ export const reasons: Readonly<Record<StepReason, Row>> = {
   not_fetched_from: { why: 'Followers stopped fetching from the broker.', words: degradedWords('not_fetched_from') },
   isolated: { why: 'Replication to and from the broker stopped.', words: degradedWords('isolated') },
   slow: { why: 'Requests take much longer than usual.', words: degradedWords('slow') },
+  unstable: { why: 'Clients wait during each pause.', words: unstableWords },
+  restart_loop: { why: 'Each stop moves leaders and costs redundancy.', words: restartLoopWords },
   isr_flapping: { why: 'Replicas keep dropping out of ISRs.', words: degradedWords('isr_flapping') },
 }
 

@@ -133,6 +133,10 @@ export type StepReason =
   | 'no_majority'
   /** The same fatal error ends each process of this voter. */
   | 'keeps_exiting'
+  /** The server is unresponsive, slow or stalled again and again. */
+  | 'unstable'
+  /** The server is stopped again and again, without a turn. */
+  | 'restart_loop'
   /** The ZooKeeper server runs on its own, beside other servers of its ensemble. */
   | 'standalone'
   /** Waiting has been the only step for longer than any wait should take. */

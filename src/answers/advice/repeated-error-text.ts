@@ -41,6 +41,8 @@ const symptoms: ReadonlySet<StepReason> = new Set([
   'isolated',
   'slow',
   'isr_flapping',
+  'unstable',
+  'restart_loop',
   'not_catching_up',
   'out_of_sync',
   'link',

@@ -18,7 +18,7 @@ import {
   were,
   type ServerIdentity,
 } from './failure-text.ts'
-import { inBrackets, originKinds } from './origins.ts'
+import { inBrackets, isOfInstability, originKinds } from './origins.ts'
 import {
   briefMs,
   hasOutlastedTurn,
@@ -195,7 +195,7 @@ function ofFault(fault: FaultPeriod): Seen {
   const textFor: CandidateCause['textFor'] = (servers) => began(serversByKindText(servers), fault, were(servers))
   const candidate = { from, until, textFor, fault }
   if (kind === 'voter_missing') return { ...candidate, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
-  if (isOfCertificate(fault)) {
+  if (isOfCertificate(fault) || isOfInstability(fault)) {
     const [server, id] = subject.split(' ') as [ServerIdentity['kind'], string]
     const isBootstrap = server === 'broker' && id.includes(':')
     return isBootstrap

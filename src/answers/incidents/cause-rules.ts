@@ -8,6 +8,7 @@ import { evidenceRanks } from './cause-traits.ts'
 import { briefMs, hasExplanation, isPlanned, lengthOf, type RecordFacts } from './record.ts'
 import { simultaneousWithinMs } from './story.ts'
 import { isOfDisk, shareServer, traitsOf, type CandidateCause } from './candidate-causes.ts'
+import { isOfInstability } from './origins.ts'
 
 /**
  * Replication takes up to this long to resume once a broker or the controller is back. The value is a choice: less
@@ -45,6 +46,14 @@ const symptomRules = {
     traitsOf(symptom).evidence !== 'diagnosis' &&
     rankOf(fault) > rankOf(symptom) &&
     symptom.seenUntil <= expectedUntil(symptom, fault) + resumeMs,
+
+  /** The failures of an unstable server say more than that it was unstable, and their clause has their number. */
+  failedRepeatedly: (symptom, fault) =>
+    isOfInstability(symptom) &&
+    fault.kind !== 'unconfirmed' &&
+    fault.serverFailure !== undefined &&
+    hasExplanation(fault.serverFailure) &&
+    shareServer(symptom, fault),
 
   /**
    * A broker's failure explains its missing session: a restarted broker is not listed until it has caught up with the

@@ -49,6 +49,7 @@ import {
   type CandidateCause,
 } from './candidate-causes.ts'
 import { worstRun, worstText } from './worst.ts'
+import { isOfInstability } from './origins.ts'
 
 /** `now` is the time of the last observation. Whatever an open record shows until then still lasts. */
 export function describeIncident(
@@ -137,7 +138,9 @@ export function incidentKindOf(record: IncidentRecord, now: number): Incident['k
   if (diagnose(record).roots.some(blocksClients)) return 'outage'
   if (isMaintenance(record, now)) return 'maintenance'
   if (hasImpact(impact.runs, minImpactMs) || record.isDisruptive || isDataAtRisk(dataLoss)) return 'outage'
-  const hasSeenFault = diagnose(record).roots.some((root) => isOfDisk(root) || root.fault?.kind === 'voter_missing')
+  const hasSeenFault = diagnose(record).roots.some(
+    (root) => isOfDisk(root) || root.fault?.kind === 'voter_missing' || isOfInstability(root),
+  )
   const isOnlyUnreachable =
     degraded.length === 0 && !hasSeenFault && losses.every((failure) => isUnconfirmed(failure, record))
   return unconfirmed.length + losses.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'

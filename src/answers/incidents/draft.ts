@@ -4,7 +4,7 @@
  */
 import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import type { Event } from '../../model/records/incident.ts'
-import { serverListText, type ServerName } from '../../model/records/turns.ts'
+import { serverListText, serverText, type ServerName } from '../../model/records/turns.ts'
 import { isOwnHostAlone } from '../../engine/questions/servers/hosts.ts'
 import { endBeforeVerdictOf } from '../../engine/tracking/failovers/ended-hang.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
@@ -12,7 +12,7 @@ import { dataLossCheckOf } from '../../engine/tracking/failovers/recovery-proofs
 import { certainImpactOf } from './certain-impact.ts'
 import { ClientImpact, type ImpactTiming, type SavedImpact } from './client-impact.ts'
 import { confirmationOf, type UnconfirmedFailure } from './confirmation.ts'
-import { crashLoopStart } from './crash-loop.ts'
+import { instabilityStart } from './repeats.ts'
 import type { Confirmation, Failover } from '../../engine/records/failovers.ts'
 import { isFinal, isPresumedReal, isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
 import { nextDegraded, nextFaults, nextServerFailures } from './episodes.ts'
@@ -37,6 +37,8 @@ import {
 import { affectsClients, type ObservedSituation, type ImpactSample } from './sample.ts'
 import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import { isUncheckedReplacement } from '../../engine/tracking/transitions.ts'
+import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { episodesClause } from './episode-text.ts'
 
 /** The parts of a draft that are plain data. */
 export interface DraftFacts extends Omit<
@@ -53,7 +55,8 @@ export interface DraftFacts extends Omit<
   /** When a server last failed, or the impact on clients last began or ended. */
   readonly changedAt: number
   /**
-   * The time of the first failure in a failed broker's crash loop. All incidents since that time are joined into one.
+   * When the first episode of an unstable server began. All incidents since that time are joined into one. The key has its
+   * name from the state files of earlier releases.
    */
   readonly crashLoopFrom?: number | undefined
   /** The hash of leaders, ISRs and exits (fingerprint.ts) in the last sample that knew the partitions. */
@@ -86,6 +89,8 @@ interface Refuted {
  * The value is a choice: less would list those drops, and more would hide real under-replication.
  */
 const minSymptomMs = 30_000
+
+const maxUnstableNotes = 5
 
 const lateIsrNote =
   'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
@@ -244,7 +249,7 @@ export class IncidentDraft {
       losses: failures,
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
-      crashLoopFrom: this.#facts.crashLoopFrom ?? crashLoopStart(state),
+      crashLoopFrom: this.#facts.crashLoopFrom ?? instabilityStart(state),
       // Skip the conditions in `urgentParts`. Each of them also makes its general condition overdue, and only the
       // general condition takes maintenance into account.
       wasOverdue:
@@ -254,6 +259,7 @@ export class IncidentDraft {
     })
     if (this.#facts.wasUnderMinIsr !== true && isRejectingWrites(state))
       this.change({ wasUnderMinIsr: true, underMinIsrAt: sample.at - minImpactMs })
+    this.#noteInstabilities(state)
     if (isOwnHostAlone(state)) this.addNote(ownHostNote)
     if (state.failovers.records.some((record) => record.until === undefined && isPartlyRefuted(record)))
       this.addNote(partlyRefutedNote)
@@ -348,6 +354,15 @@ export class IncidentDraft {
     if (gap === undefined) return
     const haveServersChanged = losses.some(({ lostAt, backAt = lostAt }) => backAt > gap.from)
     this.#hasChangedSinceGap ||= haveServersChanged || (before !== undefined && before !== fingerprint)
+  }
+
+  /** Keeps one note for each unstable server, with the figures that the status last gave. */
+  #noteInstabilities(state: ObservedSituation): void {
+    for (const server of unstableServers(state).slice(0, maxUnstableNotes)) {
+      const opening = `At the last count, ${serverText(server)} `
+      const others = this.#facts.notes.filter((note) => !note.startsWith(opening))
+      this.change({ notes: [...others, `${opening}${episodesClause(state, server)}.`] })
+    }
   }
 
   #followDemotions(
@@ -452,7 +467,7 @@ export class IncidentDraft {
     const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
     const minMs = isFault ? minImpactMs : minOutageMs
     const isSerious = this.unconfirmedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
-    return isDown || isLasting || isSerious || degraded.length > 0
+    return isDown || isLasting || isSerious || degraded.length > 0 || this.#facts.crashLoopFrom !== undefined
   }
 }
 

@@ -17,6 +17,8 @@ import {
 import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { workedAgain, type CauseTraits } from './cause-traits.ts'
+import { unstableServers, type UnstableServer } from '../../engine/tracking/faults/unstable.ts'
+import { wallOf } from '../../model/time/instant.ts'
 
 interface FaultOccurrence {
   /** For a link: the follower, then the leader. For a quorum: the brokers that are voters. */
@@ -107,6 +109,22 @@ const ofCertificate = {
 } as const
 const ofServerCertificate = { ...ofCertificate, opensIncident: true, blocks: 'new TLS connections' } as const
 
+/** The subject is the server's kind and id, such as `broker 2`. The incident stays open between the episodes. */
+const ofInstability = (pattern: UnstableServer['pattern']) =>
+  ({
+    evidence: 'symptom',
+    find: (situation: Situation) =>
+      unstableServers(situation)
+        .filter((server) => server.pattern === pattern)
+        .map(({ kind, id, from }) => ({ subject: `${kind} ${id}`, since: wallOf(from, situation.at) })),
+    isChecked: byMetadata,
+    ended: workedAgain,
+    opensIncident: true,
+  }) as const
+
+export const isOfInstability = ({ kind }: { readonly kind: string }): boolean =>
+  kind === 'unstable' || kind === 'restart_loop'
+
 const asCause = {
   log_dir_offline: [
     {
@@ -152,6 +170,10 @@ const asCause = {
       ended: (servers) => `${servers} took new connections again`,
       opensIncident: true,
     },
+  ],
+  broker_unstable: [
+    { ...ofInstability('pauses'), kind: 'unstable', began: (servers) => `${servers} kept pausing` },
+    { ...ofInstability('restarts'), kind: 'restart_loop', began: (servers) => `${servers} kept restarting` },
   ],
   cannot_connect: noCause,
   address_wrong: [
@@ -279,6 +301,7 @@ const asCause = {
   broker_degraded: ofServer,
   maintenance: ofServer,
 
+  voter_unstable: included,
   replicas_offline: included,
   replicas_stuck: included,
   no_elections: included,
@@ -313,6 +336,7 @@ const asCause = {
   canary_records_lost: effect,
   unclean_election: effect,
   outage_unresolved: effect,
+  recovered: effect,
 
   never_writable: noCause,
   unneeded_quorum_lost: noCause,

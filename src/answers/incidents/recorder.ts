@@ -3,7 +3,7 @@
  * days of records. There is one incident at a time, so everything that overlaps belongs to the same one.
  *
  * Example: a broker crashes at 0 s and is in sync again at 60 s, which closes the incident. A fault at 70 s reopens it,
- * and one at 80 s begins the next. Without either, it stays a draft until 180 s, in case lost records are found.
+ * and one at 80 s begins the next, unless it is a repeat (repeats.ts). Without either, it stays a draft until 180 s, in case lost records are found.
  *
  * The limits below are choices, not measurements.
  */
@@ -14,7 +14,7 @@ import type { ServerName } from '../../model/records/turns.ts'
 import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../../model/time/time-shift.ts'
 import { AvailabilityRecorder } from './availability.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
-import { recordsSince, unstableSince } from './crash-loop.ts'
+import { awaitsRepeat, continuedRecords } from './repeats.ts'
 import { describeIncident, incidentKindOf } from './describe.ts'
 import { IncidentDraft, isDataAtRisk, type SavedDraft } from './draft.ts'
 import { isStillDown } from '../../engine/tracking/failovers/confirmation.ts'
@@ -99,11 +99,6 @@ export class IncidentRecorder {
   #observedSince: number | undefined
   /** When the cluster was first proven healthy since `#observedSince`. */
   #provenAt: number | undefined
-  /**
-   * The time of the first failure among the brokers that have not been stable since they failed. The records from that
-   * time on may yet be joined into a crash loop.
-   */
-  #unstableSince = Infinity
   #prunedAt = -Infinity
   readonly #clock = new ClockFollower()
   /** The time (`mono` ms) since which this process has seen no step of the system clock. */
@@ -142,7 +137,6 @@ export class IncidentRecorder {
     const now = state.at.wall
     this.#followClock(state)
     if (this.#isCalm(state, before)) return
-    this.#unstableSince = unstableSince(state)
     // The previous state counts as observed, even if `#isCalm` skipped its sample.
     const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
     const previousAt = this.#isRunning && now - observedAt <= maxJudgementGapMs ? this.#sampledAt : undefined
@@ -226,9 +220,8 @@ export class IncidentRecorder {
     }
   }
 
-  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, state?: ObservedSituation): void {
+  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined): void {
     this.#finished = finished.slice(-maxIncidentRecords)
-    this.#unstableSince = state === undefined ? Infinity : unstableSince(state)
     this.#resume(progress)
     this.#isRunning = false
     this.#observedSince = undefined
@@ -416,7 +409,7 @@ export class IncidentRecorder {
   }
 
   /**
-   * The finished records and the draft, which is joined to the earlier records of its rolling restart or crash loop.
+   * The finished records and the draft, which is joined to the earlier records of its rolling restart or repeated fault.
    * Each call decides that anew: a stop that proves to be no restart becomes an incident of its own again.
    */
   #records(): readonly IncidentRecord[] {
@@ -426,8 +419,8 @@ export class IncidentRecorder {
     const previous = this.#finished.at(-1)
     const isJoined =
       previous !== undefined && own.from >= (previous.until ?? 0) && continuesRollingRestart(previous, own, now)
-    const ofLoop = recordsSince(this.#draft.facts.crashLoopFrom, this.#finished, own)
-    const earlier = ofLoop.length === 0 && isJoined ? [previous] : ofLoop
+    const continued = continuedRecords(this.#finished, own, this.#draft.facts.crashLoopFrom)
+    const earlier = continued.length === 0 && isJoined ? [previous] : continued
     const record = earlier.reduceRight((later, other) => joined(other, later), own)
     const { from, until = now } = record
     const marginMs = (until - from) * timelineMargin
@@ -439,10 +432,12 @@ export class IncidentRecorder {
     const now = this.#sampledAt ?? record.from
     if (record.until === undefined) return describeIncident(record, now)
     const isDraft = !this.#finished.includes(record)
-    const mayJoinLoop = record.until >= this.#unstableSince && record.test === undefined
+    const mayBeJoined = this.#finished.some((other) => other.from <= record.from && awaitsRepeat(other, now))
     return describeFinished(
       record,
-      isDraft || mayJoinLoop || (record === this.#finished.at(-1) && awaitsNextRestart(record, now)),
+      isDraft ||
+        (mayBeJoined && record.test === undefined) ||
+        (record === this.#finished.at(-1) && awaitsNextRestart(record, now)),
     )
   }
 

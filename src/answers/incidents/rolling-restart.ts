@@ -30,6 +30,7 @@ import { maxFailoverMs, simultaneousWithinMs } from './story.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
+import { isOfInstability } from './origins.ts'
 
 type Record = Omit<IncidentRecord, 'lanes'>
 
@@ -102,7 +103,7 @@ export function hasOnlyRestarts(record: Record, now: number): boolean {
   const { losses, dataLoss } = record
   if (losses.length === 0 || !losses.every((failure) => isRestart(failure, losses, now)) || isDataAtRisk(dataLoss))
     return false
-  if (hasLostMajority(record, now)) return false
+  if (hasLostMajority(record, now) || record.faults?.some(isOfInstability) === true) return false
   const { roots, unexplainedFrom } = diagnose(record)
   return (
     unexplainedFrom === undefined && roots.length > 0 && roots.every(({ serverFailure }) => serverFailure !== undefined)

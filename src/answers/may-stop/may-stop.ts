@@ -316,6 +316,8 @@ const costsOfAnyRestart: readonly ObjectionCause[] = [
   'canary_failing',
   'progress_unknown',
   'open_fault',
+  'just_recovered',
+  'unstable_server',
   'slow_broker',
   'slow_response',
   'migration_repair',

@@ -49,6 +49,9 @@ import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 import { cannotStart, mayBeStarting, wasSeenToExit } from '../../engine/questions/servers/exits.ts'
 import { failureClause } from '../advice/lifecycle-text.ts'
 import { allProcesses } from '../../engine/questions/servers/processes.ts'
+import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { unstableClause } from '../advice/unstable-steps.ts'
+import { stillFiringClause } from '../advice/still-firing.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',
@@ -324,6 +327,16 @@ const sentences: Readonly<Record<ObjectionCause, (phrases: Phrases) => Objection
   },
   open_fault: ({ objection: { clause = '', brokers: ids }, brokers: names }) => ({
     text: ids === undefined ? clause : `this stop relies on ${names} (${clause})`,
+  }),
+  unstable_server: ({ state }) => ({
+    text: unstableServers(state)
+      .slice(0, maxFailedServers)
+      .map((server) => unstableClause(state, server))
+      .join('; '),
+    todo: 'Follow the next steps on the status page first.',
+  }),
+  just_recovered: ({ state }) => ({
+    text: `the cluster has only just recovered, and ${stillFiringClause(state.recoveredAlerts ?? [])}`,
   }),
   slow_broker: (phrases) => ({
     text: `${phrases.brokers} ${phrases.ofBrokers('responds', 'respond')} slowly, and would get more load`,

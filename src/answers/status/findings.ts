@@ -23,9 +23,9 @@ const maxFindings = 20
 /** The findings, worst first. Within one severity, causes come before their effects. */
 export function findingsOf(state: State, option = asFlag): readonly TypedFinding[] {
   const faults = ofFaults(state, option)
-  const isCalm = faults.every(({ severity }) => severity === 'note')
-  // Maintenance comes last, so that it never hides another warning.
-  const planned = faults.filter(({ kind }) => kind === 'maintenance')
+  const isCalm = faults.every(({ kind, severity }) => severity === 'note' || kind === 'recovered')
+  // Maintenance and a recovery come last, so that they never hide another warning.
+  const planned = faults.filter(({ kind }) => kind === 'maintenance' || kind === 'recovered')
   const found = [...faults.filter((each) => !planned.includes(each)), ...(isCalm ? lostMargin(state) : [])]
   const errors = errorFindingsOf(state, found)
   const isOutage = found.some(({ severity }) => severity === 'critical')

@@ -28,6 +28,7 @@ import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
 import { exitingVoters } from '../../engine/questions/quorum/exiting-voters.ts'
 import { votersOf } from '../../engine/questions/servers/repeated-errors.ts'
+import { recoveredText } from './recovered.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
@@ -153,6 +154,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
     },
   ],
   min_isr_restored: each(unknowns.minIsrRestoredText),
+  recovered: each(recoveredText),
 }
 
 /** Within one severity, these come before the faults that have steps. */

@@ -23,6 +23,8 @@ import { controllerIdAt, kraftVoters } from '../../engine/questions/servers/cont
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import { brokerText, quorumStatuses, type ServerStatus } from './servers.ts'
 import { answerText } from '../may-stop/stop-text.ts'
+import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { episodesClause } from '../incidents/episode-text.ts'
 
 export type NodeLevel = ServerLevel
 
@@ -93,6 +95,7 @@ const stateWords: Readonly<Record<BrokerCondition['kind'] | MemberCondition['kin
   out_of_sync: 'out of sync',
   catching_up: 'catching up',
   crash_loop: 'crash loop',
+  unstable: 'unstable',
   no_new_connections: 'no new connections',
   not_in_quorum: 'not in quorum',
   not_serving: 'not serving',
@@ -136,6 +139,8 @@ interface ConditionText {
 function explain(state: State, id: number, kind: BrokerCondition['kind'], lag: ReplicaLag | undefined): ConditionText {
   if (kind === 'up') return {}
   if (kind === 'crash_loop') return { detail: `Up, but has failed ${crashLoopOf(state, id)?.failures ?? 0} times` }
+  const unstable = unstableServers(state).find((server) => server.kind === 'broker' && server.id === String(id))
+  if (kind === 'unstable' && unstable !== undefined) return { detail: `Up, but ${episodesClause(state, unstable)}` }
   if (kind === 'not_in_quorum') return { detail: 'Its controller does not follow the quorum leader' }
   if (kind === 'out_of_sync' || kind === 'catching_up') return { detail: outOfSyncText(state, id, lag) }
   const problem = kind === 'disk' ? state.judgement.disks.find(({ broker }) => broker === id) : undefined

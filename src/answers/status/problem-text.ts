@@ -53,6 +53,7 @@ import { cannotStart } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from '../advice/lifecycle-text.ts'
 import { withQuote } from '../advice/repeated-error-text.ts'
 import { absentVotersOf } from '../../engine/questions/servers/repeated-errors.ts'
+import { unstableClause } from '../advice/unstable-steps.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
@@ -102,6 +103,11 @@ const offlineLogDir: ProblemText = (_, { disk }) => ({
 const ofMigration: ProblemText = (situation, { migration }) => ({
   text: migration === undefined ? '' : migrationSentence(migration, situation),
 })
+
+const ofUnstable: ProblemText = (situation, { unstable, serves }) => {
+  const clause = unstable === undefined ? '' : `${unstableClause(situation, unstable)}.`
+  return { text: serves ? `Serving, but ${clause}` : capitalize(clause) }
+}
 
 const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   certificate_expired: (situation) => ({ text: certificateProblemText(rejectedCertificates(situation)) }),
@@ -287,6 +293,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const text = `${underReplicatedClause(situation)}.`
     return { text: degraded(situation, serves, text), figures: replicaLagSentences(situation) }
   },
+  broker_unstable: ofUnstable,
+  voter_unstable: ofUnstable,
   voters_exiting: (situation) => ({ text: exitingVotersText(situation) }),
   stray_logs: (_, { brokers: ids }) => ({
     text: `${capitalize(brokers(ids))} renamed partitions to *-stray, because the controllers no longer know them.`,

@@ -2,6 +2,7 @@
  * The severities of faults, and the state of the timed kinds of fault (conditions), whose duration is tracked.
  * tracking/faults/ has the table of all kinds.
  */
+import type { Episode } from '../subjects/episodes/recurrence.ts'
 
 /** Worst first. `unknown` means that the exporter cannot determine the state. A `note` is information, and never alerts. */
 export const severities = ['critical', 'unknown', 'warning', 'note'] as const
@@ -31,6 +32,11 @@ export type ConditionName =
   | 'controller_down'
   | 'cannot_connect'
 
+export interface FiringAlert {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+}
+
 /** The state of one condition, and how long the condition has held. */
 export interface ConditionState {
   readonly condition: ConditionName
@@ -57,11 +63,5 @@ export interface ConditionState {
   /** For an outage of partitions that is or was overdue: the number of topics that ACLs hid before. */
   readonly hiddenBefore?: number | undefined
   /** For `writes_stalled`: the recent periods in which the condition held, including the current one. */
-  readonly periods?: readonly Period[]
-}
-
-/** Both times are `mono` ms. */
-interface Period {
-  readonly from: number
-  readonly to: number
+  readonly periods?: readonly Episode[]
 }

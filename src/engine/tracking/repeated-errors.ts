@@ -153,7 +153,7 @@ function faultStarts(state: Watched): ReadonlyMap<ServerLifecycle, number> {
     for (const fault of faults)
       for (const lifecycle of serversOf(state, fault)) starts.set(lifecycle, (fault.since ?? state.at.mono) - leadMs)
   }
-  add(longDetectionMs, holding('quorum_unstable', 'broker_crash_loop'))
+  add(longDetectionMs, holding('quorum_unstable', 'broker_crash_loop', 'broker_unstable', 'voter_unstable'))
   add(isrDetectionMs, holding('under_replicated', 'link_broken', 'replicas_stuck', 'isr_not_expanding'))
   add(detectionMs, holding('broker_degraded', 'broker_unregistered', 'no_new_connections', 'request_unanswered'))
   add(detectionMs, shownFaults(state, ['writes_stalled', 'canary_failing', 'unreachable_leader']))
@@ -165,6 +165,9 @@ function faultStarts(state: Watched): ReadonlyMap<ServerLifecycle, number> {
 }
 
 function serversOf(state: Watched, { kind, brokers = [], subject, detail }: Fault): readonly ServerLifecycle[] {
+  const address = kind === 'voter_unstable' ? subject['address'] : undefined
+  if (address !== undefined)
+    return [...state.history.lives.values()].filter((server) => server.kind !== 'broker' && server.id === address)
   // The fault lists the followers, but it is their leader that fails.
   const ids =
     kind === 'isr_not_expanding'

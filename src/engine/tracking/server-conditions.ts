@@ -17,10 +17,11 @@ import {
 import { isContradicted } from '../questions/servers/reachability.ts'
 import { lifecycleOf } from '../questions/servers/exits.ts'
 import type { ServerLifecycle } from '../subjects/server-lifecycle/lifecycle.ts'
+import { episodesOf } from '../questions/servers/unstable.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 
-type SharedKind = 'unknown' | 'maintenance' | 'down' | 'no_answer' | 'not_in_quorum' | 'up'
+type SharedKind = 'unknown' | 'maintenance' | 'down' | 'no_answer' | 'not_in_quorum' | 'unstable' | 'up'
 
 export interface BrokerCondition {
   readonly kind:
@@ -65,7 +66,14 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
   }
   const isAbsentVoter = judgement.quorums.get('kraft')?.absent.includes(String(id)) === true
   if (isAbsentVoter) return { kind: 'not_in_quorum', level: 'warning' }
-  return crashLoopOf(situation, id) === undefined ? up : { kind: 'crash_loop', level: 'warning' }
+  if (crashLoopOf(situation, id) !== undefined) return { kind: 'crash_loop', level: 'warning' }
+  return upCondition(situation, { kind: 'broker', id: String(id) })
+}
+
+function upCondition(situation: Situation, server: Pick<ServerLifecycle, 'kind' | 'id'>) {
+  return episodesOf(situation, server).instability === undefined
+    ? up
+    : ({ kind: 'unstable', level: 'warning' } as const)
 }
 
 /** "Down" needs Kafka's agreement, because a load balancer in front of a live broker can refuse connections too. */
@@ -123,7 +131,9 @@ function probedCondition(situation: Situation, server: QuorumServer, id: string)
   if (server.state === 'up') {
     const quorum = judgement.quorums.get(isZookeeper ? 'zookeeper' : 'kraft')
     if (quorum?.available === false) return { kind: 'no_quorum', level: 'warning' }
-    return quorum?.absent.includes(id) === true ? { kind: 'not_in_quorum', level: 'warning' } : up
+    return quorum?.absent.includes(id) === true
+      ? { kind: 'not_in_quorum', level: 'warning' }
+      : upCondition(situation, server)
   }
   if (server.state === 'unknown' && !isOutsideQuorum(server)) return unknown
   if (serversInMaintenance(situation)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
@@ -143,7 +153,7 @@ function unprobedControllers(situation: Situation): readonly QuorumMember[] {
   return separate.map((id) => {
     const isAbsent = quorum?.absent.includes(id) === true
     const absent: MemberCondition = planned.has(id) ? maintenance : { kind: 'not_in_quorum', level: 'critical' }
-    const present = isKnown ? up : unknown
+    const present = isKnown ? upCondition(situation, { kind: 'controller', id }) : unknown
     return {
       kind: 'controller',
       id,

@@ -167,6 +167,7 @@ function applyOnce(
           ? before.serverLogs
           : nextServerLogs(before.serverLogs, logs?.newest ?? [], now, before.startedAt),
       lives: before.lives,
+      episodes: before.episodes,
       groups: groups?.value ?? before.groups,
       groupUsages,
       stalledGroups,

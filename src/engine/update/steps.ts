@@ -63,6 +63,7 @@ import { judgeCoordinators, type CoordinatorFacts } from '../subjects/groups/coo
 import { judgeStalledGroups, type StalledGroup } from '../subjects/groups/stalled-groups.ts'
 import { nextHeldGroups } from '../subjects/held/groups.ts'
 import { nextHeldOffsets } from '../subjects/held/offsets.ts'
+import { lifecycleKey } from '../subjects/server-lifecycle/lifecycle.ts'
 
 interface BrokerUpdate extends Pick<
   History,
@@ -325,7 +326,9 @@ export function updateSlowPeriods(
   partitions: PartitionVerdicts | undefined,
 ): SlowPeriods {
   const isLeader = (id: number): boolean => (partitions?.replication.value.perBroker.get(id)?.leaders ?? 0) > 0
-  return nextSlowPeriods(before.slowPeriods, { liveness, knownBrokers, brokers, isLeader }, now.mono)
+  const keepsPausing = (id: number): boolean =>
+    before.episodes.get(lifecycleKey({ kind: 'broker', id: String(id) }))?.instability?.pattern === 'pauses'
+  return nextSlowPeriods(before.slowPeriods, { liveness, knownBrokers, brokers, isLeader, keepsPausing }, now.mono)
 }
 
 export function updateDegradation(

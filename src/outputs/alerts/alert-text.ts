@@ -142,6 +142,14 @@ const rows: Readonly<Record<AlertName, Row>> = {
     standsAlone: true,
     otherwise: 'Look for the cause in the logs of the broker and its host.',
   },
+  KafkaBrokerUnstable: {
+    when: 'a broker keeps being unresponsive, slow or stalled, or has stopped three times in 10 minutes without a turn',
+    title: (broker) => `unstable ${broker}`,
+  },
+  KafkaVoterUnstable: {
+    when: 'a voter keeps being unresponsive, or has stopped three times in 10 minutes without a turn',
+    title: (address) => `unstable voter ${address}`,
+  },
   KafkaControllerUnstable: {
     when: 'more leaders were elected in 5 minutes than restarts explain',
     title: () => 'frequent changes of the controller',
@@ -366,7 +374,11 @@ export function findingsOfAlert(state: State, name: string, labels: Labels): rea
  * Narrows a problem to the subject in an alert's labels. Undefined if the problem is about another quorum, log
  * directory or broker.
  */
-function narrowed(problem: Problem, { kind, log_dir: path, broker, problem: name }: Labels): Problem | undefined {
+function narrowed(
+  problem: Problem,
+  { kind, log_dir: path, broker, address, problem: name }: Labels,
+): Problem | undefined {
+  if (problem.kind === 'voter_unstable' && problem.unstable?.id !== address) return undefined
   if (problem.migration !== undefined && problem.migration !== name) return undefined
   if (kind !== undefined && problem.quorum !== kind) return undefined
   if (path !== undefined && problem.disk?.path !== path) return undefined

@@ -1,6 +1,14 @@
 /** The families for brokers that respond but do not work, and for replicas that are stuck or throttled. */
 import { stuckLinks } from '../../engine/questions/partitions/followers.ts'
-import { aggregation, gauge, maxSeries, perKey, series, type Family } from './family.ts'
+import { episodesOf } from '../../engine/questions/servers/unstable.ts'
+import type { State } from '../../engine/store.ts'
+import { aggregation, counter, gauge, maxSeries, perKey, series, type Family } from './family.ts'
+
+const episodeTotals = (state: State) =>
+  [...state.judgement.brokers.keys()].map((broker) => ({
+    broker,
+    ...episodesOf(state, { kind: 'broker', id: String(broker) }).totals,
+  }))
 
 export const degradedFamilies: readonly Family[] = [
   gauge(
@@ -9,6 +17,18 @@ export const degradedFamilies: readonly Family[] = [
     ['broker', 'reason'],
     ({ judgement }) =>
       [...(judgement.degradation?.brokers ?? [])].map(([broker, { reason }]) => series({ broker, reason }, 1)),
+  ),
+  counter(
+    'kafka_ha_broker_episodes_total',
+    `Episodes in which this exporter saw the broker unresponsive, slow, stalled, or stopped without a turn. ${aggregation.none}`,
+    ['broker'],
+    (state) => episodeTotals(state).map(({ broker, count }) => series({ broker }, count)),
+  ),
+  counter(
+    'kafka_ha_broker_episode_seconds_total',
+    `The time that the episodes of kafka_ha_broker_episodes_total have lasted. ${aggregation.none}`,
+    ['broker'],
+    (state) => episodeTotals(state).map(({ broker, ms }) => series({ broker }, Math.round(ms) / 1_000)),
   ),
   gauge(
     'kafka_ha_stuck_replicas',

@@ -238,7 +238,6 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
       recorder.restore(
         rows.flatMap((row) => record.safeParse(row).data ?? []).map(completed),
         progress.safeParse(saved).data,
-        store.state,
       )
     },
   }

@@ -40,6 +40,11 @@ const signs: Readonly<Record<SymptomRule, Row>> = {
     'one from before the last poll of the disks',
     { faults: [fault('disk_failed', [2], 35, 90)], degraded: [notWriting(2, 0, 40)] },
   ],
+  failedRepeatedly: [
+    { ...crashed, faults: [{ ...fault('restart_loop', [], 10, 200), subject: 'broker 2' }] },
+    'another broker',
+    { ...crashed, faults: [{ ...fault('restart_loop', [], 10, 200), subject: 'broker 3' }] },
+  ],
   stillStarting: [
     { ...crashed, faults: [fault('session_expired', [2], 60, 120)] },
     'a session that is lost after the recovery',

@@ -261,8 +261,7 @@ describe('the story', () => {
   it('is one outage for a crash loop, and the ids of the merged incidents still lead to it', () => {
     const cluster = watchedCluster()
     const crashOnce = (upSeconds: number) => cluster.kill(3).pass(7).start(3).pass(upSeconds).incidents
-    crashOnce(150)
-    const ids = crashOnce(30).map(({ id }) => id)
+    const ids = [...crashOnce(150), ...crashOnce(30)].map(({ id }) => id)
     crashOnce(30)
     expect(crashOnce(30)).toMatchObject([{ category: 'outage', title: 'Broker 3 crashed 4 times', impactMs: 28_000 }])
     expect(ids.map((id) => cluster.log.recorder.incident(id)?.id)).toEqual([ids[1], ids[1]])

@@ -15,7 +15,7 @@ import { StateFile } from '../../../src/outputs/state-file/file.ts'
 import { IncidentLog } from '../../../src/answers/incidents/incident-log.ts'
 import { incidentSection } from '../../../src/outputs/state-file/incidents-section.ts'
 import { outageSection } from '../../../src/outputs/state-file/snapshot.ts'
-import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { configs, down, liveness, textOf, topology, up } from '../../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../../support/stalls.ts'
 import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'
 
@@ -51,7 +51,10 @@ export class WatchedCluster {
   isrDelaySeconds = 0
   /** Whether a follower outside the ISR has all records. */
   isIdle = false
+  /** Broker id -> the slow response time of its probes, in ms. */
+  slow: ReadonlyMap<number, number> = new Map()
   #second = 0
+  readonly #unansweredSince = new Map<number, number>()
   readonly #down = new Map<number, { readonly reason: FailureReason; readonly at: number }>()
   readonly #upSince = new Map<number, number>()
   readonly #listed = new Set(ids)
@@ -86,6 +89,19 @@ export class WatchedCluster {
 
   kill(id: number, reason: FailureReason = 'refused'): this {
     this.#down.set(id, { reason, at: this.#second })
+    return this
+  }
+
+  /** The broker has answered no probe for these seconds. */
+  hang(id: number, seconds: number): this {
+    this.#unansweredSince.set(id, this.store.now.mono - seconds * 1_000)
+    return this.kill(id, 'hung')
+  }
+
+  /** Ends a hang that was shorter than the session timeout. */
+  resume(id: number): this {
+    this.#down.delete(id)
+    this.#unansweredSince.delete(id)
     return this
   }
 
@@ -183,9 +199,12 @@ export class WatchedCluster {
     const controllerId = brokerIds[0] ?? -1
     const probe = (id: number) => {
       const reason = this.hidden.includes(id) ? this.hiddenBy : this.#down.get(id)?.reason
-      return reason === undefined ? up({ brokerIds, controllerId, kraft: this.isKraft }) : down(reason)
+      if (reason === undefined) return up({ brokerIds, controllerId, kraft: this.isKraft })
+      return { ...down(reason), since: this.#unansweredSince.get(id) }
     }
-    this.store.receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
+    const slow = new Map([...this.slow].map(([id, probeMs]) => [textOf(id), { probeMs }]))
+    const probes = liveness({ 1: probe(1), 2: probe(2), 3: probe(3) })
+    this.store.receives('liveness', slow.size === 0 ? probes : { ...probes, slow })
     if (this.lacksMetadata || !ids.some((id) => probe(id).up)) return
     const isShown = (id: number): boolean =>
       this.isrDelaySeconds === 0 ||

@@ -104,6 +104,14 @@ describe('the status', () => {
     expect(changeBlocker(state)).toEqual({ kind: 'brokers_degraded', brokers: [3] })
   })
 
+  it('does not take the commits of a broker that replicates nothing for proof that writes succeed', () => {
+    const symptoms = { degraded: { 3: 'not_replicating' }, details: { isCommitting: true } } as const
+    const summaryOf = ({ store }: Scene): string => headlineOf(withSymptoms(store, symptoms)).summary
+    expect(summaryOf(new Scene())).toContain('Serving, but broker 3 is degraded')
+    const summary = summaryOf(new Scene().hang('configs', [3], {}).run(10))
+    expect(summary).toContain('Not known whether writes to the partition that broker 3 leads succeed')
+  })
+
   it('puts an outage before the unanswered request in the headline', () => {
     const scene = new Scene().hang('offsets')
     scene.partitions.push(everywhere(-1))

@@ -3,8 +3,9 @@ import { degradedFamilies } from '../../../src/outputs/metrics/degraded.ts'
 import { configs } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 
+const gauges = degradedFamilies.filter(({ type }) => type !== 'counter')
 const seriesOf = ({ store }: ReplicatingCluster): readonly string[] =>
-  degradedFamilies.flatMap((family) =>
+  gauges.flatMap((family) =>
     [...family.rows(store.state)].map(({ labels, value }) => `${family.name}{${labels}} ${value}`),
   )
 

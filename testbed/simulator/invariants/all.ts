@@ -21,6 +21,7 @@ import {
   levelAgreesWithCounts,
   seriesAgreeWithStatus,
 } from './one-verdict.ts'
+import { noOkWhilePaging, onlyRepeatsAreUnstable, recurringFaultIsReported } from './recurrence.ts'
 import { reloadEqualsFreshStart } from './reload.ts'
 import { missedTimeMakesLowerBounds } from './restart.ts'
 import { yesIsSafe } from './safe-yes.ts'
@@ -78,4 +79,7 @@ export const invariants: readonly Invariant[] = [
   { number: 12, check: killIsNoMaintenance, isCheap: true, graceMs: bounds.exitMs },
   { number: 12, check: noSecondProcess, isCheap: true },
   { number: 12, check: startEndsCrashLoop, graceMs: bounds.recoveryMs },
+  { number: 13, check: recurringFaultIsReported, graceMs: bounds.recoveryMs },
+  { number: 13, check: onlyRepeatsAreUnstable, isCheap: true },
+  { number: 13, check: noOkWhilePaging, graceMs: bounds.stallMs },
 ]

@@ -34,7 +34,7 @@ const namesOf: Readonly<Record<Injection['type'], readonly string[]>> = {
  * The kinds of cause that any fault of a server can produce. Claiming one is true, but does not count as naming the
  * fault.
  */
-const symptoms = [...notReplicating, 'not_writing', 'session_expired']
+const symptoms = [...notReplicating, 'not_writing', 'session_expired', 'unstable', 'restart_loop']
 
 /** The kinds of cause that are about the whole cluster, and the fact that each one denies. */
 const deniedBy: Readonly<Partial<Record<string, GoodFact>>> = {

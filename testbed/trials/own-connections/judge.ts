@@ -15,6 +15,7 @@ import { alertRules, severityOf, type AlertSubject } from '../../../src/engine/t
 import { maxResponseMs } from '../../../src/model/facts/response-times.ts'
 import type { IncidentJson } from '../../../src/outputs/report/json.ts'
 import { isSameVerdict } from '../../demo/watched.ts'
+import { resolveAfterMs } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 
 const OK_WITHIN_MS = 30_000
 /** The longest wait that the gate's schedule explains: the request and its first repeat are both unanswered. */
@@ -33,6 +34,8 @@ const PAGES_OF_A_HANG = new Set([
  * this. If the wording changes, the trial fails instead of exempting more.
  */
 const UNANSWERED = /has not answered a request|request of the canary is unanswered/
+/** The status stays a warning until the critical alerts have resolved. */
+const RECOVERED = 'Recovered, but '
 
 export interface Sample {
   /** In ms since the fault began. */
@@ -114,7 +117,9 @@ export class EpisodeJudge {
     if (at < this.#repairedAt) return
     this.#okSince = status.level === 'ok' ? (this.#okSince ?? at) : undefined
     const sinceRepair = at - this.#repairedAt
-    const isExplained = UNANSWERED.test(status.summary) && sinceRepair <= MAX_RECOVERY_MS
+    const isExplained =
+      (UNANSWERED.test(status.summary) && sinceRepair <= MAX_RECOVERY_MS) ||
+      (status.summary.startsWith(RECOVERED) && sinceRepair <= resolveAfterMs + OK_WITHIN_MS)
     if (status.level !== 'ok' && sinceRepair > OK_WITHIN_MS && !isExplained)
       this.#find('recovery', `not OK ${seconds(sinceRepair)} after the repair: ${firstLineOf(status)}`)
   }
@@ -123,7 +128,9 @@ export class EpisodeJudge {
   finish(history: History, earlier = new Set<string>()): void {
     const recoveryMs = (this.#okSince ?? Infinity) - this.#repairedAt
     const remark =
-      recoveryMs > OK_WITHIN_MS && !this.#findings.has('recovery') ? ', because of an unanswered request' : ''
+      recoveryMs > OK_WITHIN_MS && !this.#findings.has('recovery')
+        ? ', because of an unanswered request or a firing alert'
+        : ''
     this.timeline.push(
       this.#okSince === undefined ? 'never OK again' : `OK ${seconds(recoveryMs)} after the repair${remark}`,
     )
@@ -149,7 +156,7 @@ export class EpisodeJudge {
   }
 }
 
-function impactsIn({ failovers, incidents }: History): readonly string[] {
+export function impactsIn({ failovers, incidents }: History): readonly string[] {
   return [
     ...failovers
       .filter(({ cost, dataLoss }) => cost.unwritableMs > 0 || cost.groups.length > 0 || dataLoss !== undefined)

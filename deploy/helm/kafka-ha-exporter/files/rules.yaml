@@ -61,10 +61,12 @@ alerts:
   - KafkaBrokerUnregistered
   - KafkaBrokerDegraded
   - KafkaBrokerCrashLooping
+  - KafkaBrokerUnstable
   - KafkaPartitionsUnderReplicated
   - KafkaNoBrokerFailureMargin
   - KafkaQuorumNoFailureMargin
   - KafkaMigrationStuck
+  - KafkaVoterUnstable
   - KafkaControllerUnstable
   - KafkaUncleanLeaderElection
   - KafkaControllerDisputed
@@ -562,6 +564,30 @@ groups:
             max by (@cluster@, broker) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaBrokerCrashLooping"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerCrashLooping"}[5m])
             ) > 0
+        - alert: KafkaBrokerUnstable
+          expr: |-
+            max by (@cluster@, broker) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaBrokerUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerUnstable"}[5m])
+            ) > 0
+            unless on (@cluster@, broker) min by (@cluster@, broker) (kafka_ha_alert_state{@selector,@alertname="KafkaBrokerUnstable"}) == 0
+            unless on (@cluster@, broker) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaBrokerUnstable"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerUnstable"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker pauses or restarts again and again.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker pauses or restarts again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@, broker) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaBrokerUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerUnstable"}[5m])
+            ) > 0
         - alert: KafkaPartitionsUnderReplicated
           expr: |-
             max by (@cluster@, broker) (
@@ -657,6 +683,30 @@ groups:
           plainExpr: |-
             max by (@cluster@, problem) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaMigrationStuck"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaMigrationStuck"}[5m])
+            ) > 0
+        - alert: KafkaVoterUnstable
+          expr: |-
+            max by (@cluster@, address) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaVoterUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaVoterUnstable"}[5m])
+            ) > 0
+            unless on (@cluster@, address) min by (@cluster@, address) (last_over_time(kafka_ha_alert_state{@selector,@alertname="KafkaVoterUnstable"}[2m])) == 0
+            unless on (@cluster@, address) (last_over_time(kafka_ha_alert_planned{@selector,@alertname="KafkaVoterUnstable"}[2m]) unless ignoring (agreement) last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaVoterUnstable"}[2m]) == 1)
+          labels:
+            severity: warning
+            component: quorum
+          annotations:
+            summary: A controller or a ZooKeeper server pauses or restarts again and again.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A controller or a ZooKeeper server pauses or restarts again and again. (address={{ $labels.address }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          plainExpr: |-
+            max by (@cluster@, address) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaVoterUnstable"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaVoterUnstable"}[5m])
             ) > 0
         - alert: KafkaControllerUnstable
           expr: |-
@@ -898,6 +948,9 @@ groups:
             max by (@cluster@, problem) (
               kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaHaCanaryNotWorking"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaCanaryNotWorking"}[5m])
             ) > 0
+    - name: kafka-ha-kafka-2
+      interval: '@interval@'
+      rules:
         - alert: KafkaHaRemoteLogsNotRead
           expr: |-
             max by (@cluster@, address) (

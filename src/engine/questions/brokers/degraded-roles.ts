@@ -95,13 +95,17 @@ function partitionRoles(situation: Situation, id: number): Omit<DegradedRoles, '
 /**
  * Whether writes succeed on a degraded leader that shows no failure. Success needs evidence: a broker that fetches from
  * no leader has lost either its outgoing network or its disk. In the second case its log end offsets do not move, so
- * the partitions that it leads look idle although every write fails.
+ * the partitions that it leads look idle although every write fails. Nor do commits prove success while the broker
+ * leaves a request unanswered: a link that drops large packets passes small records, and no others.
  */
 function leaderWritesOf(
-  { judgement: { canary } }: Situation,
+  { judgement: { canary, brokers } }: Situation,
   id: number,
   { reason, isCommitting = false }: DegradedBroker,
 ): DegradedRoles['leaderWrites'] {
   if (canary?.failing.has(id) === true) return 'fail'
-  return stillWorks(reason) || isCommitting || canary?.verified.includes(id) === true ? 'succeed' : 'unknown'
+  if (stillWorks(reason)) return 'succeed'
+  const unanswered = brokers.get(id)?.unanswered
+  if (unanswered?.isNoticed === true && !unanswered.isLoneFetch) return 'unknown'
+  return isCommitting || canary?.verified.includes(id) === true ? 'succeed' : 'unknown'
 }

@@ -2,11 +2,12 @@
 import type { Situation } from '../../situation.ts'
 import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
 import { electionWindowMs, type QuorumKind } from '../../subjects/quorum/quorum.ts'
-import type { ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { minDowntimeMs, type ServerLifecycle } from '../../subjects/server-lifecycle/lifecycle.ts'
 import { votersOf } from '../servers/repeated-errors.ts'
 import { combinedVoters } from '../servers/controllers.ts'
 import { lifecycleOf } from '../servers/exits.ts'
 import type { FailedServer } from '../../records/failovers.ts'
+import { episodesOf } from '../servers/unstable.ts'
 
 const toleratedElections = 3
 
@@ -30,8 +31,14 @@ export function isUnstable(situation: Situation, kind: QuorumKind): boolean {
   return excess > 0 && excess > possibleRestarts(situation, kind, voters)
 }
 
-const hasFailedRepeatedly = ({ unplannedReturns = [] }: ServerLifecycle, { at }: Situation): boolean =>
-  unplannedReturns.filter((returnedAt) => at.mono - returnedAt < electionWindowMs).length > 1
+/** Whether the server has recently returned twice, from an exit or from being unresponsive, outside maintenance. */
+function hasFailedRepeatedly(lifecycle: ServerLifecycle, situation: Situation): boolean {
+  const failures = episodesOf(situation, lifecycle).episodes.filter(({ symptom, isPodRestart, from, until }) =>
+    symptom === 'exited' ? isPodRestart !== true : symptom === 'unresponsive' && until - from >= minDowntimeMs,
+  )
+  const endedBefore = lifecycle.outage?.since ?? Infinity
+  return failures.filter(({ until }) => until < endedBefore && situation.at.mono - until < electionWindowMs).length > 1
+}
 
 /**
  * Whether a failed server's process may have exited. A timeout or a missing route counts too, because the address of a

@@ -158,6 +158,8 @@ const rules = {
   moving: { reason: 'moving', answer: 'no' },
   starting: { reason: 'starting', answer: 'no' },
   open_fault: { reason: 'open-fault', answer: 'unknown' },
+  unstable_server: { reason: 'open-fault', answer: 'no' },
+  just_recovered: { reason: 'open-fault', answer: 'no' },
   slow_broker: { reason: 'open-fault', answer: 'no' },
   slow_response: { reason: 'open-fault', answer: 'unknown' },
   migration: { reason: 'migration', answer: 'no' },

@@ -46,10 +46,12 @@ interface SlownessInputs {
    * is outdated.
    */
   readonly isLeader: (id: number) => boolean
+  /** Whether the broker is reported for its repeated pauses. Each leaves a slow response, and those must not add up. */
+  readonly keepsPausing?: (id: number) => boolean
 }
 
 export function nextSlowPeriods(before: SlowPeriods, inputs: SlownessInputs, now: number): SlowPeriods {
-  const { liveness, knownBrokers, brokers, isLeader } = inputs
+  const { liveness, knownBrokers, brokers, isLeader, keepsPausing } = inputs
   if (before.size === 0 && liveness?.slow === undefined) return before
   const addresses = respondingAddresses(knownBrokers, liveness)
   const periods = new Map<number, SlowPeriod>()
@@ -58,7 +60,8 @@ export function nextSlowPeriods(before: SlowPeriods, inputs: SlownessInputs, now
     const isUp = verdict.state === 'up'
     const times = isUp ? overLimit(liveness?.slow?.get(addresses.get(id) ?? ''), isLeader(id)) : undefined
     const period = nextPeriod(before.get(id), times, isUp, now)
-    if (period !== undefined) periods.set(id, period)
+    const wasPause = period?.state === 'prompt' && period.slowForMs < lastingMs && keepsPausing?.(id) === true
+    if (period !== undefined && !wasPause) periods.set(id, period)
   }
   return periods
 }

@@ -5,15 +5,13 @@
 import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
 import type { BadLink } from '../brokers/common-cause.ts'
 import type { PartitionVerdicts } from './partitions.ts'
+import { recurrenceOf, withoutOld, type Episode, type RecurrenceRule } from '../episodes/recurrence.ts'
 
 /**
- * A link (one follower that fetches from one leader) flaps if the follower has dropped out this often within
- * `flapWindowMs`. Twice can be two unrelated pauses.
+ * When a link (one follower that fetches from one leader) flaps. Two drops can be two unrelated pauses. The window is
+ * long, because Kafka may take 45 s to shrink an ISR.
  */
-const minDrops = 3
-const flapWindowMs = 600_000
-/** Flapping has ended after this long without a drop: several times the 45 s that Kafka may take to shrink an ISR. */
-const settledMs = 300_000
+const flapRule: RecurrenceRule = { windowMs: 600_000, thresholds: [{ count: 3, totalMs: 0 }] }
 /**
  * Drops that are closer together than this count as one, because the partitions of one link leave the ISR over several
  * polls.
@@ -23,8 +21,8 @@ const sameDropMs = 5_000
 interface LinkFlaps {
   readonly follower: number
   readonly leader: number
-  /** `mono` ms of each recent drop, the newest last. */
-  readonly drops: readonly number[]
+  /** Each recent drop, the newest last. It ends when the follower last rejoined, or else at once. */
+  readonly drops: readonly Episode[]
   readonly hasRejoined: boolean
   /** The most partitions that one poll saw drop. */
   readonly partitions: number
@@ -47,7 +45,7 @@ export function nextIsrFlaps(flaps: IsrFlaps, inputs: FlapInputs, now: number): 
   const { before, after, rowsBefore, isMember } = inputs
   const changes = before === undefined || rowsBefore === undefined ? [] : isrChanges(before, after, rowsBefore)
   const isCurrent = ({ follower, leader, drops }: LinkFlaps): boolean =>
-    isMember(follower) && isMember(leader) && drops.some((at) => now - at < flapWindowMs)
+    isMember(follower) && isMember(leader) && withoutOld(drops, now).length > 0
   if (changes.length === 0 && [...flaps.values()].every(isCurrent)) return flaps
   const next = new Map(flaps)
   for (const change of changes) {
@@ -62,14 +60,15 @@ function withChange(
   { follower, leader, left, joined }: IsrChange,
   now: number,
 ): LinkFlaps {
-  const drops = known?.drops.filter((at) => now - at < flapWindowMs) ?? []
+  const drops = withoutOld(known?.drops ?? [], now)
   const lastDrop = drops.at(-1)
   const isNewDrop =
-    left > 0 && (lastDrop === undefined || (known?.hasRejoined === true && now - lastDrop >= sameDropMs))
+    left > 0 && (lastDrop === undefined || (known?.hasRejoined === true && now - lastDrop.from >= sameDropMs))
+  const ended = joined > 0 && lastDrop !== undefined ? drops.with(-1, { ...lastDrop, until: now }) : drops
   return {
     follower,
     leader,
-    drops: isNewDrop ? [...drops, now] : drops,
+    drops: isNewDrop ? [...drops, { from: now, until: now }] : ended,
     hasRejoined: joined > 0 || (!isNewDrop && known?.hasRejoined === true),
     partitions: Math.max(left, known?.partitions ?? 0),
   }
@@ -77,9 +76,8 @@ function withChange(
 
 export function flappingLinks(flaps: IsrFlaps, now: number): readonly BadLink[] {
   return [...flaps.values()].flatMap(({ follower, leader, drops, partitions }) => {
-    const recent = drops.filter((at) => now - at < flapWindowMs)
-    const isFlapping = recent.length >= minDrops && recent.some((at) => now - at < settledMs)
-    return isFlapping ? [{ follower, leader, since: Math.min(...recent), partitions }] : []
+    const recurrence = recurrenceOf(drops, flapRule, now)
+    return recurrence === undefined ? [] : [{ follower, leader, since: recurrence.from, partitions }]
   })
 }
 

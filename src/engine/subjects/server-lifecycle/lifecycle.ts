@@ -37,11 +37,6 @@ export interface ServerLifecycle extends Pick<Server, 'kind' | 'id'> {
   readonly dirErrors: readonly ServerExit[]
   /** `mono` ms at which the server last stopped being unresponsive, whether or not it had exited. */
   readonly unresponsiveUntil?: number | undefined
-  /**
-   * `mono` ms of the server's last two returns, from an exit or from being unresponsive for `minDowntimeMs`. Returns
-   * from maintenance do not count.
-   */
-  readonly unplannedReturns?: readonly number[] | undefined
   /** The time (`mono` ms) at which the state became `starting`. Further start attempts do not reset it. */
   readonly startingSince?: number | undefined
   readonly outage?: ServerOutage | undefined
@@ -105,7 +100,7 @@ export const lifecycleKey = ({ kind, id }: Pick<Server, 'kind' | 'id'>): string 
 
 export type LifecycleEvidence = Pick<ServerLifecycle, 'kind' | 'id' | 'nodeId' | 'dirErrors'> &
   (
-    | { readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence; readonly wasInMaintenance?: boolean }
+    | { readonly probe: 'responds' | 'unknown'; readonly log: ExitEvidence }
     | ({ readonly probe: 'silent' } & UnresponsiveServer)
   )
 
@@ -144,7 +139,6 @@ export function nextLifecycle(
   const hasResponded = before?.hasResponded === true || evidence.probe === 'responds'
   const wasUnresponsive = before?.outage !== undefined && before.state !== 'unknown'
   const unresponsiveUntil = wasUnresponsive && evidence.probe !== 'silent' ? now.mono : before?.unresponsiveUntil
-  const unplannedReturns = nextUnplannedReturns(before, evidence, now)
   const same = {
     kind,
     id,
@@ -152,7 +146,6 @@ export function nextLifecycle(
     hasResponded,
     dirErrors,
     unresponsiveUntil,
-    unplannedReturns,
     returnedAt: before?.returnedAt,
   }
   if (evidence.probe === 'unknown') return { state: 'unknown', outage: before?.outage, ...same }
@@ -173,18 +166,6 @@ export function nextLifecycle(
  * nothing: a new leader briefly reports every voter as missing, and a probe may be lost.
  */
 export const minDowntimeMs = 5_000
-
-function nextUnplannedReturns(
-  before: ServerLifecycle | undefined,
-  evidence: LifecycleEvidence,
-  now: Instant,
-): ServerLifecycle['unplannedReturns'] {
-  const { outage, unplannedReturns } = before ?? {}
-  if (outage === undefined || evidence.probe !== 'responds' || evidence.wasInMaintenance === true)
-    return unplannedReturns
-  const hadFailed = outage.hasExited === true || now.mono - outage.since >= minDowntimeMs
-  return hadFailed ? [...(unplannedReturns ?? []).slice(-1), now.mono] : unplannedReturns
-}
 
 function stateWhileUnresponsive(
   { failedStart, cause, attempt }: ServerOutage,

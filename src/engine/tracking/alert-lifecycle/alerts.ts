@@ -209,8 +209,8 @@ type FiredAlert = Alert & InheritedAlert
 function whileFalse(previous: FiredAlert, now: Instant): readonly Alert[] {
   const since = previous.holds === false ? previous.since : now.mono
   const alert = { ...previous, holds: false, since, isPlanned: false }
-  const isQuick = previous.isInherited === true && alertRules[previous.name].forMs === 0
-  const waitMs = isQuick ? resolveInheritedAfterMs : resolveAfterMs
+  const { forMs, resolvesAfterMs = resolveAfterMs } = alertRules[previous.name]
+  const waitMs = previous.isInherited === true && forMs === 0 ? resolveInheritedAfterMs : resolvesAfterMs
   if (previous.endsAt !== undefined) return now.mono - since < waitMs + keepResolvedMs ? [alert] : []
   return [now.mono - since < waitMs ? alert : resolved(alert, now)]
 }

@@ -71,7 +71,8 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
     for (const rule of kinds.map((kind) => faultKinds[kind].alert)) {
       for (const candidate of candidatesOf(rule, conditions, alerts, situation)) {
         const { name, labels, condition } = candidate
-        const state = stateOf(rule, candidate, situation, waits.get(name))
+        const isOpen = rule.lingers !== undefined && wasFiring(before, candidate, agreement)
+        const state = stateOf(rule, { ...candidate, isOpen }, situation, waits.get(name))
         if (state === undefined && !isRefutedByHealth(situation, candidate)) unchecked.add(name)
         if (state !== undefined && isWhole(rule, labels))
           known.push({
@@ -107,6 +108,14 @@ function justEndedCauses({ alerts }: Decisions): readonly Alert[] {
 interface Candidate extends AlertSubject {
   readonly condition?: AlertCondition
   readonly alert?: Alert
+  /** The alert can linger, and Prometheus has not resolved it. If its fault returns, it need not wait again. */
+  readonly isOpen?: boolean
+}
+
+function wasFiring({ known }: Decisions, { name, labels, alert }: Candidate, agreement: Agreement): boolean {
+  if (alert === undefined) return false
+  const key = alertKeyOf({ name, labels })
+  return known.some((each) => each.state === 'firing' && each.agreement === agreement && alertKeyOf(each) === key)
 }
 
 const isWhole = ({ by = [] }: AlertRule, labels: FaultSubject): boolean => by.every((label) => label in labels)
@@ -139,14 +148,16 @@ function candidatesOf(
 
 function stateOf(
   rule: AlertRule,
-  { name, labels, condition, alert }: Candidate,
+  { name, labels, condition, alert, isOpen = false }: Candidate,
   situation: Watched,
   customWaitMs: number | undefined,
 ): AlertDecision['state'] | undefined {
   if (customWaitMs === Infinity) return 'inactive'
   const fired = alert !== undefined && isFiring(alert) ? alert : undefined
-  if (condition?.holds === true)
-    return fired !== undefined && isDueAgain(rule, condition, situation.at, customWaitMs) ? 'firing' : 'pending'
+  if (condition?.holds === true) {
+    const isDue = (isOpen && condition.isPlanned !== true) || isDueAgain(rule, condition, situation.at, customWaitMs)
+    return fired !== undefined && isDue ? 'firing' : 'pending'
+  }
   // If this process has no alert for the subject, treat the alert as inherited. An earlier process may have seen the
   // fault, and this one cannot know on which server.
   const previous = { name, labels, startsAt: alert?.startsAt ?? 0, isInherited: alert === undefined }

@@ -33,6 +33,7 @@
  * |    |                                                                | the exporter's own responds                |
  * |  9 | it hangs, and was never contradicted                           | `probable`; after 30 s: `confirmed`        |
  * |    | or it is back from an undecided hang for less than 10 s        | `probable`; once prompt: `confirmed`       |
+ * |    | (unless our probes of most other brokers have been late too)   |                                            |
  * | 10 | back with current metadata                                     | `refuted`; `confirmed` if it had exited    |
  * |    |                                                                | and has not kept its leaderships           |
  * | 11 | it has exited                                                  | `probable`                                 |
@@ -78,6 +79,7 @@ import {
 } from './failure-evidence.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { causeByProbe } from './server-loss.ts'
+import { isProbablyOwnTrouble } from '../../questions/servers/unstable.ts'
 
 /**
  * Kafka confirms an ordinary failure within this time. Failovers on real clusters took 18 to 25.5 s with the default
@@ -180,7 +182,8 @@ function ofBroker(member: FailedServer, { members }: Failover, situation: Situat
   if (isNoticedByKafka(member, failedAlike(member, members), situation))
     return isOwnHostAlone(situation) ? 'one_sided' : 'confirmed' // 8
   if (hangs) return hasKeptHanging(member, situation) ? 'confirmed' : 'probable' // 9
-  if (isJustBackFromHang(member, situation)) return respondsPromptly(member, situation) ? 'confirmed' : 'probable' // 9
+  if (isJustBackFromHang(member, situation) && !isProbablyOwnTrouble(situation, member))
+    return respondsPromptly(member, situation) ? 'confirmed' : 'probable' // 9
   if (isBackInMetadata) return hasExited(member) && !hasKeptLeadership(member, situation) ? 'confirmed' : 'refuted' // 10
   if (hasExited(member)) return 'probable' // 11
   if (isBack) return last // 12

@@ -8,6 +8,7 @@ import type { Situation } from '../../situation.ts'
 import type { FailedServer, FailureRun } from '../../records/failovers.ts'
 import { isDisprovedByStart } from '../../subjects/brokers/exit-causes.ts'
 import { isMember } from '../../subjects/brokers/details.ts'
+import { episodesOf } from '../../questions/servers/unstable.ts'
 
 /**
  * The number of consecutive failures that make a crash loop. Two are too few, because the second may be an operator's
@@ -96,6 +97,8 @@ function withoutRepairedStarts(run: FailureRun): readonly FailureRun[] {
 function isFailure({ kind, id, cause, givenUpAt, backAt, lostAt }: FailedServer, situation: Situation): boolean {
   const { judgement, turns, at } = situation
   if (!isFailedBroker({ kind, cause })) return false
+  // The hangs of a broker that is already reported for its pauses must not raise a second, longer warning.
+  if (cause !== 'crash' && episodesOf(situation, { kind, id }).instability?.pattern === 'pauses') return false
   // A failover stays open during a long catch-up. If the broker's run has ended meanwhile, the same failure must not
   // begin another.
   if (backAt !== undefined && at.wall - backAt >= stableAfterMs) return false

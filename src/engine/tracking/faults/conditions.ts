@@ -12,6 +12,7 @@ import { isUnusable } from '../../subjects/partitions/health.ts'
 import { nothingAdded, type Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { ConditionName, ConditionState } from '../../records/faults.ts'
+import { recurrenceOf, withoutOld } from '../../subjects/episodes/recurrence.ts'
 
 const rowOf = (condition: ConditionName): TimedRow => faultKinds[condition]
 
@@ -113,13 +114,14 @@ function withRecurrence(
   now: number,
 ): ConditionState {
   const { holds, heldSince } = entry
-  const recent = (previous?.periods ?? []).filter(({ to }) => now - to < recurrenceWindowMs)
+  const recent = withoutOld(previous?.periods ?? [], now)
   const began = heldSince ?? previous?.heldSince
   const earlier = recent.filter(({ from }) => from < (began ?? Infinity))
   if (holds === true && heldSince !== undefined) {
-    const periods = [...earlier, { from: heldSince, to: now }]
-    const totalMs = periods.reduce((sum, { from, to }) => sum + to - Math.max(from, now - recurrenceWindowMs), 0)
-    return { ...entry, periods, isOverdue: totalMs >= faultKinds.writes_stalled.waitSeconds * 1_000 }
+    const periods = [...earlier, { from: heldSince, until: now }]
+    const thresholds = [{ count: 1, totalMs: faultKinds.writes_stalled.waitSeconds * 1_000 }]
+    const recurrence = recurrenceOf(periods, { windowMs: recurrenceWindowMs, thresholds }, now)
+    return { ...entry, periods, isOverdue: recurrence !== undefined }
   }
   // Forget a stall that ended with the failover of a broker, so that a series of ordinary failovers sends no page.
   const periods = holds === false && began !== undefined && hasBrokerFailedSince(conditions, began) ? earlier : recent

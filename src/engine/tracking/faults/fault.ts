@@ -6,7 +6,7 @@ import type { PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import type { PremiseName } from '../../questions/what-if/objections.ts'
+import type { ObjectionCause, PremiseName } from '../../questions/what-if/objections.ts'
 import type { Severity } from '../../records/faults.ts'
 
 /** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
@@ -125,6 +125,8 @@ export interface Firing<Name extends string = string> {
    * is set. A direct alert always does.
    */
   readonly lingers?: (situation: Situation, overMs: number) => boolean
+  /** Replaces the usual time for which the fault must be over before the alert resolves. */
+  readonly resolvesAfterMs?: number
   /** The alert's condition is false while this holds. */
   readonly unless?: (situation: Situation, subject: FaultSubject) => boolean
   /** An urgent alert is sent immediately, even if other alerts are already firing. */
@@ -180,6 +182,8 @@ export type ForStop =
    * it. test/answers/may-stop/covered-faults.slow.test.ts tests this.
    */
   | { readonly coveredBy: PremiseName }
+  /** The answer is no for every stop but that of an unstable server, whose restart may be the repair. */
+  | { readonly refuses: ObjectionCause }
   /** Why the fault makes no stop unsafe. */
   | { readonly harmless: string }
   /**

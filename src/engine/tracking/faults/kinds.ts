@@ -30,6 +30,7 @@ import * as replicas from './replicas.ts'
 import { areLogsRead, logsUnread } from './unread-logs.ts'
 import * as setup from './setup.ts'
 import * as unknowns from './unknowns.ts'
+import * as unstable from './unstable.ts'
 import * as migration from './migration.ts'
 
 type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & ResolveCondition
@@ -87,6 +88,15 @@ const writesStalledAlert = critical('KafkaAcksAllWritesStalled', 'Writes with ac
   isOver: 'reading',
   ifUnknown: { isObservable: (situation) => situation.sources.has('offsets') || isStale(situation, 'canary') },
 })
+
+const ofUnstable = {
+  severity: 'warning',
+  shows: 'steps',
+  forStop: { refuses: 'unstable_server' },
+  withoutBrokers: true,
+} as const
+/** The fault itself holds for two minutes after its last episode, so its alert needs little more time. */
+const endsSoon = { agreement: 'all', resolvesAfterMs: 45_000, lingers: (): boolean => true } as const
 
 const ofReplicas = { severity: 'warning', shows: 'steps', runbook: 'KafkaPartitionsUnderReplicated' } as const
 const note = { severity: 'note', shows: 'text' } as const
@@ -258,6 +268,15 @@ export const faultKinds = {
       forMs: 15_000,
     }),
   },
+  /** A broker keeps pausing or restarting, each time too briefly for another kind to alert. */
+  broker_unstable: {
+    ...ofUnstable,
+    detect: unstable.brokerUnstable,
+    alert: warning('KafkaBrokerUnstable', 'A broker pauses or restarts again and again.', {
+      ...ofProbedBroker,
+      ...endsSoon,
+    }),
+  },
 
   // Replicas
   /** The broker is up, and has replicas that are out of sync and not catching up. The next five kinds say why. */
@@ -399,6 +418,8 @@ export const faultKinds = {
     alert: critical('KafkaPartitionsUnderMinIsr', 'Partitions are under min ISR and reject writes with acks=all.', {
       agreement: 'any',
       isOver: 'reading',
+      // Stuck followers can rejoin the ISR for a few seconds at a time. Writes then stall instead of being rejected.
+      lingers: ({ judgement }): boolean => (judgement.stalls?.rows.length ?? 0) > 0,
       // Full ISRs do not refute this fault: a full ISR is too small if min.insync.replicas was raised above the
       // replication factor.
       ifUnknown: { isObservable: (situation) => isStale(situation, 'configs') },
@@ -597,6 +618,21 @@ export const faultKinds = {
     withoutBrokers: true,
     runbook: 'KafkaControllerUnstable',
   },
+  voter_unstable: {
+    ...ofUnstable,
+    detect: unstable.voterUnstable,
+    alert: warning('KafkaVoterUnstable', 'A controller or a ZooKeeper server pauses or restarts again and again.', {
+      ...endsSoon,
+      component: 'quorum',
+      by: ['address'],
+      // If the voter's whole host is at fault, its broker is found unstable within this time, and alerts instead.
+      forMs: 25_000,
+      // KafkaControllerUnstable reports the same fault.
+      unless: (situation): boolean => isUnstable(situation, situation.history.coordinator ?? 'zookeeper'),
+      isOver: unstable.isRemovedVoter,
+      ifUnknown: 'keeps_firing',
+    }),
+  },
   quorum_unstable: {
     detect: redundancy.quorumUnstable,
     severity: 'warning',
@@ -670,6 +706,14 @@ export const faultKinds = {
     ),
   },
   loss_unchecked: { ...note, detect: lostRecords.dataLossUnchecked, withoutBrokers: true, forStop: pastLoss },
+
+  /** Critical alerts still fire although their faults are over, because those faults may return. */
+  recovered: {
+    detect: outages.recovered,
+    severity: 'warning',
+    shows: 'text',
+    forStop: { refuses: 'just_recovered' },
+  },
 
   // Faults that have not caused an outage so far
   controller_disputed: {

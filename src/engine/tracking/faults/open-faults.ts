@@ -7,10 +7,18 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import type { BlockedStops, Row } from './fault.ts'
 import { faultsOf } from './faults.ts'
 import { allKinds, faultKinds } from './kinds.ts'
-import type { PremiseResult, GateSituation, Objection, StopQuestion } from '../../questions/what-if/objections.ts'
+import type {
+  PremiseResult,
+  GateSituation,
+  Objection,
+  ObjectionCause,
+  StopQuestion,
+} from '../../questions/what-if/objections.ts'
 import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
 import { lifecycleOf } from '../../questions/servers/exits.ts'
+import { serversIn } from '../../../model/records/turns.ts'
+import { unstableServers } from './unstable.ts'
 
 /** The open faults of one kind. */
 interface Blocker {
@@ -40,7 +48,8 @@ const blockersOf = memoize((situation: GateSituation): readonly Blocker[] =>
 
 /** Whether a fault of this broker blocks the stops that rely on the broker, but not the stop of the broker itself. */
 export function blocksOtherStops(situation: GateSituation, id: number): boolean {
-  return blockersOf(situation).some(({ blocks, brokers }) => blocks !== 'any' && brokers.includes(id))
+  const isUnstable = unstableServers(situation).some((server) => server.kind === 'broker' && server.id === String(id))
+  return isUnstable || blockersOf(situation).some(({ blocks, brokers }) => blocks !== 'any' && brokers.includes(id))
 }
 
 /**
@@ -53,7 +62,26 @@ export function hasNoOpenFault(question: StopQuestion): PremiseResult | undefine
   if (running.size === 0 && !stopsVoter) return undefined
   const blockers = [...blockersOf(situation), loggedShutdowns(situation), overdueLogins(situation)]
   const objections = blockers.flatMap((blocker) => objectionOf(question, blocker) ?? [])
-  return { objections: [...slowRemaining(question), ...objections] }
+  return { objections: [...refusals(question), ...slowRemaining(question), ...objections] }
+}
+
+/** The causes of the faults whose row says `refuses`. */
+const refusingCauses = memoize((situation: GateSituation): readonly ObjectionCause[] => {
+  const causes = allKinds.flatMap((kind) => {
+    const { forStop }: Row = faultKinds[kind]
+    return 'refuses' in forStop && faultsOf(situation, [kind]).some(({ holds }) => holds === true)
+      ? [forStop.refuses]
+      : []
+  })
+  return [...new Set(causes)]
+})
+
+function refusals({ situation, stop, running }: StopQuestion): readonly Objection[] {
+  const causes = refusingCauses(situation)
+  if (causes.length === 0) return []
+  const stopped = serversIn(stop).map(({ kind, id }) => lifecycleOf(situation, kind, id))
+  const isRepair = unstableServers(situation).some(({ kind, id }) => stopped.includes(lifecycleOf(situation, kind, id)))
+  return isRepair && running.size <= 1 ? [] : causes.map((cause) => ({ cause }))
 }
 
 /**

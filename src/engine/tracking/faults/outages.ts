@@ -9,7 +9,7 @@ import { lostQuorum } from '../../questions/quorum/proof.ts'
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import { storedIsrs, surveyOf } from '../../questions/what-if/start-order.ts'
 import { present, presentIf, presentWith, type FaultContext, type Detection } from './fault.ts'
-import type { Severity } from '../../records/faults.ts'
+import type { FiringAlert, Severity } from '../../records/faults.ts'
 
 /**
  * The brokers of a total outage. If the exporter started during the outage, only the partition states in ZooKeeper name
@@ -119,6 +119,10 @@ export function isControllerAgreed({ view, judgement: { reachable, controller, c
   const znode = view.znodes?.value.controller
   if (reachable !== true) return false
   return coordinator === 'kraft' || (znode !== undefined && (znode.id ?? -1) === controller?.id)
+}
+
+export function recovered({ recoveredAlerts }: Situation): readonly Detection<readonly FiringAlert[]>[] {
+  return presentWith(recoveredAlerts)
 }
 
 export function areAllPartitionsAvailable({ view, history, judgement: { health } }: Situation): boolean {

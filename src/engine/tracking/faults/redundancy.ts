@@ -22,8 +22,8 @@ type OfQuorum = Detection<QuorumKind>
 
 const ofQuorum = (kind: QuorumKind): OfQuorum => ({ subject: { kind }, holds: true, detail: kind })
 
-export function crashLoopOf({ failovers }: Watched, id: number): FailureRun | undefined {
-  return failovers.runs.find(({ broker, failures }) => broker === id && failures >= minLoopFailures)
+export function crashLoopOf({ failovers }: Situation, id: number): FailureRun | undefined {
+  return failovers?.runs.find(({ broker, failures }) => broker === id && failures >= minLoopFailures)
 }
 
 /**

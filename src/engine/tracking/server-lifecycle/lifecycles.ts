@@ -27,8 +27,6 @@ import {
   type ServerLog,
 } from '../../subjects/server-lifecycle/server-logs.ts'
 import { inferredCauses, inferredStarts, ownCauseOf, type Followed } from './causes.ts'
-import { lifecycleOf } from '../../questions/servers/exits.ts'
-import { maintainedServers } from '../turn-phases.ts'
 import { brokerEvidence } from './evidence.ts'
 import { brokerStop, isStopSettled, voterStop } from './stop.ts'
 import type { Judgement } from '../../judgement.ts'
@@ -139,17 +137,12 @@ function evidenceOf(
     own === undefined ? noEvidence : evidenceSince(withoutNewLaunchErrors(own, server.launchedUntil), from, respondedAt)
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined) {
-    const before = lifecycleOf(situation, kind, id)
-    const wasInMaintenance = maintainedServers(situation).some(
-      (each) => lifecycleOf(situation, each.kind, each.id) === before,
-    )
     return {
       kind,
       id,
       nodeId,
       dirErrors,
       log,
-      wasInMaintenance,
       probe: isRunning(server, situation) ? 'responds' : 'unknown',
     }
   }

@@ -299,11 +299,11 @@ describe('ISR flapping', () => {
     return cluster
   }
 
-  it('names a follower at its third drop, and until it has stayed in sync for five minutes', () => {
+  it('names a follower at its third drop, and until it has stayed in sync for two minutes', () => {
     expect(flap('3<1 3<2', 2).named).toEqual({})
     const cluster = flap('3<1 3<2', 3)
     expect(cluster.degradation?.brokers.get(3)).toMatchObject({ reason: 'isr_flapping', asLeader: false })
-    cluster.store.pass(280_000)
+    cluster.store.pass(100_000)
     expect(cluster.run(2).named).toEqual({ 3: 'isr_flapping' })
     expect(cluster.run(20).named).toEqual({})
   })

@@ -1,0 +1,47 @@
+/** The steps and sentences for servers that keep pausing or restarting. */
+import { episodesOf } from '../../engine/questions/servers/unstable.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { UnstableServer } from '../../engine/tracking/faults/unstable.ts'
+import { serverText } from '../../model/records/turns.ts'
+import { episodesClause } from '../incidents/episode-text.ts'
+import type { Step } from './recovery.ts'
+import { caution } from './sentences.ts'
+import { targetsText, type Words } from './step-words.ts'
+
+export function unstableStep({ kind, id, pattern }: UnstableServer): Step {
+  const targets = [{ id, name: kind === 'controller' ? serverText({ kind, id }) : id }]
+  return {
+    action: 'check_broker',
+    kind,
+    targets,
+    needed: 1,
+    reason: pattern === 'pauses' ? 'unstable' : 'restart_loop',
+  }
+}
+
+export function unstableClause(situation: Situation, server: UnstableServer): string {
+  return `${serverText(server)} is unstable: it ${episodesClause(situation, server)}`
+}
+
+const askFirst = caution('stop', 'Run may-stop before you restart another server.', 'other_stop_unasked')
+
+export const unstableWords: Words = (step, situation) => {
+  const { kind, targets } = step
+  const episodes = kind === 'topic' ? [] : targets.flatMap(({ id }) => episodesOf(situation, { kind, id }).episodes)
+  return {
+    instruction: `Find out why ${targetsText(step)} keeps pausing.`,
+    details: [
+      "Long pauses in its GC log point to the heap, throttled periods in its cgroup's cpu.stat to the CPU limit, and errors in ip -s link to the network. Otherwise check its disk's latency.",
+      ...(episodes.some(({ isConfirmed }) => isConfirmed)
+        ? []
+        : ["Only the exporter has seen these pauses, so check the exporter's network path too."]),
+    ],
+    cautions: [askFirst],
+  }
+}
+
+export const restartLoopWords: Words = (step) => ({
+  instruction: `Find out what keeps stopping ${targetsText(step)}.`,
+  details: ['Look at the end of its log, and at its supervisor, liveness probe and configuration management.'],
+  cautions: [askFirst],
+})

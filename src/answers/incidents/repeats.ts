@@ -1,0 +1,61 @@
+/**
+ * Finds the earlier records that an incident continues, although the cluster recovered in between.
+ *
+ * Example: broker 2 crashes at 0 minutes, and hangs at 3 and at 12 minutes. These are one incident, because each began
+ * within 10 minutes (`stableAfterMs`) of the last recovery. A crash of broker 3 at 15 minutes is the next incident.
+ */
+import { wallOf } from '../../model/time/instant.ts'
+import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
+import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import { unstableServers } from '../../engine/tracking/faults/unstable.ts'
+import { diagnose } from './causes.ts'
+import { isOfInstability } from './origins.ts'
+import { isPlanned, type IncidentRecord, type RecordFacts } from './record.ts'
+import type { ObservedSituation } from './sample.ts'
+
+/** When the first episode of a server that is unstable now began (Unix ms). */
+export function instabilityStart(state: ObservedSituation): number | undefined {
+  const starts = unstableServers(state).map(({ from }) => wallOf(from, state.at))
+  return starts.length === 0 ? undefined : Math.min(...starts)
+}
+
+/**
+ * The servers that a record names as faulty, by `serverKey`. An exit that may be planned work does not count, and a
+ * quorum server's exit always may be. Nor does a failure that only the exporter saw.
+ */
+function faultyServersOf(record: RecordFacts): readonly string[] {
+  if (record.test !== undefined) return []
+  return diagnose(record)
+    .roots.filter(({ kind, serverFailure, degraded, fault }) =>
+      serverFailure === undefined
+        ? degraded !== undefined || (fault !== undefined && isOfInstability(fault))
+        : kind !== 'unconfirmed' && kind !== 'down' && !isPlanned(serverFailure),
+    )
+    .flatMap(({ servers }) => servers.map(serverKey))
+}
+
+/** Whether a fault that begins at `at` may still continue this record. */
+export function awaitsRepeat(record: RecordFacts, at: number): boolean {
+  return Math.abs(at - (record.until ?? at)) < stableAfterMs && faultyServersOf(record).length > 0
+}
+
+/**
+ * The newest records, from the first one that `current` continues. `unstableFrom` is the start of an instability, which
+ * also explains the brief incidents that name no server. A failover test stays an incident of its own.
+ */
+export function continuedRecords(
+  finished: readonly IncidentRecord[],
+  current: RecordFacts,
+  unstableFrom = Infinity,
+): readonly IncidentRecord[] {
+  if (current.test !== undefined) return []
+  const isApart = ({ from, until = from, test }: IncidentRecord): boolean => until > current.from || test !== undefined
+  const joinable = finished.slice(finished.findLastIndex(isApart) + 1)
+  const faulty = new Set(faultyServersOf(current))
+  const first = joinable.findIndex(
+    (record) =>
+      (record.until ?? record.from) > unstableFrom ||
+      (awaitsRepeat(record, current.from) && faultyServersOf(record).some((server) => faulty.has(server))),
+  )
+  return first < 0 ? [] : joinable.slice(first)
+}

@@ -1,0 +1,109 @@
+/**
+ * The record of one server's recent episodes, and the rules by which they make the server unstable. Brokers, controllers
+ * and ZooKeeper servers share both. tracking/episodes/ gathers the evidence. Times are `mono` ms.
+ */
+import { recurrenceOf, type Episode, type Recurrence, type RecurrenceRule } from './recurrence.ts'
+
+/** What was wrong in an episode, the mildest first. An episode has the worst symptom that was seen in it. */
+const symptoms = ['slow', 'stalled', 'unresponsive', 'exited'] as const
+
+export interface ServerEpisode extends Episode {
+  readonly symptom: (typeof symptoms)[number]
+  /** Kafka has shown the episode too, as by a high watermark that stood still. Otherwise only the exporter saw it. */
+  readonly isConfirmed: boolean
+  /** For an exit: nothing shows a crash. */
+  readonly mayBeCleanStop?: boolean
+  /** For an exit: Kubernetes restarted the pod without a turn, and that did no harm. */
+  readonly isPodRestart?: boolean
+}
+
+/** `restarts`: the server's process keeps exiting. `pauses`: it keeps running, and is unresponsive, slow or stalled. */
+export interface Instability extends Recurrence {
+  readonly pattern: 'pauses' | 'restarts'
+}
+
+export interface EpisodeRecord {
+  /** Oldest first. */
+  readonly episodes: readonly ServerEpisode[]
+  readonly instability?: Instability | undefined
+  /** The totals since the exporter started. They never decrease, even if an episode is taken back. */
+  readonly totals: { readonly count: number; readonly ms: number; readonly countedUntil: number }
+  /** The slow response time at the last judgement. A different one shows that another slow response has arrived. */
+  readonly probeMs?: number | undefined
+}
+
+/** By `lifecycleKey`. A server that has had no episode has no record. */
+export type EpisodeRecords = ReadonlyMap<string, EpisodeRecord>
+
+export const noEpisodes: EpisodeRecord = { episodes: [], totals: { count: 0, ms: 0, countedUntil: -Infinity } }
+
+/** Symptoms that are closer together than this are one episode. It is the time of two probes at the normal interval. */
+const sameEpisodeMs = 2_000
+
+/** Extends the newest episode by what is seen now, or begins the next. */
+export function withEpisode(record: EpisodeRecord, seen: ServerEpisode): EpisodeRecord {
+  const { episodes, totals } = record
+  const last = episodes.at(-1)
+  const isNextExit = last?.symptom === 'exited' && seen.symptom === 'exited' && seen.from > last.until
+  const isNew = last === undefined || isNextExit || seen.from - last.until >= sameEpisodeMs
+  return {
+    ...record,
+    episodes: isNew ? [...episodes, seen] : episodes.with(-1, merged(last, seen)),
+    totals: {
+      count: totals.count + Number(isNew),
+      ms: totals.ms + Math.max(0, seen.until - Math.max(seen.from, totals.countedUntil)),
+      countedUntil: Math.max(seen.until, totals.countedUntil),
+    },
+  }
+}
+
+/** Makes one episode of all that ended at or after `from`. */
+export function joinedSince(record: EpisodeRecord, from: number): EpisodeRecord {
+  const parts = record.episodes.filter(({ until }) => until >= from)
+  if (parts.length < 2) return record
+  return { ...record, episodes: [...record.episodes.slice(0, -parts.length), parts.reduce(merged)] }
+}
+
+function merged(earlier: ServerEpisode, later: ServerEpisode): ServerEpisode {
+  const worst = symptoms.indexOf(later.symptom) >= symptoms.indexOf(earlier.symptom) ? later : earlier
+  return {
+    ...worst,
+    from: earlier.from,
+    until: Math.max(earlier.until, later.until),
+    isConfirmed: earlier.isConfirmed || later.isConfirmed,
+  }
+}
+
+/**
+ * The second threshold is for short pauses. A probe measures up to a second less than a pause lasted, so pauses of 3 s
+ * in every 10 would need over two minutes to reach the first.
+ */
+export const pauseRule: RecurrenceRule = {
+  windowMs: 300_000,
+  thresholds: [
+    { count: 3, totalMs: 30_000 },
+    { count: 6, totalMs: 20_000 },
+  ],
+}
+
+/** Two stops are too few, because the second may be an operator's correction of the first. */
+const restartRule: RecurrenceRule = { windowMs: 600_000, thresholds: [{ count: 3, totalMs: 0 }] }
+
+/**
+ * Whether these episodes make a server unstable. Crashes alone do not: failure-runs.ts reports them as a crash loop,
+ * which outlasts a restart of the exporter.
+ */
+export function instabilityOf(
+  episodes: readonly ServerEpisode[],
+  before: Instability | undefined,
+  now: number,
+): Instability | undefined {
+  const judge = (pattern: Instability['pattern'], some: readonly Episode[], rule: RecurrenceRule) => {
+    const recurrence = recurrenceOf(some, rule, now, before?.pattern === pattern)
+    return recurrence && { ...recurrence, pattern }
+  }
+  const exits = episodes.filter(({ symptom }) => symptom === 'exited')
+  const pauses = episodes.filter(({ symptom }) => symptom !== 'exited')
+  const hasCleanStop = exits.some(({ mayBeCleanStop }) => mayBeCleanStop === true)
+  return judge('restarts', hasCleanStop ? exits : [], restartRule) ?? judge('pauses', pauses, pauseRule)
+}

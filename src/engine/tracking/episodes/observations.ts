@@ -1,0 +1,110 @@
+/** What one judgement shows of a server's current episode. Times are `mono` ms. */
+import { slowBrokerTimes } from '../../../model/facts/broker-response-times.ts'
+import { sources } from '../../../model/sources.ts'
+import { lifecycleOf, mayBeCleanStop, settlingMs } from '../../questions/servers/exits.ts'
+import { serverPresenceOf } from '../../questions/servers/reachability.ts'
+import type { Situation } from '../../situation.ts'
+import { stillWorks } from '../../subjects/brokers/degraded.ts'
+import type { ServerEpisode } from '../../subjects/episodes/server-episodes.ts'
+import { serversOf } from '../../subjects/quorum/metadata-mode.ts'
+import { minDowntimeMs, type ServerLifecycle, type ServerOutage } from '../../subjects/server-lifecycle/lifecycle.ts'
+import { unresponsiveSinceOf } from '../failovers/servers.ts'
+import { isInMaintenance, maintainedIn } from '../turn-phases.ts'
+
+/** A slow response stays in a broker's response time for three probes, which take up to this long. */
+const slowResponseShowsMs = 3_000
+
+/** Whether the server is stopped, or catches up after a stop, in a turn. A turn that is not used excuses nothing. */
+export function isStoppedInTurn(lifecycle: ServerLifecycle, situation: Situation): boolean {
+  return situation.turns.some((turn) =>
+    turn.servers.some(
+      (server) =>
+        lifecycleOf(situation, server.kind, server.id) === lifecycle &&
+        (isInMaintenance(turn, server) || lifecycle.outage?.hasExited === true),
+    ),
+  )
+}
+
+/** The broker's response time, if that is slow. */
+export function slowProbeMsOf({ kind, id }: ServerLifecycle, { view }: Situation): number | undefined {
+  return kind === 'broker' ? slowBrokerTimes(view).get(Number(id))?.probeMs : undefined
+}
+
+/** `lastProbeMs` is `slowProbeMsOf` at the previous judgement. */
+export function currentEpisodeOf(
+  lifecycle: ServerLifecycle,
+  lastProbeMs: number | undefined,
+  situation: Situation,
+): ServerEpisode | undefined {
+  const { kind, state, outage, hasResponded, returnedAt = -Infinity } = lifecycle
+  if (!hasResponded || state === 'unknown') return undefined
+  if (outage !== undefined) return whileUnresponsive(lifecycle, outage, situation)
+  // A new process is slow while it loads its coordinators and catches up.
+  if (kind !== 'broker' || situation.at.mono - returnedAt < settlingMs) return undefined
+  return whileStalled(lifecycle, situation) ?? whileSlow(lifecycle, lastProbeMs, situation)
+}
+
+function whileUnresponsive(
+  lifecycle: ServerLifecycle,
+  outage: ServerOutage,
+  situation: Situation,
+): ServerEpisode | undefined {
+  const [from, until] = [firstUnansweredAt(lifecycle, outage, situation), situation.at.mono]
+  const presence = serverPresenceOf(situation, lifecycle)
+  // Only the quorum's leader reports a controller that is not probed, and a new leader briefly misses every voter.
+  if (presence === undefined && until - from < minDowntimeMs) return undefined
+  const isConfirmed = presence !== 'unknown' && presence !== 'running'
+  if (outage.hasExited !== true && !mayBeCleanStop(outage))
+    return {
+      from,
+      until,
+      symptom: 'unresponsive',
+      isConfirmed: isConfirmed || haveWritesWaited(lifecycle, from, situation),
+    }
+  const isPodRestart = (situation.podRestarts ?? [])
+    .flatMap(maintainedIn)
+    .some(({ kind, id }) => lifecycleOf(situation, kind, id) === lifecycle)
+  return { from, until, symptom: 'exited', isConfirmed, mayBeCleanStop: mayBeCleanStop(outage), isPodRestart }
+}
+
+function firstUnansweredAt({ kind, id }: ServerLifecycle, outage: ServerOutage, situation: Situation): number {
+  if (kind === 'broker') return Math.min(outage.since, unresponsiveSinceOf(situation, Number(id)) ?? Infinity)
+  if (kind === 'controller')
+    return Math.min(outage.since, serversOf(situation.view, 'kraft').find((each) => each.id === id)?.since ?? Infinity)
+  return outage.since - (outage.hasExited === true ? 0 : sources.zookeeper.pace.deadlineMs)
+}
+
+/**
+ * The episode of a broker that responds, and keeps replication or writes from advancing. A broker looks like that too
+ * while the quorum is lost, and just after any broker was unresponsive.
+ */
+function whileStalled(lifecycle: ServerLifecycle, situation: Situation): ServerEpisode | undefined {
+  const { at, judgement, history } = situation
+  const degraded = judgement.brokers.get(Number(lifecycle.id))?.degraded
+  if (degraded === undefined || stillWorks(degraded.reason) || !judgement.failsOver) return undefined
+  const mayBeEffect = [...history.lives.values()].some(
+    ({ kind, outage, unresponsiveUntil = -Infinity }) =>
+      kind === 'broker' && outage === undefined && at.mono - unresponsiveUntil < settlingMs,
+  )
+  if (mayBeEffect) return undefined
+  const from = at.mono - Math.max(0, at.wall - degraded.since)
+  return { from, until: at.mono, symptom: 'stalled', isConfirmed: haveWritesWaited(lifecycle, from, situation) }
+}
+
+/** A pause that is shorter than two deadlines shows only afterwards, as one slow response. */
+function whileSlow(
+  lifecycle: ServerLifecycle,
+  lastProbeMs: number | undefined,
+  situation: Situation,
+): ServerEpisode | undefined {
+  const probeMs = slowProbeMsOf(lifecycle, situation)
+  if (probeMs === undefined) return undefined
+  const until = situation.at.mono - (probeMs === lastProbeMs ? slowResponseShowsMs : 0)
+  const from = until - probeMs
+  return { from, until, symptom: 'slow', isConfirmed: haveWritesWaited(lifecycle, from, situation) }
+}
+
+/** Whether a leader has reported since `from` that its high watermark stands still. Lost packets of ours cannot fake that. */
+function haveWritesWaited({ kind }: ServerLifecycle, from: number, { history, judgement }: Situation): boolean {
+  return kind === 'broker' && (history.stalls.suspectedAt >= from || (judgement.stalls?.rows.length ?? 0) > 0)
+}

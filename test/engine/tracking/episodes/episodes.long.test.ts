@@ -1,0 +1,252 @@
+import { describe, expect, it } from 'vitest'
+import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
+import { judgeStop } from '../../../../src/answers/may-stop/may-stop.ts'
+import { answerText } from '../../../../src/answers/may-stop/stop-text.ts'
+import { findingsOf, headlineOf } from '../../../../src/answers/status/findings.ts'
+import { overviewNodes } from '../../../../src/answers/status/overview-nodes.ts'
+import { noServers } from '../../../../src/engine/questions/what-if/processes.ts'
+import { isFiring, nextAlerts, type Alert } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { degradedFamilies } from '../../../../src/outputs/metrics/degraded.ts'
+import { render } from '../../../../src/outputs/metrics/render.ts'
+import { WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
+
+/** Follows the direct alerts, and notes the second at which each fires and resolves. */
+class Alerting extends WatchedCluster {
+  readonly changes: (readonly [second: number, change: string])[] = []
+  seconds = 0
+  #alerts: readonly Alert[] = []
+
+  override pass(seconds: number): this {
+    for (let i = 0; i < seconds; i++) {
+      super.pass(1)
+      const { state, store } = this.store
+      const before = this.#alerts.filter(isFiring).map(({ name }) => name)
+      this.#alerts = nextAlerts(this.#alerts, state, state.at)
+      const firing = this.#alerts.filter(isFiring)
+      const now = firing.map(({ name }) => name)
+      for (const name of now) if (!before.includes(name)) this.changes.push([this.seconds, `${name} fires`])
+      for (const name of before) if (!now.includes(name)) this.changes.push([this.seconds, `${name} resolves`])
+      store.setFiringAlerts(firing)
+      this.seconds++
+    }
+    return this
+  }
+
+  repeat(times: number, period: (cluster: this) => unknown): this {
+    for (let i = 0; i < times; i++) period(this)
+    return this
+  }
+
+  /** A probe fails 3 s after the pause has begun. Any pause ends with a slow response. */
+  pauseBroker(id: number, seconds: number, every: number): this {
+    this.pass(Math.min(3, seconds))
+    if (seconds > 3)
+      this.hang(id, 3)
+        .pass(seconds - 3)
+        .resume(id)
+    return this.respondSlowly([id], seconds * 1_000 - 500).pass(every - seconds - 3)
+  }
+
+  /** One slow response stays in the response time for three probes. */
+  respondSlowly(ids: readonly number[], ms: number): this {
+    this.slow = new Map(ids.map((id) => [id, ms]))
+    this.pass(3)
+    this.slow = new Map()
+    return this
+  }
+
+  mayStop(id: number) {
+    const { state } = this.store
+    const verdict = judgeStop(state, { ...noServers, brokers: new Set([id]) })
+    return {
+      causes: verdict.against.map(({ cause }) => cause),
+      answer: verdict.answer,
+      text: answerText(state, verdict),
+    }
+  }
+
+  get level(): string {
+    return headlineOf(this.store.state).level
+  }
+
+  get kinds(): readonly string[] {
+    return findingsOf(this.store.state).flatMap(({ kind, severity }) => (severity === 'note' ? [] : [kind]))
+  }
+}
+
+const watched = (): Alerting => new Alerting().pass(15)
+const pausing = (times: number): Alerting => watched().repeat(times, (cluster) => cluster.pauseBroker(2, 6, 20))
+
+describe('a broker that keeps pausing', () => {
+  it.each([
+    [6, 20],
+    [3, 10],
+    [12, 30],
+    [4, 15],
+  ])('for %i s in every %i gets one warning within 2 minutes, and one incident', (seconds, every) => {
+    const cluster = watched()
+    const [from, levels] = [cluster.seconds, new Set<string>()]
+    cluster.repeat(400 / every, () => {
+      cluster.pauseBroker(2, seconds, every)
+      if (cluster.changes.length > 0) levels.add(`${cluster.level} ${cluster.mayStop(3).answer}`)
+    })
+    const repairedAt = cluster.seconds - every + seconds
+    cluster.pass(200)
+    const [firedAt = 0, resolvedAt = 0] = cluster.changes.map(([at]) => at)
+    expect(cluster.changes.map(([, change]) => change)).toEqual([
+      'KafkaBrokerUnstable fires',
+      'KafkaBrokerUnstable resolves',
+    ])
+    expect(firedAt - from).toBeLessThan(120)
+    expect(resolvedAt - repairedAt).toBeLessThan(180)
+    expect([...levels]).toEqual(['warning no'])
+    expect([cluster.level, cluster.incidents.length, cluster.incidents[0]?.until !== undefined]).toEqual([
+      'ok',
+      1,
+      true,
+    ])
+  })
+
+  it('is presented with its figures, and with what distinguishes the causes', () => {
+    const cluster = pausing(7)
+    const { state } = cluster.store
+    const { summary, advice } = headlineOf(state)
+    expect(summary).toBe('Serving, but broker 2 is unstable: it was unresponsive 7 times in 2 min, for 42 s in all.')
+    expect(advice).toMatch(/GC log.*cpu\.stat.*ip -s link/)
+    expect(nextSteps(state)).toMatchObject([{ action: 'check_broker', reason: 'unstable', targets: [{ id: '2' }] }])
+    expect(overviewNodes(state).map((node) => node.state)).toEqual(['up', 'unstable', 'up'])
+    expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*broker 2 is unstable: it was unresponsive 7 times/)
+    expect(cluster.summaries).toEqual(['outage: Broker 2 hung 7 times ...'])
+    expect(cluster.incidents[0]?.notes.join()).toContain('broker 2 was unresponsive 7 times in 2 min, for 42 s in all')
+    const exposition = [...render(degradedFamilies, state)].join('')
+    expect(exposition).toContain('kafka_ha_broker_episodes_total{broker="2"} 7\n')
+    expect(exposition).toContain('kafka_ha_broker_episode_seconds_total{broker="2"} 42\n')
+    expect(exposition).toContain('kafka_ha_broker_episodes_total{broker="3"} 0\n')
+  })
+
+  it('may itself be stopped', () => {
+    const cluster = pausing(7)
+    expect(cluster.mayStop(2).causes).toEqual(watched().mayStop(2).causes)
+    expect(cluster.mayStop(1).causes).toContain('unstable_server')
+  })
+
+  it('keeps its figures when the system clock is set', () => {
+    const cluster = pausing(7)
+    const { summary } = headlineOf(cluster.store.state)
+    cluster.store.setClock(3_600_000)
+    expect(headlineOf(cluster.pass(1).store.state).summary).toBe(summary)
+    expect([cluster.pass(100).level, cluster.pass(10).level]).toEqual(['warning', 'ok'])
+  })
+
+  it('is no longer called unstable once it has been down for good', () => {
+    expect(pausing(7).kill(2).pass(130).kinds).toEqual(['broker_down'])
+  })
+
+  it('is reported although each other broker has paused once', () => {
+    const cluster = watched().respondSlowly([1, 3], 2_000)
+    expect(cluster.repeat(10, () => cluster.pauseBroker(2, 3, 10)).kinds).toEqual(['broker_unstable'])
+  })
+
+  it('is reported although all brokers pause, if writes stall meanwhile', () => {
+    const cluster = watched().repeat(5, (each) => {
+      each.isStalled = true
+      each.pass(7).respondSlowly([1, 2, 3], 7_000)
+      each.isStalled = false
+      each.pass(20)
+    })
+    expect(cluster.kinds).toEqual(['broker_unstable', 'broker_unstable', 'broker_unstable'])
+  })
+})
+
+describe('nothing warns after', () => {
+  it.each<readonly [string, (cluster: Alerting) => unknown]>([
+    ['one pause', (cluster) => cluster.pauseBroker(2, 15, 40)],
+    ['two pauses in five minutes', (cluster) => cluster.repeat(2, () => cluster.pauseBroker(2, 17, 100))],
+    ['three pauses, of three brokers', (cluster) => [1, 2, 3].map((id) => cluster.pauseBroker(id, 15, 40))],
+    ['two clean restarts of each broker', (cluster) => [1, 2, 3, 1, 2, 3].map((id) => cluster.restart(id))],
+    [
+      'slow responses of all brokers alike, as with a starved exporter',
+      (cluster) => cluster.repeat(15, () => cluster.pass(15).respondSlowly([1, 2, 3], 4_000)),
+    ],
+    [
+      'a slow response now and then, as on a busy machine',
+      (cluster) => cluster.repeat(20, () => cluster.pass(27).respondSlowly([2], 1_600)),
+    ],
+    [
+      'packets that are lost on the way to each broker in turn',
+      (cluster) => cluster.repeat(12, () => [1, 2, 3].map((id) => cluster.pass(4).respondSlowly([id], 3_500))),
+    ],
+  ])('%s', (_, play) => {
+    const cluster = watched()
+    play(cluster)
+    cluster.pass(2)
+    expect([cluster.changes, cluster.kinds, cluster.mayStop(3).causes]).toEqual([[], [], watched().mayStop(3).causes])
+  })
+})
+
+it('an overload is one episode, and has only its own warning', () => {
+  const cluster = watched().repeat(12, (each) => each.respondSlowly([2], 2_500).respondSlowly([2], 2_700).pass(4))
+  expect(cluster.pass(15).changes.map(([, change]) => change)).toEqual(['KafkaBrokerDegraded fires'])
+  expect(cluster.kinds).toEqual([])
+})
+
+describe('a hang that only the exporter saw', () => {
+  const hangs = (cluster: Alerting): Alerting => cluster.hang(2, 3).pass(6).resume(2).pass(20)
+  const impactOf = (cluster: Alerting) => cluster.incidents.map(({ kind, impactMs }) => [kind, impactMs > 0])
+
+  it('is no outage if its probes of the other brokers were late too', () => {
+    const cluster = hangs(watched().respondSlowly([1], 1_500).respondSlowly([3], 1_500).pass(5))
+    expect(impactOf(cluster)).toEqual([['unconfirmed', false]])
+  })
+
+  it('is an outage otherwise', () => {
+    expect(impactOf(hangs(watched().respondSlowly([1], 1_500).pass(5)))).toEqual([['outage', true]])
+  })
+})
+
+describe('clean restarts without a turn', () => {
+  it('are a loop from the third, and no maintenance', () => {
+    const cluster = watched().restart(2).pass(60).restart(2).pass(60)
+    expect([cluster.kinds, cluster.incidents.map(({ kind }) => kind)]).toEqual([[], ['maintenance', 'maintenance']])
+    cluster.restart(2)
+    expect(headlineOf(cluster.store.state).summary).toBe(
+      'Serving, but broker 2 is unstable: it has stopped 3 times in 3 min without a turn.',
+    )
+    expect(cluster.summaries).toEqual(['reduced_redundancy: Broker 2 stopped cleanly 3 times ...'])
+    expect(cluster.mayStop(3).causes).toContain('unstable_server')
+    expect(cluster.pass(125).level).toBe('ok')
+  })
+
+  it('keep one warning if they are four minutes apart', () => {
+    const cluster = watched().repeat(6, (each) => each.restart(2).pass(210))
+    expect(cluster.changes.map(([, change]) => change)).toEqual(['KafkaBrokerUnstable fires'])
+  })
+})
+
+describe('a critical alert that outlasts its fault', () => {
+  function stalled(cluster: Alerting): Alerting {
+    cluster.isStalled = true
+    cluster.pass(60).isStalled = false
+    return cluster.pass(5)
+  }
+
+  it('keeps the status from OK and refuses a stop, until it resolves', () => {
+    const cluster = stalled(watched())
+    expect(headlineOf(cluster.store.state)).toMatchObject({
+      level: 'warning',
+      summary: 'Recovered, but KafkaAcksAllWritesStalled is still firing.',
+    })
+    expect(cluster.mayStop(3).text).toMatch(/^Not yet: .*only just recovered/)
+    expect([cluster.pass(75).level, cluster.mayStop(3).causes]).toEqual(['ok', watched().mayStop(3).causes])
+  })
+
+  it('leaves the answer to the premises while another fault pages', () => {
+    const cluster = new Alerting({ lost: { replicas: [1], minIsr: 1 }, orders: { replicas: [2, 3], minIsr: 1 } })
+    stalled(cluster.pass(15).kill(1).pass(160))
+    expect(cluster.changes.map(([, change]) => change)).toEqual(
+      expect.arrayContaining(['KafkaPartitionsLeaderless fires', 'KafkaAcksAllWritesStalled fires']),
+    )
+    expect(cluster.kinds).not.toContain('recovered')
+    expect(cluster.mayStop(3).causes).not.toContain('just_recovered')
+  })
+})

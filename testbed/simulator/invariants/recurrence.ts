@@ -1,0 +1,73 @@
+/** Invariant 13: a fault that comes and goes is one fault, and nothing else is called unstable. */
+import { alertRules } from '../../../src/engine/tracking/faults/alerts.ts'
+import type { Injection } from '../../story/truth.ts'
+import { bounds } from '../bounds.ts'
+import { storyTimeOf } from '../sources/world.ts'
+import type { Truth } from '../truth.ts'
+import type { Moment, Objection } from './invariant.ts'
+
+const windowMs = 300_000
+/** The warning holds for 2 minutes after the last episode, and must end within 3. */
+const [holdsMs, endsWithinMs] = [110_000, 180_000]
+/** Twice the window in which stops are counted, which bounds how long an episode can contribute to a warning. */
+const longestMemoryMs = 1_200_000
+
+const faultsOf = ({ chronicle }: Truth, id: number): readonly Injection[] =>
+  chronicle.injections.filter(({ servers }) => servers.includes(`broker ${id}`))
+
+/**
+ * The start of the pauses that make this broker unstable beyond doubt: they are its only faults, the exporter has watched
+ * all of them, and they exceed the threshold even if each was measured a second short.
+ */
+function unstableSince(truth: Truth, id: number): number | undefined {
+  const { now, watchedSince } = truth.cluster
+  const faults = faultsOf(truth, id)
+  if (faults.length < truth.chronicle.injections.length || faults.some(({ type }) => type !== 'pause')) return undefined
+  const seen = faults.filter(
+    ({ from, until }) =>
+      from > Math.max(watchedSince, now - windowMs) && until < now && until - from > bounds.silenceMs,
+  )
+  const totalMs = seen.reduce((sum, { from, until }) => sum + until - from - 1_000, 0)
+  const isRecent = now - (seen.at(-1)?.until ?? -Infinity) < holdsMs
+  return seen.length >= 3 && totalMs >= 30_000 && isRecent ? seen[0]?.from : undefined
+}
+
+export function* recurringFaultIsReported({ truth, outputs }: Moment): Iterable<Objection> {
+  const { brokers } = truth.cluster
+  for (const { id } of brokers) {
+    const since = unstableSince(truth, id)
+    if (since === undefined) continue
+    const { level, summary } = outputs.status
+    if (level === 'ok') yield ['OK between the pauses of an unstable broker', summary]
+    if (!outputs.exporter.firingAlerts().some(({ name }) => name === 'KafkaBrokerUnstable'))
+      yield ['no alert for an unstable broker', summary]
+    for (const other of brokers.filter((each) => each.id !== id && each.process === 'running'))
+      if (outputs.mayStop(`broker=${other.id}`).answer === 'yes')
+        yield ['yes beside an unstable broker', `broker ${other.id} beside broker ${id}`]
+    const incidents = outputs.exporter
+      .incidents()
+      .filter(({ until }) => until === undefined || storyTimeOf(until) > since)
+    if (incidents.length !== 1)
+      yield ['a recurring fault is not one incident', incidents.map(({ title }) => title).join(' | ')]
+  }
+}
+
+export function* onlyRepeatsAreUnstable({ truth, outputs }: Moment): Iterable<Objection> {
+  const { now } = truth.cluster
+  for (const { kind, reason, targets, text } of outputs.status.nextSteps) {
+    if (kind !== 'broker' || (reason !== 'unstable' && reason !== 'restart_loop')) continue
+    const faults = faultsOf(truth, Number(targets[0])).filter(({ until }) => now - until < longestMemoryMs)
+    const [last, previous] = faults.toSorted((a, b) => b.until - a.until)
+    if (truth.isAllPlanned) yield ['planned work is unstable', text]
+    else if (last === undefined || previous === undefined || faults.length < 3)
+      yield ['unstable after fewer than three faults', text]
+    else if (now - last.until >= Math.max(endsWithinMs, 1.5 * (last.from - previous.until)))
+      yield ['unstable long after the repair', text]
+  }
+}
+
+export function* noOkWhilePaging({ outputs }: Moment): Iterable<Objection> {
+  if (outputs.status.level !== 'ok') return
+  for (const { name } of outputs.exporter.firingAlerts())
+    if (alertRules[name].severity === 'critical') yield [`OK while ${name} fires`, outputs.status.summary]
+}
