@@ -247,6 +247,7 @@ describe('the answer for brokers', () => {
       ['a host of its own', 'zk1 zk2 spare', 'kafka3', 'yes'],
       ["a host of its own that is named like the brokers'", 'kafka4 kafka5 kafka6', 'kafka3', 'yes'],
       ['a shared host, if the bootstrap server is its IP address', 'kafka1 kafka2 kafka3', '10.0.0.3', 'no only-copy'],
+      ['a host with another name, if the bootstrap server is an alias', 'kafka1 kafka2 spare', 'kfk', 'no only-copy'],
       ['a shared host, if the bootstrap server is outdated', 'kafka1 kafka2 kafka4', 'kafka3', 'no only-copy'],
     ])('answers for ZooKeeper on %s', (_, names, thirdBootstrap, expected) => {
       const hosts = names.split(' ')

@@ -133,7 +133,8 @@ export function brokersWithUnknownRack({ judgement }: Situation): readonly numbe
  * 1. They may if `host` is that of a bootstrap server which is down.
  * 2. They may if `host` has both marks of a broker's host: it is named like one, and its kind of server (ZooKeeper or
  *    controller) runs beside a broker elsewhere. The bootstrap servers may be outdated, or use another name for `host`.
- * 3. They do not if the bootstrap servers show the host of every broker.
+ * 3. They do not if the bootstrap servers show the host of every broker. An entry that is named unlike the brokers' hosts
+ *    shows nothing, because it may be an alias or the IP address of `host`.
  * 4. They may if `host` has one of the two marks. So a cluster with a host or pod for each server is not affected.
  */
 export function brokersPossiblyOn(situation: Watched, host: string): readonly number[] {
@@ -143,6 +144,7 @@ export function brokersPossiblyOn(situation: Watched, host: string): readonly nu
   const placed = brokers.filter((broker) => broker.host !== '')
   const isBroker = ({ id }: NamedServer): boolean => brokers.some((broker) => broker.id === id)
   const isBesideBroker = (server: Hosted): boolean => placed.some((broker) => shareHost(broker, server))
+  const isNamedLikeBroker = (server: Hosted): boolean => placed.some((broker) => areNamedAlike(broker, server))
   const onHost = serversOn(servers, host)
   if (onHost.some(isBroker)) return []
 
@@ -156,11 +158,11 @@ export function brokersPossiblyOn(situation: Watched, host: string): readonly nu
     servers.filter((each) => !isBroker(each) && isBesideBroker(each)).map(({ kind }) => kind),
   )
   const hasSharingKind = onHost.some(({ kind }) => sharingKinds.has(kind))
-  const isNamedAlike = onHost.some((server) => placed.some((broker) => areNamedAlike(broker, server)))
+  const isNamedAlike = onHost.some(isNamedLikeBroker)
   if (hasSharingKind && isNamedAlike) return unplaced
 
   const listsPlaced = placed.every((broker) => bootstrap.some((server) => shareHost(broker, server)))
-  if (listsPlaced && unmatched.length === unplaced.length) return []
+  if (listsPlaced && unmatched.filter(isNamedLikeBroker).length === unplaced.length) return []
   return hasSharingKind || isNamedAlike ? unplaced : []
 }
 
