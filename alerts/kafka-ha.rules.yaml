@@ -730,7 +730,8 @@ groups:
 
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
   # The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
-  # the same cluster id, or before it had ever read a cluster id. The next two leave out a cluster that is scraped, and one that
+  # the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
+  # same cluster id with other labels. The next two leave out a cluster that is scraped, and one that
   # was removed from a fleet: the process that listed it last has been scraped since.
   # The first "or" adds a fleet's cluster for which Prometheus has no target.
   # The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.
@@ -748,6 +749,7 @@ groups:
           unless on (job, namespace, cluster, kafka_cluster, instance) present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h])
           and on (job, namespace) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
+        unless on (job, namespace, cluster, kafka_cluster, instance) (present_over_time(kafka_ha_cluster_info{cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
       )
       unless on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m])
       unless on (job, namespace, kafka_cluster) (

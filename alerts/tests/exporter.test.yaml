@@ -222,6 +222,20 @@ tests:
               description: "Prometheus cannot scrape any exporter of pay. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape."
       - { eval_time: 6m, alertname: KafkaHaNoExporter }
 
+  - name: 'KafkaHaNoExporter: silent for a renamed job, but not for another cluster with the same id'
+    interval: 15s
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="old",instance="a"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_cluster_info{job="old",instance="a",cluster_id="x"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="new",instance="a"}', values: '_x4 1x40' }
+      - { series: 'kafka_ha_cluster_info{job="new",instance="a",cluster_id="x"}', values: '_x4 1x40' }
+      - { series: 'kafka_ha_cluster_reachable{job="clone",instance="b"}', values: '1x3 stale' }
+      - { series: 'kafka_ha_cluster_info{job="clone",instance="b",cluster_id="x"}', values: '1x3 stale' }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{job="clone"}', value: 1 }]
+
   - name: 'KafkaHaNoExporter: fires once if no exporter of a job has ever responded'
     interval: 15s
     input_series:

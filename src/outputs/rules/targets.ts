@@ -4,6 +4,7 @@ import { cluster, clusterName, exporter, missingReplicas, target } from './place
 import type { Alerting } from './rule.ts'
 
 const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
+const identified = (range: string): string => `present_over_time(kafka_ha_cluster_info{cluster_id!=""}[${range}])`
 /** The time of a series' last sample within 6 hours. */
 const lastSeen = (metric: string): string => `max_over_time(timestamp(${metric})[6h:30s])`
 const ofOurJob = 'up{job=~".*kafka-ha.*"}'
@@ -37,7 +38,8 @@ export const targetRules: readonly Alerting[] = [
     comment: `
       Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
       The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
-      the same cluster id, or before it had ever read a cluster id. The next two leave out a cluster that is scraped, and one that
+      the same cluster id, or before it had ever read a cluster id. The fourth leaves out a renamed job: the same address reports the
+      same cluster id with other labels. The next two leave out a cluster that is scraped, and one that
       was removed from a fleet: the process that listed it last has been scraped since.
       The first "or" adds a fleet's cluster for which Prometheus has no target.
       The second adds a job with kafka-ha in its name whose targets have all been down for 6 hours, or from the start.`,
@@ -54,6 +56,7 @@ export const targetRules: readonly Alerting[] = [
           unless on (${cluster}, instance) ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')}
           and on (${exporter}) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
+        unless on (${cluster}, instance) (${identified('6h')} and on (instance, cluster_id) ${identified('2m')})
       )
       unless on (${cluster}) ${seen('2m')}
       unless on (${target}) (

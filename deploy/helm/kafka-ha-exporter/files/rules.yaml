@@ -1121,6 +1121,7 @@ groups:
                 unless on (@cluster@, instance) present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h])
                 and on (@exporter@) present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster!=""}[2m])
               )
+              unless on (@cluster@, instance) (present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[6h]) and on (instance, cluster_id) present_over_time(kafka_ha_cluster_info{@selector,@cluster_id!=""}[2m]))
             )
             unless on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             unless on (@target@) (
