@@ -1,6 +1,6 @@
 /**
- * Lists what would make the next failure worse, worst first, each with its effect and its fix. Also says what could not
- * be checked, so that an empty list is not mistaken for a safe cluster.
+ * Lists what is coming, soonest first, and what would make the next failure worse, worst first. Also says what was
+ * checked and what could not be, so that an empty list is not mistaken for a safe cluster.
  */
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
@@ -18,6 +18,7 @@ import {
   type ReassignmentFix,
   type ReviewOptions,
 } from './fix-steps.ts'
+import { forecastCoverageOf, forecastStatusesOf, type ForecastStatus } from './forecasts.ts'
 import { riskText, type RiskText } from './risk-text.ts'
 
 export type { FixStep, ReassignmentFix, ReviewOptions }
@@ -31,11 +32,16 @@ export interface BrokerFailureImpact extends FailureImpact {
 }
 
 export interface RiskReport {
+  /** What is coming, soonest first. */
+  readonly forecasts: readonly ForecastStatus[]
+  readonly moreForecasts: number
   /** The fixes of all risks, in a safe order. Each risk's `fix` refers to them by number, from 1. */
   readonly steps: readonly FixStep[]
   readonly reassignment: ReassignmentFix
   /** undefined without current metadata. */
   readonly risks: readonly RiskStatus[] | undefined
+  /** What was checked, as sentences. */
+  readonly checked: readonly string[]
   /** What could not be checked, as sentences. */
   readonly unchecked: readonly string[]
   /** The brokers whose failure would affect clients now, worst first. undefined: unknown. */
@@ -46,12 +52,16 @@ export interface RiskReport {
 
 export function riskReportOf(state: State, options: ReviewOptions = {}): RiskReport {
   const risks = risksOf(state)
+  const coming = forecastStatusesOf(state)
+  const { checked, unchecked } = forecastCoverageOf(state)
   if (risks === undefined) {
     return {
+      ...coming,
       risks: undefined,
       steps: [],
       reassignment: noPlan('the exporter has no current metadata of the cluster'),
-      unchecked: ['The exporter has no current metadata of the cluster.'],
+      checked,
+      unchecked: ['The exporter has no current metadata of the cluster.', ...unchecked],
       losses: undefined,
       failureCaveats: [],
     }
@@ -62,10 +72,12 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
     options,
   )
   return {
+    ...coming,
     risks: risks.map((risk) => statusOf(risk, steps, state)),
     steps: steps.map(({ step }) => step),
     reassignment,
-    unchecked: uncheckedOf(state),
+    checked: [...checked, ...checkedOf(state)],
+    unchecked: [...uncheckedOf(state), ...unchecked],
     losses: brokerFailureImpactsOf(state),
     failureCaveats: failureCaveatsOf(state),
   }
@@ -85,6 +97,15 @@ function statusOf(found: Risk, steps: readonly LinkedStep[], { judgement }: Stat
     names: detail.names,
     fix: fixOnService(judgement.service, kind, detail.names, text.fix) + see,
   }
+}
+
+function checkedOf(state: State): readonly string[] {
+  const topics = state.judgement.partitions?.layout.topics.length ?? 0
+  const described = topics - riskGaps(state).unreadTopics
+  return [
+    topics > 0 && `The replicas of ${count(topics, 'topic')}.`,
+    described > 0 && `The configs of ${count(described, 'topic')}.`,
+  ].filter((text) => text !== false)
 }
 
 function uncheckedOf(state: State): readonly string[] {

@@ -27,8 +27,24 @@ export function certificateExpiring(situation: Situation): readonly Detection<Ce
   return overdueCertificates(situation).map((detail) => ({
     holds: true,
     isShown: !(detail.isRejected && detail.isCurrent),
+    forecast: { runsOutAt: detail.certificate.notAfter, subject: { kind: detail.kind, member: detail.member } },
     detail,
   }))
+}
+
+export interface CertificateCoverage {
+  /** How many certificate chains were read in their holder's last handshake. */
+  readonly read: number
+  /** The brokers without such a reading. Empty if no broker has one, as on a listener without TLS. */
+  readonly unreadBrokers: readonly number[]
+  readonly hasReadBroker: boolean
+}
+
+export function certificateCoverage(situation: Situation): CertificateCoverage {
+  const current = certificatesOf(situation).filter(({ isCurrent }) => isCurrent)
+  const read = new Set(current.flatMap(({ broker }) => broker ?? []))
+  const unreadBrokers = read.size === 0 ? [] : [...situation.judgement.brokers.keys()].filter((id) => !read.has(id))
+  return { read: current.length, unreadBrokers, hasReadBroker: read.size > 0 }
 }
 
 export function areCertificatesRead(situation: Situation): boolean {

@@ -12,6 +12,16 @@ import type { Severity } from '../../records/faults.ts'
 /** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
 export type FaultSubject = Readonly<Record<string, string>>
 
+/** When a fault will cause an outage, and how fast it gets there. */
+export interface Forecast {
+  /** When the resource runs out (Unix ms). Absent if it has no known limit. */
+  readonly runsOutAt?: number | undefined
+  /** How fast the resource is used up, in its own unit, such as bytes. */
+  readonly perSecond?: number | undefined
+  /** Replaces the fault's subject in the list, if one alert covers several subjects. */
+  readonly subject?: FaultSubject
+}
+
 /** One fault, as a detector reports it. */
 export interface Detection<Detail = undefined> {
   readonly subject?: FaultSubject
@@ -31,6 +41,8 @@ export interface Detection<Detail = undefined> {
   readonly begins?: boolean
   /** Replaces the wait of the alert, unless the user has disabled the alert. Infinity: the fault is not confirmed. */
   readonly waitMs?: number | undefined
+  /** Only for a kind with the column `forecasts`. */
+  readonly forecast?: Forecast
   readonly detail: Detail
 }
 
@@ -251,6 +263,13 @@ export interface TimedRow extends CommonRow {
 /** A kind that is detected when an output asks for it. */
 export interface DetectedRow extends CommonRow {
   readonly detect: (situation: Watched, context: FaultContext) => readonly Detection<unknown>[]
+  /** Set if the faults of this kind belong to the list of what is coming (forecasts.ts). */
+  readonly forecasts?: {
+    /** What runs out. It is public: a key in the JSON, and the label `resource`. */
+    readonly resource: string
+    /** What the detector could and could not check. risks/forecast-text.ts puts it into words. */
+    readonly coverage: (situation: Watched) => unknown
+  }
 }
 
 export type Row = TimedRow | DetectedRow

@@ -17,7 +17,7 @@ type DetailOf<Kind extends FaultKind> = FaultKinds[Kind] extends {
 
 export interface Fault<Kind extends FaultKind = FaultKind> extends Pick<
   Detection,
-  'brokers' | 'allowsStops' | 'begins' | 'waitMs'
+  'brokers' | 'allowsStops' | 'begins' | 'waitMs' | 'forecast'
 > {
   readonly kind: Kind
   readonly subject: FaultSubject

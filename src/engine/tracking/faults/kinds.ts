@@ -820,6 +820,7 @@ export const faultKinds = {
   },
   certificate_expiring: {
     detect: certificates.certificateExpiring,
+    forecasts: { resource: 'certificate', coverage: certificates.certificateCoverage },
     severity: 'warning',
     shows: 'text',
     forStop: { harmless: 'the certificate is still accepted' },

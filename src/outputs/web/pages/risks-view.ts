@@ -1,4 +1,4 @@
-/** The view of risks: what would make the next failure worse, and what each broker's failure would cost now. */
+/** The view of risks: what is coming, what would make the next failure worse, and what a broker's failure would cost. */
 import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { count, fullList, truncate } from '../../../model/text/text.ts'
 import { sentence } from '../../report/sentence.ts'
@@ -11,6 +11,7 @@ import {
 } from '../../../answers/risks/report.ts'
 import { shellLines } from '../../../answers/risks/shell-lines.ts'
 import type { WebDeps } from '../contract.ts'
+import { forecastCards } from './forecast-cards.ts'
 import { symbolOf, type Level, type PageContent } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'
 
@@ -38,23 +39,32 @@ const levels: Readonly<Record<RiskStatus['severity'], Level>> = { high: 'critica
 
 export function risksView(deps: Pick<WebDeps, 'state'>): PageContent {
   const report = riskReportOf(deps.state())
-  const { risks, steps, unchecked } = report
+  const { risks, steps, checked, unchecked } = report
   const body = markup`<div class="risks"><h1>Risks</h1>
 <p>${summaryOf(report)}</p>
+${forecastCards(report)}
 ${risks?.map(riskCard)}
 ${steps.length > 0 && markup`<section class="card fixes" id="fixes"><h2>Fixes, in this order</h2><ol>${steps.map(stepItem)}</ol></section>`}
 ${risks && markup`<section class="card"><h2>If one broker failed now</h2>${failureImpactSection(report)}</section>`}
-${unchecked.length > 0 && markup`<section class="card"><h2>Not checked</h2><ul>${unchecked.map((text) => markup`<li>${text}</li>`)}</ul></section>`}
+${listCard('Checked', checked)}
+${listCard('Not checked', unchecked)}
 </div>`
   return { title: 'Risks', css, body }
 }
 
-function summaryOf({ risks, unchecked }: RiskReport): HtmlValue {
-  if (risks === undefined) return [symbolOf('unknown'), ' The risks are not known.']
-  const caveat = unchecked.length > 0 && ' Not everything could be checked: see the end of this page.'
-  if (risks.length > 0)
-    return [`${count(risks.length, 'risk')} would make the next failure worse. The worst comes first.`, caveat]
-  return [symbolOf(unchecked.length > 0 ? 'unknown' : 'ok'), ' No risk was found.', caveat]
+function summaryOf({ forecasts, moreForecasts, risks }: RiskReport): HtmlValue {
+  const coming = forecasts.length + moreForecasts
+  const ahead = coming > 0 && `${count(coming, 'problem')} ${coming === 1 ? 'is' : 'are'} coming, the soonest first. `
+  if (risks === undefined) return [symbolOf('unknown'), ' ', ahead, `The ${ahead ? 'other ' : ''}risks are not known.`]
+  const worse =
+    risks.length > 0 && `${count(risks.length, 'risk')} would make the next failure worse, the worst first. `
+  const coverage = 'The end of this page lists what was checked, and what could not be.'
+  return [ahead, worse, !ahead && !worse && 'No risk was found in what could be checked. ', coverage]
+}
+
+function listCard(title: string, sentences: readonly string[]): HtmlValue {
+  const items = sentences.map((text) => markup`<li>${text}</li>`)
+  return items.length > 0 && markup`<section class="card"><h2>${title}</h2><ul>${items}</ul></section>`
 }
 
 function riskCard(risk: RiskStatus): Html {

@@ -1,0 +1,68 @@
+/** Puts the engine's list of what is coming into words. Part of the public JSON. */
+import { durationText } from '../../model/text/text.ts'
+import type { Severity } from '../../engine/records/faults.ts'
+import type { State } from '../../engine/store.ts'
+import type { FaultSubject } from '../../engine/tracking/faults/fault.ts'
+import {
+  coverageOf,
+  forecastKinds,
+  forecastsOf,
+  type ForecastFault,
+  type ForecastKind,
+} from '../../engine/tracking/faults/forecasts.ts'
+import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { forecastWordings, type CoverageText, type ForecastText } from './forecast-text.ts'
+
+export interface ForecastStatus extends ForecastText {
+  /** What runs out. */
+  readonly resource: string
+  /** The labels of the subject, such as `broker` and `log_dir`. */
+  readonly subject: FaultSubject
+  readonly severity: Severity
+  /** Absent if the resource has no known limit. */
+  readonly runsOutAt?: string | undefined
+  readonly secondsLeft?: number | undefined
+  /** How fast the resource is used up, in its own unit. */
+  readonly perSecond?: number | undefined
+  /** The heading of the runbook's section. */
+  readonly runbook?: string | undefined
+}
+
+/** The most forecasts that are put into words. The others are later, and are only counted. */
+const maxForecasts = 50
+
+export function forecastStatusesOf(state: State): { forecasts: readonly ForecastStatus[]; moreForecasts: number } {
+  const all = forecastsOf(state)
+  const forecasts = all.slice(0, maxForecasts).map((fault) => statusOf(fault, state))
+  return { forecasts, moreForecasts: all.length - forecasts.length }
+}
+
+function statusOf<Kind extends ForecastKind>(fault: ForecastFault<Kind>, state: State): ForecastStatus {
+  const { kind, resource, subject, severity, runsOutAt, perSecond } = fault
+  return {
+    resource,
+    subject,
+    severity,
+    runsOutAt: runsOutAt === undefined ? undefined : new Date(runsOutAt).toISOString(),
+    secondsLeft: runsOutAt === undefined ? undefined : Math.max(0, Math.round((runsOutAt - state.at.wall) / 1_000)),
+    perSecond,
+    ...forecastWordings[kind].forecast(fault, state),
+    runbook: runbookOf(kind),
+  }
+}
+
+/** `in 12 min`, for a badge or the start of a line. */
+export function timeLeftText({ secondsLeft }: ForecastStatus): string {
+  if (secondsLeft === undefined) return 'time not known'
+  return secondsLeft === 0 ? 'now' : `in ${durationText(secondsLeft)}`
+}
+
+/** What the forecasts have checked and what they could not, as sentences. */
+export function forecastCoverageOf(state: State): { checked: readonly string[]; unchecked: readonly string[] } {
+  const textOf = <Kind extends ForecastKind>(kind: Kind): CoverageText =>
+    forecastWordings[kind].coverage(coverageOf(state, kind), state)
+  const texts = forecastKinds.map(textOf)
+  const sentences = (key: keyof CoverageText): readonly string[] =>
+    texts.flatMap((text) => text[key]).filter((text) => text !== false)
+  return { checked: sentences('checked'), unchecked: sentences('unchecked') }
+}
