@@ -262,6 +262,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     isStateKept: stateFile?.isKept,
     stateFileProblem: stateFile?.problem,
     lease: lease?.status,
+    otherTurns,
     receivers: alerts?.receivers,
     forRules,
     ...ruleLinksOf(config, incidents),

@@ -43,6 +43,19 @@ describe('one cluster under two names', () => {
     expect((await exporter.mayStop(b, 3, 'POST')).answer).toBe('yes')
   })
 
+  it('exports that other brokers may not stop while the turn is held', async () => {
+    const exporter = await twice()
+    const allowed = async (base: string) =>
+      [...(await exporter.metrics(base)).matchAll(/^kafka_ha_broker_stop_allowed\{.* (\d)$/gm)].map(
+        ([, value]) => value,
+      )
+    await expect.poll(() => allowed(b)).toEqual(['1', '1', '1'])
+    await exporter.mayStop(a, 1, 'POST')
+    expect(await allowed(b)).toEqual(['1', '0', '0'])
+    await exporter.mayStop(a, 1, 'DELETE')
+    await expect.poll(() => allowed(b)).toEqual(['1', '1', '1'])
+  })
+
   it('allows one eviction, which takes a turn under both names, and refuses the next', async () => {
     const exporter = await twice()
     // All fake brokers have one host, so the pod's name stands for the broker's ID.

@@ -4,6 +4,7 @@
  * lock that the caller holds after a yes. The may-stop answer, `kafka_ha_broker_stop_allowed` and the restart plan all
  * come from `judgeStop`. The sentences are in may-stop/stop-text.ts.
  */
+import type { OtherTurns } from './shared-turns.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { podText } from '../../model/facts/pods.ts'
@@ -167,12 +168,13 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
 }
 
 /** For each broker, whether it may be stopped on its own. Omits brokers that are not up or whose answer is unknown. */
-export function stoppableBrokers(situation: GateSituation): ReadonlyMap<number, boolean> {
+export function stoppableBrokers(situation: GateSituation, otherTurns?: OtherTurns): ReadonlyMap<number, boolean> {
   const allowed = new Map<number, boolean>()
   for (const [id, { state }] of situation.judgement.brokers) {
     if (state !== 'up') continue
-    const { answer } = judgeStop(situation, { ...noServers, brokers: new Set([id]) })
-    if (answer !== 'unknown') allowed.set(id, answer === 'yes')
+    const stop = { ...noServers, brokers: new Set([id]) }
+    const { answer } = judgeStop(situation, stop)
+    if (answer !== 'unknown') allowed.set(id, answer === 'yes' && otherTurns?.objectionTo(stop) === undefined)
   }
   return allowed
 }

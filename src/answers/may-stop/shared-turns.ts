@@ -97,8 +97,16 @@ export class SharedTurns {
 }
 
 function holdingsOf(name: string, state: State): Holdings {
-  const ensemble = quorumServers(state, 'zookeeper').map(({ id }) => id)
-  return { name, clusterId: state.judgement.clusterId, ensemble, turns: state.turns, isRemoved: false }
+  return {
+    name,
+    clusterId: state.judgement.clusterId,
+    // A getter, because each scrape reads the holdings of the whole fleet, and seldom needs an ensemble.
+    get ensemble() {
+      return quorumServers(state, 'zookeeper').map(({ id }) => id)
+    },
+    turns: state.turns,
+    isRemoved: false,
+  }
 }
 
 function inForce(turns: readonly Turn[], nowMs: number): readonly Turn[] {

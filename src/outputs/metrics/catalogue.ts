@@ -65,7 +65,7 @@ export function catalogue({
     restartCautionFamily,
     maintenanceFamily,
     ...podFamilies,
-    ...marginFamilies,
+    ...marginFamilies(exporterState),
     ...movementFamilies,
     ...impactFamilies(labels),
     truncatedRecords(wantsTopic),

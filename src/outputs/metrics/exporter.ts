@@ -1,6 +1,7 @@
 /**
  * Families about the exporter itself: the health of its sources, its requests, its state file and its alert receivers.
  */
+import type { OtherTurns } from '../../answers/may-stop/shared-turns.ts'
 import type { AlertsForRules } from '../alerts/for-rules.ts'
 import type { RuleLinks } from '../alerts/links.ts'
 import type { LeaseStatus } from '../../model/records/lease.ts'
@@ -20,6 +21,8 @@ export interface ExporterState extends RuleLinks {
   readonly stateFileProblem?: StateFileProblem | undefined
   /** Undefined if no Lease is configured. */
   readonly lease?: LeaseStatus | undefined
+  /** The turns of the fleet's other clusters. */
+  readonly otherTurns?: OtherTurns | undefined
   /** Undefined where no alerts are decided, as in a single check. */
   readonly forRules?: AlertsForRules | undefined
   /** The Alertmanagers and webhooks that get direct alerts. */

@@ -2,12 +2,13 @@
 import type { State } from '../../engine/store.ts'
 import type { FailureImpact } from '../../engine/subjects/redundancy/margins.ts'
 import { stoppableBrokers } from '../../answers/may-stop/may-stop.ts'
+import type { ExporterState } from './exporter.ts'
 import { aggregation, gauge, perKey, type Family, type Row } from './family.ts'
 
 const scopes = ['all', 'redundant'] as const
 const noImpact: FailureImpact = { leaderless: 0, unwritable: 0 }
 
-export const marginFamilies: readonly Family[] = [
+export const marginFamilies = (exporterState?: () => ExporterState): readonly Family[] => [
   gauge(
     'kafka_ha_broker_failure_margin',
     `Broker failures tolerated in the worst case, with every partition keeping a leader (leader) or accepting writes (acks_all). Negative: already violated. At most 0 while nothing fails over, and at most the quorum's margin if brokers are voters. The scope redundant ignores partitions that never tolerate a failure. ${aggregation.max}`,
@@ -36,7 +37,7 @@ export const marginFamilies: readonly Family[] = [
     'kafka_ha_broker_stop_allowed',
     `1 if this broker can be stopped safely now, otherwise 0. Absent if unknown or if the broker is down. ${aggregation.min}`,
     ['broker'],
-    (state) => perKey('broker', stoppableBrokers(state), Number),
+    (state) => perKey('broker', stoppableBrokers(state, exporterState?.().otherTurns), Number),
   ),
   gauge(
     'kafka_ha_broker_awaited_partitions',
