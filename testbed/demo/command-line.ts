@@ -5,6 +5,7 @@ import { DEFAULT_VERSIONS, defaultVersion } from '../servers/distribution.ts'
 import type { ClusterOptions } from '../types.ts'
 import { rolesOf } from '../servers/units.ts'
 import { parseScript, type Command } from './commands.ts'
+import { DEFAULT_PORT } from './exporter.ts'
 import { HELP as COMMANDS } from './session.ts'
 
 export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers), a producer,
@@ -15,8 +16,8 @@ You break the cluster with the commands below, and the demo prints every change 
 Without a terminal, it runs the commands on its input and exits. If none arrives within 5 s, it runs the tour.
 
 npm run demo -- [--kafka VERSION] [--kraft | --separate-controllers] [--with-monitoring] [--webhook URL]
-                [--canary] [--freezable-disks] [--namespaces] [--script "COMMAND; COMMAND; ..."]
-npm run demo -- --fake [--with-monitoring] [--webhook URL] [--script "COMMAND; COMMAND; ..."]
+                [--canary] [--freezable-disks] [--namespaces] [--port PORT] [--script "COMMAND; COMMAND; ..."]
+npm run demo -- --fake [--with-monitoring] [--webhook URL] [--port PORT] [--script "COMMAND; COMMAND; ..."]
 
   --fake                  Use the fake Kafka, which needs neither Java nor a download.
   --kafka VERSION         For example 2.6.0, 3.9.1 or 4.4.0. Default: the version in KAFKA_HOME,
@@ -31,6 +32,8 @@ npm run demo -- --fake [--with-monitoring] [--webhook URL] [--script "COMMAND; C
   --namespaces            Give each node a network namespace, for "block". Needs root on Linux and nftables.
                           The status page is then reachable only from the demo's own namespace,
                           and a webhook must be reachable from there.
+  --port PORT             Serve the status page and the metrics on this port of 127.0.0.1.
+                          Default: ${DEFAULT_PORT}, or a free port if that one is in use.
   --script TEXT           Run these commands and exit, without a prompt.
   --exporter FILE         Run this build of the exporter instead of dist/main.js.
   --help                  Show this text.
@@ -53,6 +56,7 @@ export interface DemoOptions {
   readonly withMonitoring: boolean
   readonly withCanary: boolean
   readonly webhook: string | undefined
+  readonly port: number | undefined
 }
 
 /** Returns undefined for --help. Throws on an unknown flag or an invalid script. */
@@ -66,6 +70,7 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
       kraft: { type: 'boolean' },
       'separate-controllers': { type: 'boolean', default: false },
       script: text,
+      port: text,
       webhook: { ...text, default: process.env['KAFKA_HA_ALERT_WEBHOOK'] ?? '' },
       exporter: { ...text, default: exporter },
       'with-monitoring': { type: 'boolean', default: false },
@@ -104,5 +109,12 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
     withMonitoring: values['with-monitoring'],
     withCanary: values.canary,
     webhook,
+    port: values.port === undefined ? undefined : portOf(values.port),
   }
+}
+
+function portOf(text: string): number {
+  const port = /^\d+$/.test(text) ? Number(text) : 0
+  if (port < 1 || port > 65_535) throw new Error('--port must be a number from 1 to 65535')
+  return port
 }

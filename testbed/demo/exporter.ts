@@ -8,7 +8,7 @@ import type { Cluster } from '../types.ts'
 import { withDeadline } from '../helpers/wait.ts'
 import { scrape } from './watch.ts'
 
-const DEFAULT_PORT = 10_308
+export const DEFAULT_PORT = 10_308
 const READY_DEADLINE_MS = 60_000
 const SCRAPE_DEADLINE_MS = 10_000
 
@@ -20,12 +20,14 @@ export async function startExporter(
   program: string,
   further: readonly string[] = [],
   webhook?: string,
+  port?: number,
 ): Promise<Exporter> {
   // Read the logs from their start: all nodes share one host, so only the ids in the first lines distinguish their
   // servers.
   const sidecars = await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, ['--logs.from-start'])))
   const logs = sidecars.map(({ url }) => `--logs.sidecar=${url}`)
-  return launchExporter(cluster, program, [...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further], webhook)
+  const flags = [...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further]
+  return launchExporter(cluster, program, flags, webhook, port)
 }
 
 /** The exporter gets only `flags`. Resolves after its first scrape. */
@@ -34,10 +36,11 @@ export async function launchExporter(
   program: string,
   flags: readonly string[],
   webhook?: string,
+  port?: number,
 ): Promise<Exporter> {
   const exporter = await Exporter.launch(flags, {
     command: commandOf(program),
-    port: (await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : undefined,
+    port: port ?? ((await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : undefined),
     output: exporterLogOf(cluster),
     ledger: cluster.directory,
     // Pass the webhook in the environment: its URL is a secret, and other users can read a command line.

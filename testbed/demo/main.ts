@@ -12,6 +12,7 @@ import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
 import { reexecInObserver } from '../observer.ts'
 import { exitWithNpm } from '../helpers/parent.ts'
+import { isFree } from '../helpers/ports.ts'
 import { createTestTopic } from '../clients/test-topic.ts'
 import type { Cluster } from '../types.ts'
 import { AlertWatch } from './alert-watch.ts'
@@ -56,6 +57,9 @@ async function main(): Promise<number> {
     const code = await reexecInObserver([options.cluster.kafka])
     if (code !== undefined) return code
   }
+  // The exporter would report this too, but only after the cluster has started.
+  if (options.port !== undefined && !(await isFree(options.port)))
+    throw new Error(`cannot listen on 127.0.0.1:${options.port}: choose another --port`)
   if (options.webhook !== undefined) console.log('The alerts of this demo will be sent to your webhook.')
   const cluster = await startKafka(options)
   try {
@@ -67,8 +71,8 @@ async function main(): Promise<number> {
     writeFileSync(configFileOf(cluster), stringify(settings))
     const flags = [`--config.file=${configFileOf(cluster)}`, ...(options.withCanary ? CANARY_FLAGS : [])]
     const exporter = isFake(cluster)
-      ? await launchExporter(cluster, options.exporter, [...cluster.flags, ...flags], options.webhook)
-      : await startExporter(cluster, options.exporter, flags, options.webhook)
+      ? await launchExporter(cluster, options.exporter, [...cluster.flags, ...flags], options.webhook, options.port)
+      : await startExporter(cluster, options.exporter, flags, options.webhook, options.port)
     try {
       const monitoring = options.withMonitoring ? await monitor(cluster, exporter) : undefined
       try {

@@ -3,7 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { freePorts } from '../../../testbed/helpers/ports.ts'
 import { run } from '../../../testbed/helpers/run.ts'
+import { serve } from '../../support/serve.ts'
 
 const MAIN = join(import.meta.dirname, '../../../testbed/demo/main.ts')
 const WITHOUT_JAVA = ['JAVA_HOME=/no/java', 'KAFKA_HOME=', 'KAFKA_HA_ALERT_WEBHOOK=']
@@ -44,8 +46,17 @@ it('uses the fake Kafka if Maven cannot download, and says why', async () => {
   expect(code).toBe(0)
 })
 
-it('does not try to download with --fake', async () => {
-  const { code, stdout, stderr } = await demoWith(offline(), '--fake', '--script', 'quit')
+it('refuses a port that is in use, before it starts a cluster', async () => {
+  const { port } = new URL(await serve(() => undefined))
+  const result = await demo('--fake', `--port=${port}`)
+  expect(result).toMatchObject({ code: 1, stdout: '' })
+  expect(result.stderr).toContain(`cannot listen on 127.0.0.1:${port}`)
+})
+
+it('does not try to download with --fake, and listens on --port', async () => {
+  const [port] = await freePorts(1)
+  const { code, stdout, stderr } = await demoWith(offline(), '--fake', `--port=${port}`, '--script', 'quit')
+  expect(stdout).toContain(`http://127.0.0.1:${port}/`)
   expect(stdout).toMatch(/uses a fake Kafka.*OK: Serving\./s)
   expect(stdout + stderr).not.toContain('Maven')
   expect(code).toBe(0)

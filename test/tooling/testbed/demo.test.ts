@@ -78,6 +78,10 @@ it.each([
   expect(parseCommandLine(flags, 'main.js')?.kind).toBe(kind)
 })
 
+it.each(['', '0', '65536', '80x', '1e3'])('rejects the port "%s"', (port) => {
+  expect(() => parseCommandLine([`--port=${port}`], 'main.js')).toThrow('--port must be a number')
+})
+
 it.each(['--kafka=3.9.1', '--kraft', '--separate-controllers', '--canary', '--namespaces', '--freezable-disks'])(
   '--fake conflicts with %s',
   (flag) => {
