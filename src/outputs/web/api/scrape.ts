@@ -5,7 +5,7 @@ import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
 import type { Scraper } from '../../../model/sources.ts'
 import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
-import { compressesAtOnce, gzipped } from '../http/gzip.ts'
+import { acceptsGzip, compressesAtOnce, gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
 
 /**
@@ -75,7 +75,7 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   let chunks: AsyncGenerator<string | Buffer> | undefined
   try {
     const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
-    const isGzip = request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
+    const isGzip = acceptsGzip(request)
     const options = { omitsClusterLabel, scraper: scraperOf(request), mayOverwrite: !isGzip || compressesAtOnce }
     chunks = inSlices(deps.render(options), deps, controller.signal)
     await Promise.race([send(chunks, isGzip, response, controller.signal), once(controller.signal, 'abort')])

@@ -4,6 +4,7 @@
  */
 import { pipeline, Readable } from 'node:stream'
 import zlib, { constants, createGzip, deflateRawSync } from 'node:zlib'
+import type { Request } from 'express'
 
 /** RFC 1952: deflate, no name, no time, an unknown operating system. */
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255])
@@ -16,6 +17,10 @@ const { crc32 } = zlib as Partial<typeof zlib>
 
 /** Whether `gzipped` is done with each chunk before it requests the next. Node's gzip stream reads ahead. */
 export const compressesAtOnce = crc32 !== undefined
+
+export function acceptsGzip(request: Request): boolean {
+  return request.acceptsEncodings(['gzip', 'identity']) === 'gzip'
+}
 
 export async function* gzipped(
   chunks: AsyncIterable<string | Buffer> | Iterable<string | Buffer>,

@@ -10,6 +10,7 @@ import express, {
 import { hasToken, whyForbidden } from './access.ts'
 import type { Authenticate, WebDeps } from '../contract.ts'
 import { refusal } from '../api/may-stop.ts'
+import { sendBody } from './send-body.ts'
 
 /** A route. Express patterns are avoided because the telemetry path is user input. */
 export interface Page {
@@ -109,10 +110,7 @@ export function queryOf({ url }: Request): URLSearchParams {
 }
 
 export function sendJson(response: Response, status: number, value: unknown): void {
-  response
-    .status(status)
-    .type('json')
-    .send(`${JSON.stringify(value, undefined, 2)}\n`)
+  sendBody(response.status(status).type('json'), `${JSON.stringify(value, undefined, 2)}\n`)
 }
 
 export function sendText(response: Response, status: number, text: string): void {

@@ -12,6 +12,7 @@ import { clusterNameOf, layout, type Frame, type Links, type SectionName, type P
 import { overviewView } from './overview/view.ts'
 import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
+import { sendBody } from '../http/send-body.ts'
 import { runbookView } from './runbook.ts'
 
 export function browserPages(deps: WebDeps): readonly Page[] {
@@ -96,7 +97,7 @@ function handlerOf(deps: WebDeps, section: SectionName, render: Render): Request
 
 export function sendPage(response: Response, view: PageContent, frame: Frame): void {
   const { html, contentSecurityPolicy } = layout(view, frame)
-  response.set('Content-Security-Policy', contentSecurityPolicy).type('html').send(html)
+  sendBody(response.set('Content-Security-Policy', contentSecurityPolicy).type('html'), html)
 }
 
 export function linksOf(request: Request, { runbook }: Pick<WebDeps, 'runbook'>): Links {
