@@ -49,6 +49,7 @@ const store = 'engine/store.ts'
 const judged = [...verdicts, lifecycle, 'answers/incidents/', 'answers/advice/']
 const decisions = ['answers/may-stop/', 'answers/risks/']
 const status = 'answers/status/'
+const topics = 'answers/topics/'
 const journal = 'answers/journal/'
 const turns = 'answers/turns/'
 const failoverTest = 'answers/failover-test/'
@@ -98,6 +99,7 @@ const mayImport = {
     'answers/advice/certificate-text.ts',
   ],
   [status]: [...judged, ...decisions, store, journal],
+  [topics]: [...verdicts, store, 'answers/risks/', status],
   [failoverTest]: [...judged, store, 'answers/may-stop/', status],
 
   // The state file reuses the log follower's atomic file replacement, and net/'s deadlines for a slow disk.
@@ -113,6 +115,7 @@ const mayImport = {
   'outputs/web/': [
     ...decisions,
     status,
+    topics,
     failoverTest,
     'answers/advice/sentences.ts',
     'engine/questions/what-if/tolerance.ts',
@@ -171,7 +174,7 @@ const mayImport = {
   ],
   'commands/cli/': [
     ...['app.ts', 'commands/check/', 'server/reload/', 'server/preload.ts', 'server/web-port.ts', 'config/', net],
-    ...[...decisions, journal, status, failoverTest],
+    ...[...decisions, journal, status, topics, failoverTest, 'outputs/web/api/topics.ts'],
     ...['outputs/alerts/', 'outputs/rules/', 'outputs/report/'],
   ],
   // It runs on every host, so it loads neither the engine nor a Kafka client.

@@ -87,6 +87,7 @@ export interface ClusterView extends Pick<
   | 'recordedSince'
   | 'availability'
   | 'lanes'
+  | 'wantsTopic'
   | 'lagSamples'
   | 'outputs'
   | 'failoverTests'
@@ -516,6 +517,7 @@ export function viewOf(
     incident: (id) => currentRecorder().incident(id),
     recordedSince: () => recorder.recordedSince ?? store.state.at.wall,
     availability: (topic) => currentRecorder().availability.report(topic),
+    wantsTopic: (name) => selectorOf(currentConfig().topics)(name),
     lagSamples: () => lagHistory,
     outputs: exporterState,
     lanes: (windowMs) => recorder.lanes(windowMs, currentState().at.wall),

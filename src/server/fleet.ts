@@ -254,6 +254,7 @@ function forwardingView(current: () => ClusterView): ClusterView {
     recordedSince: () => current().recordedSince(),
     lanes: (windowMs) => current().lanes(windowMs),
     lagSamples: () => current().lagSamples(),
+    wantsTopic: (name) => current().wantsTopic(name),
     outputs: () => current().outputs(),
     failoverTests: {
       start: (query, caller) => current().failoverTests.start(query, caller),

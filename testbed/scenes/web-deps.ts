@@ -82,6 +82,7 @@ export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors:
     incident: () => undefined,
     availability: () => undefined,
     lanes: () => [],
+    wantsTopic: () => true,
     lagSamples: () => new LagHistory(),
     outputs: () => ({}),
     recordedSince: () => Date.parse(STATUS.time),

@@ -6,6 +6,8 @@
 import { clusterNamesText, clusterPath, isClusterName } from '../../model/settings/fleet.ts'
 import type { FleetStatus } from '../../answers/status/fleet.ts'
 import type { Status } from '../../answers/status/status-json.ts'
+import type { UnknownTopic } from '../../answers/topics/topic-json.ts'
+import type { TopicJson } from '../../outputs/web/api/topics.ts'
 import { pageUrl, parseJsonObject, PermanentFailure, requestExporter, type ClientOptions } from './client.ts'
 
 const statusPage = '/api/v1/status'
@@ -43,6 +45,14 @@ export class ExporterClient {
     })
     this.#prefix ??= this.#prefixIn(found)
     return this.#prefix === '' ? found : this.#statusAt(this.#prefix)
+  }
+
+  /** Without `--cluster`, an exporter of several clusters refuses the request, and says which it watches. */
+  async topic(name: string): Promise<TopicJson | UnknownTopic> {
+    const body = await this.request('GET', '/api/v1/topic', new URLSearchParams({ topic: name }), [200, 400, 404])
+    if (isTopic(body)) return body
+    if (Array.isArray(body['clusters']) && typeof body['text'] === 'string') throw new Error(body['text'])
+    throw new Error(`${this.origin} does not report on topics: is this an exporter of this version?`)
   }
 
   /** Where the cluster's routes are below `base`, once `status()` has resolved. */
@@ -115,6 +125,10 @@ function hasLevel(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function isStatus(body: unknown): body is Status {
   return hasLevel(body) && Array.isArray(body['findings']) && 'brief' in body && !('clusters' in body)
+}
+
+function isTopic(body: unknown): body is TopicJson | UnknownTopic {
+  return hasLevel(body) && typeof body['topic'] === 'string' && Array.isArray(body['partitions'] ?? body['nearest'])
 }
 
 function isFleetStatus(body: unknown): body is FleetStatus {

@@ -59,6 +59,8 @@ export interface WebDeps extends TurnRequests {
   now(): number
   /** For the views that need more than `status()`. */
   state(): State
+  /** Whether a topic passes `--topic.filter` and `--topic.exclude`. */
+  readonly wantsTopic: (name: string) => boolean
   /** The recent lag of the consumer groups. */
   lagSamples(): LagSamples
   /** The state file and the receivers of direct alerts. */

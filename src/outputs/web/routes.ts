@@ -19,6 +19,7 @@ import {
 import { browserPages } from './pages/pages.ts'
 import { reloadPage, withFailedReload } from './api/reload.ts'
 import { scrapeHandler } from './api/scrape.ts'
+import { topicHandler, topicListJson } from './api/topics.ts'
 
 /** If `--web.telemetry-path` collides with another path, the metrics win. */
 export function clusterPages(deps: WebDeps): readonly Page[] {
@@ -28,6 +29,8 @@ export function clusterPages(deps: WebDeps): readonly Page[] {
     { path: '/api/v1/status', handler: json(() => withFailedReload(deps.status(), deps)) },
     { path: '/api/v1/failovers', handler: json((): FailoverList => ({ failovers: deps.failovers() })) },
     { path: '/api/v1/groups', handler: json((query) => groupsJsonOf(deps.state(), query)) },
+    { path: '/api/v1/topics', handler: json((query) => topicListJson(deps, query)) },
+    { path: '/api/v1/topic', handler: topicHandler(deps) },
     { path: '/api/v1/incidents', handler: incidents(deps) },
     { path: '/api/v1/restart-plan', handler: restartPlan(deps) },
     { path: '/api/v1/may-stop', handler: mayStop(deps), methods: ['GET', 'HEAD', 'POST', 'DELETE'] },

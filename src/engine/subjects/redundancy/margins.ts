@@ -4,12 +4,12 @@
  */
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { noLeader } from '../../../model/facts/topology.ts'
+import { noLeader, type Topic } from '../../../model/facts/topology.ts'
 import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 import { minIsrPending, minIsrUnknown, neededAfterFailover, neededInSync } from '../partitions/min-isr.ts'
 import { countedReplicas } from '../partitions/reassignments.ts'
 import { needsReplicas, type PartitionTable } from '../partitions/table.ts'
-import { isSmallQuorum, type QuorumVerdict } from '../quorum/quorum.ts'
+import { isSmallQuorum, type QuorumVerdict, type QuorumVerdicts } from '../quorum/quorum.ts'
 import {
   countAtLevel,
   eachAtLevel,
@@ -80,6 +80,44 @@ function computeMargins(
   stalled: ReadonlySet<number>,
   health?: PartitionHealth,
 ): Margins | undefined {
+  const { leader, minIsr } = replicas.table
+  return marginsOfRows(replicas, { first: 0, count: leader.length }, minIsr.complete, failsOver, stalled, health)
+}
+
+/** The verdicts on the whole cluster that a topic's margins depend on. */
+interface ClusterVerdicts {
+  readonly margins: Margins | undefined
+  readonly failsOver: boolean
+  readonly quorums: QuorumVerdicts
+  readonly health: PartitionHealth | undefined
+}
+
+/**
+ * The margins of one topic, by the same rules. They are known only while those of the cluster are.
+ */
+export function marginsOfTopic(
+  replicas: Replicas,
+  topic: Topic,
+  { margins: ofCluster, failsOver, health, quorums }: ClusterVerdicts,
+  stalled: ReadonlySet<number>,
+): Margins | undefined {
+  const { minIsr, layout } = replicas.table
+  const isComplete = (minIsr.byTopic[layout.topicOf[topic.first] ?? -1] ?? minIsrUnknown) > minIsrUnknown
+  const margins = ofCluster && marginsOfRows(replicas, topic, isComplete, failsOver, stalled, health)
+  if (margins === undefined || ofCluster?.voters === undefined) return margins
+  const kraft = quorums.get('kraft')
+  return limited(margins, ofCluster.voters, kraft !== undefined && isSmallQuorum(kraft))
+}
+
+/** `complete`: min.insync.replicas is known for all of these rows. */
+function marginsOfRows(
+  replicas: Replicas,
+  { first, count }: Pick<Topic, 'first' | 'count'>,
+  complete: boolean,
+  failsOver: boolean,
+  stalled: ReadonlySet<number>,
+  health: PartitionHealth | undefined,
+): Margins | undefined {
   const { table } = replicas
   const { adding } = table
   // A minimum stays Infinity if no partition counts towards it.
@@ -87,7 +125,7 @@ function computeMargins(
   const acksAll = { all: Infinity, redundant: Infinity }
   const counts: ImpactCounts = { leaderless: new Map(), unwritable: new Map() }
   const countImpact = failsOver ? countImpactWithFailover : countImpactWithoutFailover
-  for (let row = 0; row < table.leader.length; row++) {
+  for (let row = first; row < first + count; row++) {
     if (!needsReplicas(table, row)) continue
     if (replicas.unknown.size > 0 && hasUnknownMember(replicas, row)) return undefined
     const partition = redundancyAt(replicas, row)
@@ -99,7 +137,6 @@ function computeMargins(
     lowerMargin(acksAll, writeMargin(partition, mayElectFaulty), factor > partition.maxNeeded)
     if (partition.leader !== noLeader) countImpact(counts, partition, replicas)
   }
-  const { complete } = table.minIsr
   const marginOf = (min: number): number | undefined =>
     min === Infinity ? undefined : failsOver ? min : Math.min(min, 0)
   const impactOf = (id: number): FailureImpact => ({
@@ -131,11 +168,13 @@ export function limitedByVoters(
   return withLimit(margins, quorum.failureMargin, isSmallQuorum(quorum))
 }
 
-const withLimit = memoize((margins: Margins, voters: number, isSmall: boolean): Margins => {
+const withLimit = memoize(limited)
+
+function limited(margins: Margins, voters: number, isSmall: boolean): Margins {
   const lower = (margin: number | undefined) => margin && Math.min(margin, Math.max(0, voters))
   const limit = ({ all, redundant }: Margin) => ({ all: lower(all), redundant: isSmall ? redundant : lower(redundant) })
   return { ...margins, leader: limit(margins.leader), acksAll: limit(margins.acksAll), voters }
-})
+}
 
 function hasUnknownMember(replicas: Replicas, row: number): boolean {
   return someMember(replicas, row, (id) => replicas.unknown.has(id))

@@ -19,12 +19,15 @@ export interface PageContent {
   readonly css?: string | undefined
   /** The content does not change any more, so the page is not refreshed and cannot be out of date. */
   readonly isFinal?: boolean | undefined
+  /** Default: 200. */
+  readonly httpStatus?: number | undefined
 }
 
 /** The entries of the navigation. A path is relative to the overview. */
 const sections = {
   overview: { label: 'Overview', path: '' },
   incidents: { label: 'Incidents', path: 'incidents' },
+  topics: { label: 'Topics', path: 'topics' },
   groups: { label: 'Consumer groups', path: 'groups' },
   risks: { label: 'Risks', path: 'risks' },
   exporter: { label: 'Exporter', path: 'exporter' },

@@ -14,6 +14,7 @@ import { risksView } from './risks-view.ts'
 import { queryOf, type Page } from '../http/page-table.ts'
 import { sendBody } from '../http/send-body.ts'
 import { runbookView } from './runbook.ts'
+import { topicsView } from './topics/view.ts'
 
 export function browserPages(deps: WebDeps): readonly Page[] {
   const page = (path: string, section: SectionName, render: Render): Page => ({
@@ -34,6 +35,7 @@ export function browserPages(deps: WebDeps): readonly Page[] {
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
     { ...page('/incidents/ID', 'incidents', (request) => oneIncident(deps, request)), pattern: /^\/incidents\/[^/]+$/ },
+    page('/topics', 'topics', ({ status, links, query }) => topicsView(deps, status, links, query)),
     page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
     page('/risks', 'risks', () => risksView(deps)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
@@ -48,7 +50,7 @@ interface ViewRequest {
   readonly query: URLSearchParams
 }
 
-type Render = (request: ViewRequest) => PageContent & { readonly httpStatus?: number }
+type Render = (request: ViewRequest) => PageContent
 
 function incidentIdIn(path: string): string {
   return decodeURIComponent(path.slice('/incidents/'.length).replace(/\.md$/, ''))

@@ -31,6 +31,10 @@ const components = `
 .card-head { display: flex; flex-wrap: wrap; justify-content: space-between; align-items: baseline; column-gap: 1rem }
 .card-head p { margin: 0 0 .4rem; font-size: .82rem; color: var(--quiet) }
 .wide { overflow-x: auto }
+.pager { display: grid; grid-template-columns: 1fr auto 1fr; align-items: baseline; gap: .6rem }
+.pager span { display: flex; flex-wrap: wrap; column-gap: .8rem }
+.pager span:last-child { justify-content: flex-end }
+.pager a { padding: .3rem 0 }
 .number { text-align: right }
 .quiet { color: var(--quiet) }
 .ok { --state: var(--ok); --tint: var(--ok-soft) }

@@ -1,20 +1,11 @@
 /** The cells that the list of consumer groups and the page of one group share. */
-import { maxLinkedIdLength } from '../../../../model/facts/groups.ts'
 import type { GroupLimit } from '../../../../model/settings/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
-import { durationText, truncate } from '../../../../model/text/text.ts'
+import { durationText } from '../../../../model/text/text.ts'
 import { limitText } from '../../../../answers/status/group-diagnosis.ts'
 import { labelsOf, type GroupLevel, type Lag } from '../../../../answers/status/groups.ts'
 import { symbolOf } from '../layout.ts'
 import { numberText, unknownCell, type Column } from '../view-table.ts'
-
-export function groupLink(id: string, root: string): HtmlValue {
-  const name = id === '' ? '(empty id)' : truncate(id, 120)
-  // Do not link an id that the status has shortened, because no page exists under the shortened id.
-  const isShortened = name !== id && id.endsWith('...')
-  if (id.length > maxLinkedIdLength || isShortened) return name
-  return markup`<a href="${root}groups?${new URLSearchParams({ group: id }).toString()}">${name}</a>`
-}
 
 export function levelSymbol(level: GroupLevel): Html {
   return level === 'idle' ? markup`<span class="symbol unknown" aria-hidden="true">○</span>` : symbolOf(level)

@@ -1,5 +1,6 @@
 /** The view of consumer groups: the list with each group's diagnosis and lag, and the configured limits. */
 import type { GroupLimit } from '../../../../model/settings/group-limits.ts'
+import { pageOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count, list, truncate } from '../../../../model/text/text.ts'
 import { limitText } from '../../../../answers/status/group-diagnosis.ts'
@@ -17,8 +18,10 @@ import {
 } from '../../../../answers/status/groups.ts'
 import type { WebDeps } from '../../contract.ts'
 import { symbolOf, type Links, type PageContent } from '../layout.ts'
+import { groupLink } from '../links.ts'
+import { pager } from '../pager.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
-import { groupLink, labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
+import { labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
 import { chartCss, historyText, trendCell } from './chart.ts'
 import { oneGroup } from './group.ts'
 
@@ -27,8 +30,7 @@ const groupsPerPage = 50
 const maxFilters = 30
 
 const css = `${tableCss}${chartCss}
-.ends, .pager { display: flex; justify-content: space-between; gap: 1rem }
-.tally { display: flex; flex-wrap: wrap; gap: .2rem 1.2rem; margin-bottom: .75rem }
+.ends { display: flex; justify-content: space-between; gap: 1rem }
 .whole { white-space: nowrap }
 .command { white-space: pre-wrap; overflow-wrap: anywhere }
 `
@@ -83,8 +85,7 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
       markup`<span>${levelSymbol(level)} ${numberText(number)} ${number === 1 ? 'group' : 'groups'} ${levelNames[level]}</span>`
     )
   })
-  const pages = Math.ceil(groups.length / groupsPerPage)
-  const page = Math.min(pages, Math.max(1, Math.trunc(Number(query.get('page'))) || 1))
+  const page = pageOf(groups, groupsPerPage, query.get('page'))
   const columns: readonly Column<GroupVerdict>[] = [
     { title: 'Group', cell: ({ id }) => groupLink(id, root) },
     { title: 'State', cell: stateCell, isWide: true },
@@ -100,18 +101,9 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
     },
     { title: `Lag in the last ${historyText}`, cell: (group) => trendCell(history(group)), isWide: true },
   ]
-  const shown = groups.slice((page - 1) * groupsPerPage, page * groupsPerPage)
   return markup`<p class="tally">${tally}</p>
-<section class="card">${dataTable('Consumer groups, worst first', columns, shown)}${pager(page, pages, root, label)}</section>
+<section class="card">${dataTable('Consumer groups, worst first', columns, page.items)}${pager(page, query)}</section>
 <p class="quiet">The age is that of the oldest unread record. A group is behind from an age of one minute, and alerts above its limit. Topics that a group no longer consumes are not counted.</p>`
-}
-
-function pager(page: number, pages: number, root: string, label: string | null): HtmlValue {
-  if (pages === 1) return undefined
-  const filter = label === null ? '' : `&${new URLSearchParams({ label }).toString()}`
-  const link = (to: number, text: string): Html =>
-    markup`<span>${to >= 1 && to <= pages && markup`<a href="${root}groups?page=${to}${filter}">${text}</a>`}</span>`
-  return markup`<p class="pager">${link(page - 1, 'Previous')}<span>Page ${page} of ${pages}</span>${link(page + 1, 'Next')}</p>`
 }
 
 function stateCell(group: GroupVerdict): Html {

@@ -5,8 +5,8 @@ import { sentence } from '../../../report/sentence.ts'
 import { diagnosisLabels } from '../../../../answers/status/group-diagnosis.ts'
 import { ageText, groupAlertsTitle, stalledRunbook } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
-import { groupLink } from '../groups/cells.ts'
 import { runbookLink, symbolOf, type Links } from '../layout.ts'
+import { groupLink } from '../links.ts'
 import { card, foldOut } from './parts.ts'
 
 /**

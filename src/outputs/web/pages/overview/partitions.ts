@@ -8,10 +8,12 @@ import type {
   AffectedTopic,
   PartitionFault,
   ReplicaLayout,
-  Replica,
 } from '../../../../answers/status/overview-partitions.ts'
 import { ageText } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
+import type { Links } from '../layout.ts'
+import { topicLink } from '../links.ts'
+import { chip, replicaLegend } from '../replicas.ts'
 import { card, foldOut, thousands } from './parts.ts'
 
 /** The most rows outside the fold-out. More would push the timeline off the first screen of a laptop. */
@@ -34,21 +36,28 @@ const effects: Readonly<Record<PartitionFault, string>> = {
 }
 
 /** undefined if no partition is known to be affected. */
-export function affectedCard({ listed, omitted }: AffectedPartitions, status: Status): Html | undefined {
+export function affectedCard(
+  { listed, omitted }: AffectedPartitions,
+  status: Status,
+  { root }: Links,
+): Html | undefined {
   if (listed.length === 0) return undefined
   const folded = listed.slice(maxOpenRows)
   const unlisted = omitted.map(
     ({ fault, partitions, topics }) => `${thousands(partitions)} in ${count(topics, 'topic')}: ${faultTexts[fault]}`,
   )
   const body = [
-    table(listed.slice(0, maxOpenRows), status),
+    table(listed.slice(0, maxOpenRows), status, root),
     folded.length > 0 &&
       foldOut('more-partitions', moreText(folded, omitted), [
-        table(folded, status),
-        unlisted.length > 0 && markup`<p class="quiet">Not listed: ${unlisted.join('; ')}.</p>`,
+        table(folded, status, root),
+        unlisted.length > 0 &&
+          markup`<p class="quiet">Not listed: ${unlisted.join('; ')}. <a href="${root}topics">All affected topics</a></p>`,
       ]),
   ]
-  return card('affected', 'Affected partitions', body, legend(listed))
+  const replicas = listed.flatMap(({ placements: all }) => all.flatMap((placement) => placement.replicas))
+  const aside = markup`${replicaLegend(replicas)} <a href="${root}topics">all topics</a>`
+  return card('affected', 'Affected partitions', body, aside)
 }
 
 function moreText(folded: readonly AffectedTopic[], omitted: AffectedPartitions['omitted']): string {
@@ -67,16 +76,16 @@ function numbered({ partitions, count: number }: Pick<ReplicaLayout, 'partitions
 }
 
 /** A heading for each fault, with its effect on clients, and below it one row for each topic. */
-function table(entries: readonly AffectedTopic[], status: Status): Html {
+function table(entries: readonly AffectedTopic[], status: Status, root: string): Html {
   const groups = [...groupBy(entries, ({ fault }) => fault)].map(([fault, same]) => {
     const level = fault === 'under_replicated' ? 'warning' : 'critical'
     const heading = markup`<span class="fault ${level}">${capitalize(faultTexts[fault])}</span> <span class="quiet">${effects[fault]}</span>`
-    return markup`<tbody><tr class="heading"><th colspan="3" scope="rowgroup">${heading}</th></tr>\n${same.map((entry) => rows(entry, status))}</tbody>`
+    return markup`<tbody><tr class="heading"><th colspan="3" scope="rowgroup">${heading}</th></tr>\n${same.map((entry) => rows(entry, status, root))}</tbody>`
   })
   return markup`<table class="partitions"><colgroup><col><col><col></colgroup>${groups}</table>`
 }
 
-function rows(entry: AffectedTopic, status: Status): Html {
+function rows(entry: AffectedTopic, status: Status, root: string): Html {
   const { topic, fault, partitions, count: affected, of, effect, electionLoss } = entry
   const id = `${fault}-${encodeURIComponent(topic)}`
   const listed = numbered(entry) ?? `${thousands(affected)} of ${thousands(of)} partitions`
@@ -85,7 +94,7 @@ function rows(entry: AffectedTopic, status: Status): Html {
     electionLoss !== undefined &&
     markup`<tr class="loss" id="row-loss-${id}"><td colspan="3">${foldOut(`loss-${id}`, 'What an unclean election would lose', markup`<p>${sentence(electionLoss)}</p>`)}</td></tr>`
   return markup`<tr id="${id}">
-<th scope="row"><strong>${topic}</strong> <span class="quiet which" title="Partitions ${partitions}">${which}</span>${effect !== undefined && markup` <span class="quiet effect">${effect}</span>`}</th>
+<th scope="row"><strong>${topicLink(topic, root)}</strong> <span class="quiet which" title="Partitions ${partitions}">${which}</span>${effect !== undefined && markup` <span class="quiet effect">${effect}</span>`}</th>
 <td>${placements(entry)}</td>
 <td class="number">${age(entry, status)}</td>
 </tr>${loss}\n`
@@ -108,32 +117,4 @@ function placements({ placements: all, hasMorePlacements }: AffectedTopic): Html
     all.map((placement) => labelled(placement, numbered(placement) ?? count(placement.count, 'partition'))),
     ' ',
   )
-}
-
-const replicaTexts: Readonly<Record<Replica['state'], string>> = {
-  leader: 'leader',
-  in_sync: 'in sync',
-  out_of_sync: 'out of sync',
-  degraded: 'degraded',
-  down: 'down',
-  unknown: 'unknown',
-}
-
-const marks: Readonly<Partial<Record<string, string>>> = { out_of_sync: '▲', degraded: '!', unknown: '?' }
-const awaitedText = 'has all records'
-
-function chip({ broker, state, isAwaited }: Replica): Html {
-  const text = `${replicaTexts[state]}${isAwaited ? `, ${awaitedText}` : ''}`
-  return markup`<span class="replica ${state}" role="img" aria-label="broker ${broker}: ${text}" title="Broker ${broker}: ${text}">${marks[state]}${broker}${isAwaited && markup`<b>★</b>`}</span>`
-}
-
-/** Explains only the marks that the card uses. */
-function legend(listed: readonly AffectedTopic[]): HtmlValue {
-  const replicas = listed.flatMap(({ placements: all }) => all.flatMap((placement) => placement.replicas))
-  if (replicas.length === 0) return undefined
-  const used = Object.entries(replicaTexts).filter(([state]) => replicas.some((replica) => replica.state === state))
-  return [
-    used.map(([state, text]) => markup`<span class="replica ${state}">${marks[state]}${text}</span>`),
-    replicas.some(({ isAwaited }) => isAwaited) && ` ★ ${awaitedText}`,
-  ]
 }

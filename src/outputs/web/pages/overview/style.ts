@@ -1,4 +1,5 @@
 /** The overview's CSS. Cards differ too much in height to share a row, except for the nodes and the partitions. */
+import { replicaCss } from '../replicas.ts'
 
 const grid = `
 @media (min-width: 62rem) {
@@ -105,13 +106,6 @@ const partitions = `
 .partitions small { display: inline-block; color: var(--quiet) }
 .fault { margin-right: .2rem; font-weight: 600 }
 .placement { display: inline-block; margin: 1px .3rem 1px 0 }
-.replica { display: inline-block; min-width: 1.45rem; margin-right: 2px; padding: 0 .25rem; border: 1px solid transparent; border-radius: 4px; background: var(--ok-soft); color: var(--text); text-align: center; white-space: nowrap }
-.replica.leader { border-color: var(--text); font-weight: 700 }
-.replica.out_of_sync { background: var(--warning-soft); color: var(--warning) }
-.replica.degraded { background: var(--critical-soft); color: var(--critical); font-weight: 700 }
-.replica.down { background: var(--critical-soft); color: var(--critical); text-decoration: line-through 1px }
-.replica.unknown { background: var(--unknown-soft) }
-.replica b { display: inline-block; margin-left: .15rem; color: var(--text) }
 `
 
-export const overviewCss = grid + verdict + counts + nodes + partitions
+export const overviewCss = grid + verdict + counts + nodes + partitions + replicaCss

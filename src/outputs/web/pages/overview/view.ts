@@ -50,7 +50,7 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
     const found = sections.find((candidate) => candidate.id === id)
     return found && frame(id, found.title, listOf(found, links))
   }
-  const affected = affectedCard(partitions, status)
+  const affected = affectedCard(partitions, status, links)
   const history = historyCard(deps, incidents, links, section('failovers', foldOut))
   const groups = groupsCard(status, links)
   // If the cluster is healthy but groups alert, show the groups first, so that the page does not look as if nothing

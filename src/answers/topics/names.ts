@@ -1,0 +1,36 @@
+/** Finds names by a part of them, and the names that are nearest to a mistyped one. Both ignore case. */
+import { distance } from 'fastest-levenshtein'
+
+/** The items whose name contains `text`: an exact match first, then those that begin with it, then the others. */
+export function matching<Item>(items: readonly Item[], nameOf: (item: Item) => string, text: string): readonly Item[] {
+  const part = text.toLowerCase()
+  const [exact, beginning, others]: [Item[], Item[], Item[]] = [[], [], []]
+  for (const item of items) {
+    const name = nameOf(item).toLowerCase()
+    const at = name.indexOf(part)
+    if (at >= 0) (name === part ? exact : at === 0 ? beginning : others).push(item)
+  }
+  return [...exact, ...beginning, ...others]
+}
+
+const maxNearest = 5
+/** Kafka's longest topic name. Comparing two names takes time in proportion to both lengths. */
+const maxComparedLength = 249
+
+/** The names that contain `typed`, or that differ from it in at most a third of its characters. The nearest first. */
+export function nearestNames(names: readonly string[], typed: string): readonly string[] {
+  const wanted = typed.trim().toLowerCase()
+  if (wanted === '' || wanted.length > maxComparedLength) return []
+  const maxEdits = Math.max(2, Math.floor(wanted.length / 3))
+  const near = names.flatMap((name) => {
+    const candidate = name.toLowerCase()
+    const extra = Math.abs(candidate.length - wanted.length)
+    if (candidate.includes(wanted)) return [{ name, edits: extra }]
+    const edits = extra > maxEdits ? extra : distance(wanted, candidate)
+    return edits <= maxEdits ? [{ name, edits }] : []
+  })
+  return near
+    .sort((a, b) => a.edits - b.edits)
+    .slice(0, maxNearest)
+    .map(({ name }) => name)
+}

@@ -1,0 +1,134 @@
+/**
+ * Answers "is my topic affected?": whether it can be written and read, how many broker failures it tolerates, and which
+ * of the cluster's faults concern it. The topic's page, the list of topics, the search and `status --topic` all ask here.
+ */
+import type { Topic } from '../../model/facts/topology.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { PremiseName } from '../questions/what-if/objections.ts'
+import { marginCaveats } from '../questions/what-if/tolerance.ts'
+import { topicAccess, type TopicAccess } from '../questions/topics/access.ts'
+import { replicaBrokers } from '../questions/topics/details.ts'
+import type { Watched } from '../situation.ts'
+import { unexplainedStalls } from '../subjects/partitions/unexplained-stalls.ts'
+import { marginsOfTopic } from '../subjects/redundancy/margins.ts'
+import type { Row } from './faults/fault.ts'
+import { shownFaults } from './faults/faults.ts'
+import { allKinds, faultKinds } from './faults/kinds.ts'
+
+/** Worst first. */
+export const topicLevels = ['critical', 'warning', 'unknown', 'ok'] as const
+export type TopicLevel = (typeof topicLevels)[number]
+
+/** Why the number of tolerated failures is not known. */
+export type ToleranceGap = 'replicas' | 'min_isr' | 'quorum' | 'troubled_broker'
+
+export interface Tolerance {
+  /** How many more brokers may fail while every partition takes writes with acks=all. Negative: too many have failed. */
+  readonly failures: number | undefined
+  /** The same for reads alone. */
+  readonly failuresForReads: number | undefined
+  /** Set if `failures` is undefined. */
+  readonly gap: ToleranceGap | undefined
+  /** The topic would tolerate a failure in a healthy cluster, and tolerates none now. */
+  readonly isUsedUp: boolean
+}
+
+export interface TopicVerdict extends TopicAccess {
+  readonly topic: Topic
+  readonly level: TopicLevel
+  readonly tolerance: Tolerance
+  /** The brokers with a replica of the topic that have a fault which the ISRs do not show. */
+  readonly troubledBrokers: readonly number[]
+  /** A fault names the topic: it has lost records, or had an unclean election. */
+  readonly hasOwnFault: boolean
+  /** The number of its consumer groups that can neither commit nor rebalance. */
+  readonly stalledGroups: number
+}
+
+/**
+ * The faults that these premises of may-stop cover already show in a topic's partitions and margins, if they concern
+ * it. A broker that catches up on other topics, for example, is no warning for this one.
+ */
+const shownByPartitions: ReadonlySet<PremiseName> = new Set([
+  'servers',
+  'replicas',
+  'copies',
+  'coordinators',
+  'failover',
+  'majority',
+] as const)
+
+const otherKinds = allKinds.filter((kind) => {
+  const { forStop }: Row = faultKinds[kind]
+  return !('coveredBy' in forStop && shownByPartitions.has(forStop.coveredBy))
+})
+
+/** The brokers and topics that the cluster's other faults are about. */
+const troublesOf = memoize((situation: Watched) => {
+  const faults = shownFaults(situation, otherKinds).filter(({ severity }) => severity !== 'note')
+  const ofBrokers = faults.filter(({ kind }) => !('harmless' in faultKinds[kind].forStop))
+  const stalledGroups = new Map<string, number>()
+  for (const { id } of situation.judgement.stalledGroups ?? []) {
+    for (const { topic, isDropped } of situation.history.groupUsages.byId.get(id)?.topics ?? []) {
+      if (!isDropped) stalledGroups.set(topic, (stalledGroups.get(topic) ?? 0) + 1)
+    }
+  }
+  const { impaired, isQuorumUnknown } = marginCaveats(situation)
+  const brokers = new Set([...ofBrokers.flatMap((fault) => fault.brokers), ...impaired])
+  return {
+    brokers: [...brokers].sort((a, b) => a - b),
+    topics: new Set(faults.flatMap(({ subject }) => subject['topic'] ?? [])),
+    stalledGroups,
+    isQuorumUnknown,
+    stalledRows: unexplainedStalls(situation.judgement),
+  }
+})
+
+/** `topic` is one of the judgement's partition table. */
+export function judgeTopic(situation: Watched, topic: Topic): TopicVerdict {
+  const { partitions } = situation.judgement
+  const troubles = troublesOf(situation)
+  const access = topicAccess(situation, topic)
+  const troubledBrokers = troubles.brokers.filter((id) => partitions && replicaBrokers(partitions, topic).includes(id))
+  const tolerance = toleranceOf(situation, topic, access, troubledBrokers)
+  const hasOwnFault = troubles.topics.has(topic.name)
+  const stalledGroups = troubles.stalledGroups.get(topic.name) ?? 0
+  const hasWarning = tolerance.isUsedUp || troubledBrokers.length > 0 || hasOwnFault || stalledGroups > 0
+  const { writes, reads, affected, unknownCause } = access
+  const level = levelOf(access, hasWarning)
+  return { topic, level, writes, reads, affected, unknownCause, tolerance, troubledBrokers, hasOwnFault, stalledGroups }
+}
+
+/** A topic that has never taken writes with acks=all is only a warning, because its producers may not ask for that. */
+function levelOf({ writes, reads, affected }: TopicAccess, hasWarning: boolean): TopicLevel {
+  if (writes.failing > (affected.get('never_writable')?.length ?? 0)) return 'critical'
+  if (affected.has('unknown') || writes.answer === 'unknown' || reads.answer === 'unknown') return 'unknown'
+  return hasWarning || affected.size > 0 ? 'warning' : 'ok'
+}
+
+/** As for the whole cluster, a positive number needs every part of it to be known. */
+function toleranceOf(situation: Watched, topic: Topic, access: TopicAccess, troubled: readonly number[]): Tolerance {
+  const { judgement } = situation
+  const { replicas, brokers } = judgement
+  const { isQuorumUnknown, stalledRows } = troublesOf(situation)
+  const isFailing = access.writes.failing > 0
+  const margins =
+    replicas && (isFailing || access.writes.answer === 'yes')
+      ? marginsOfTopic(replicas, topic, judgement, stalledRows)
+      : undefined
+  // The margins count on a troubled broker as long as it can take over.
+  const reliesOnTroubled = troubled.some((id) => brokers.get(id)?.state === 'up')
+  const doubt = isQuorumUnknown ? 'quorum' : reliesOnTroubled ? 'troubled_broker' : undefined
+  const ifSure = (margin: number | undefined) => (doubt !== undefined && (margin ?? 0) > 0 ? undefined : margin)
+  const forReads = margins?.leader.all
+  const forWrites = margins?.acksAll.all
+  const both = forReads !== undefined && forReads <= 0 ? Math.min(forReads, forWrites ?? 0) : forWrites
+  const failures = isFailing ? -1 : ifSure(both)
+  const gap = forReads === undefined ? 'replicas' : both === undefined ? 'min_isr' : doubt
+  return {
+    failures,
+    failuresForReads: access.reads.failing > 0 ? -1 : ifSure(forReads),
+    gap: failures === undefined ? gap : undefined,
+    isUsedUp: Math.min(margins?.leader.redundant ?? Infinity, margins?.acksAll.redundant ?? Infinity) <= 0,
+  }
+}

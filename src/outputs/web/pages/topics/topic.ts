@@ -1,0 +1,166 @@
+/** The page of one topic. First comes the answer, then its partitions, consumer groups, risks and incidents. */
+import { ageText } from '../../../../answers/status/sections.ts'
+import type { Status } from '../../../../answers/status/status-json.ts'
+import { answerLabels, factTexts } from '../../../../answers/topics/labels.ts'
+import type { PartitionStatus, TopicGroup, TopicRisk, UnknownTopic } from '../../../../answers/topics/topic-json.ts'
+import { groupsPerPage } from '../../../../answers/topics/topic-status.ts'
+import { pagingOf } from '../../../../model/helpers/paging.ts'
+import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
+import { bytesText, count } from '../../../../model/text/text.ts'
+import { sentence } from '../../../report/sentence.ts'
+import { momentText, utc } from '../../../report/time.ts'
+import { topicImpactText } from '../../../report/topic-impact-text.ts'
+import { topicJson, type TopicJson } from '../../api/topics.ts'
+import type { WebDeps } from '../../contract.ts'
+import { lagColumns, stateLabel } from '../groups/cells.ts'
+import { incidentHref } from '../incidents.ts'
+import { badge, symbolOf, type Level, type Links, type PageContent } from '../layout.ts'
+import { groupLink, hrefTo, topicLink } from '../links.ts'
+import { card } from '../overview/parts.ts'
+import { pager } from '../pager.ts'
+import { chip, replicaLegend } from '../replicas.ts'
+import { dataTable, unknownCell, type Column } from '../view-table.ts'
+import { answerLevels, partitionLabel, topicCss } from './cells.ts'
+
+const partitionsPerPage = 25
+
+export function oneTopic(deps: WebDeps, status: Status, { root }: Links, query: URLSearchParams): PageContent {
+  const topic = topicJson(deps, query, partitionsPerPage)
+  const title = `Topic ${topic.topic}`
+  const frame = (content: HtmlValue): Html =>
+    markup`<div class="topic"><h1 class="name">${title}</h1>\n${content}</div>`
+  // The page of an unknown topic is refreshed too, because the topic may be about to be created.
+  if ('nearest' in topic) return { title, css: topicCss, body: frame(unknownCard(topic, root)), httpStatus: 404 }
+  const cards = [
+    answerCard(topic, status, root),
+    partitionsCard(topic, query),
+    groupsCard(topic, root, query),
+    risksCard(topic, root),
+    incidentsCard(topic, root),
+    markup`<p class="quiet"><a href="${hrefTo(root, 'api/v1/topic', { topic: topic.topic })}">This topic as JSON</a></p>`,
+  ]
+  return { title, css: topicCss, body: frame(cards) }
+}
+
+function unknownCard({ summary, nearest }: UnknownTopic, root: string): Html {
+  const names = nearest.map((name) => markup`<li>${topicLink(name, root)}</li>`)
+  return markup`<section class="card answer unknown" id="answer" aria-label="Answer"><p class="headline" role="status">${summary}</p>
+${names.length > 0 && markup`<p>The nearest names:</p><ul class="name" id="nearest">${names}</ul>`}
+<p><a href="${root}topics">All topics</a></p></section>`
+}
+
+function answerCard(topic: TopicJson, status: Status, root: string): Html {
+  const { level, summary, writes, reads, toleratedFailures: failures, notChecked } = topic
+  const figure = (name: string, tone: Level, value: string): Html =>
+    markup`<div><dt>${name}</dt><dd class="${tone}">${value}</dd></div>`
+  const toleranceTone = failures === undefined ? 'unknown' : failures > 0 ? 'ok' : failures < 0 ? 'critical' : 'warning'
+  const figures = [
+    figure('Writes with acks=all', answerLevels[writes], answerLabels[writes]),
+    figure('Reads', answerLevels[reads], answerLabels[reads]),
+    figure(
+      'Broker failures tolerated',
+      toleranceTone,
+      String(failures === undefined ? 'not known' : Math.max(0, failures)),
+    ),
+  ]
+  const ofCluster =
+    status.level !== 'ok' &&
+    markup`<p class="of-cluster name">${symbolOf(status.level)} <strong>The cluster:</strong> ${sentence(status.summary)} <a href="${root}">What to do</a></p>`
+  return markup`<section class="card answer ${level}" id="answer" aria-label="Answer">
+<p class="headline" role="status">${badge(level)} ${sentence(summary)}</p>
+<dl>${figures}</dl>
+<p id="facts">${sentence(factTexts(topic).join(' · '))}</p>
+${notChecked.map((text) => markup`<p class="quiet">${sentence(text)}</p>`)}${ofCluster}</section>\n`
+}
+
+function partitionsCard(topic: TopicJson, query: URLSearchParams): Html {
+  const { partitions, partitionCount, affected, isMetadataCurrent, time } = topic
+  const stateCell = ({ state, since, mayBeOlder }: PartitionStatus): HtmlValue => [
+    partitionLabel(state),
+    since !== undefined &&
+      markup` <span class="quiet">no writes for ${mayBeOlder && 'at least '}${sentence(ageText(since, time))}</span>`,
+  ]
+  const columns: readonly Column<PartitionStatus>[] = [
+    { title: 'Partition', cell: ({ partition }) => partition },
+    { title: 'State', cell: stateCell, isWide: true },
+    { title: 'Leader', cell: ({ leader, state }) => leader ?? (state === 'leaderless' ? 'none' : unknownCell) },
+    { title: 'Replicas', cell: ({ replicas }) => replicas.map(chip) },
+    { title: 'ISR', cell: ({ isr }) => (isr === undefined ? unknownCell : isr.join(', ') || 'none') },
+  ]
+  const size: Column<PartitionStatus> = {
+    title: 'Size',
+    cell: ({ sizeBytes }) => (sizeBytes === undefined ? unknownCell : bytesText(sizeBytes)),
+    isNumber: true,
+  }
+  const hasSizes = partitions.some(({ sizeBytes }) => sizeBytes !== undefined)
+  const body = [
+    !isMetadataCurrent && markup`<p>${symbolOf('unknown')} The leaders and ISRs are the last known ones.</p>`,
+    dataTable('Partitions', hasSizes ? [...columns, size] : columns, partitions),
+    pager(pagingOf(partitionCount, partitionsPerPage, query.get('page')), query, { anchor: 'partitions' }),
+  ]
+  const title = affected.length > 0 ? 'Partitions, the affected ones first' : 'Partitions'
+  return card('partitions', title, body, replicaLegend(partitions.flatMap(({ replicas }) => replicas)))
+}
+
+function groupsCard({ groups, groupCount = 0, groupGaps }: TopicJson, root: string, query: URLSearchParams): Html {
+  const abandoned = markup` <span class="quiet">(no longer consumes this topic)</span>`
+  const columns: readonly Column<TopicGroup>[] = [
+    { title: 'Group', cell: ({ id }) => groupLink(id, root) },
+    {
+      title: 'State of the group',
+      cell: ({ level, label, isAbandoned }) => [stateLabel(level, label), isAbandoned && abandoned],
+      isWide: true,
+    },
+    ...lagColumns,
+  ]
+  const paging = pagingOf(groupCount, groupsPerPage, query.get('group-page'))
+  const body = [
+    groupGaps.map((gap) => markup`<p>${symbolOf('unknown')} ${sentence(gap)}</p>`),
+    groups?.length === 0 && markup`<p>The exporter sees no group with offsets in this topic.</p>`,
+    groups !== undefined && groups.length > 0 && dataTable('Consumer groups, worst first', columns, groups),
+    pager(paging, query, { key: 'group-page', anchor: 'groups' }),
+  ]
+  return card(
+    'groups',
+    'Consumer groups',
+    body,
+    groupCount > 0 && `${count(groupCount, 'group')}, with the lag in this topic`,
+  )
+}
+
+const riskLevels: Readonly<Record<TopicRisk['severity'], Level>> = {
+  high: 'critical',
+  medium: 'warning',
+  low: 'unknown',
+}
+const riskScopes: Readonly<Record<TopicRisk['scope'], string>> = {
+  topic: 'This topic',
+  broker: 'Its brokers',
+  cluster: 'The cluster',
+}
+
+function risksCard({ risks }: TopicJson, root: string): Html {
+  const items = risks?.map(
+    ({ scope, risk, severity, title, effect }) =>
+      markup`<li><span class="badge ${riskLevels[severity]}">${severity}</span> ${riskScopes[scope]}: <a href="${root}risks#${scope}-${risk}">${title}</a>${scope === 'topic' && markup`<div class="quiet">${sentence(effect)}</div>`}</li>`,
+  )
+  const none = markup`<p>The <a href="${root}risks">list of risks</a> has none for this topic. It also says what could not be checked.</p>`
+  const list = items && (items.length === 0 ? none : markup`<ul class="plain name">${items}</ul>`)
+  const aside = markup`<a href="${root}risks">all risks, with their fixes</a>`
+  return card('risks', 'Risks', list ?? markup`<p>${symbolOf('unknown')} The risks are not known.</p>`, aside)
+}
+
+function incidentsCard({ topic, incidents, moreIncidents, recordedSince }: TopicJson, root: string): Html {
+  const items = incidents.map(
+    (incident) =>
+      markup`<li><a href="${root}${incidentHref(incident)}">${incident.title}</a><div><span class="quiet">${momentText(Date.parse(incident.from), utc)}${incident.until === undefined && ', ongoing'}.</span> ${sentence(topicImpactText(incident))}</div></li>`,
+  )
+  const all = hrefTo(root, 'incidents', { topic })
+  const body = [
+    items.length === 0
+      ? markup`<p>No incident that affected this topic has been recorded since ${momentText(Date.parse(recordedSince), utc)}.</p>`
+      : markup`<ul class="plain name">${items}</ul>`,
+    moreIncidents > 0 && markup`<p><a href="${all}">${count(moreIncidents, 'older incident')}</a></p>`,
+  ]
+  return card('incidents', 'Incidents', body, markup`<a href="${all}">all incidents of this topic</a>`)
+}
