@@ -18,6 +18,10 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
     // Exit explicitly, because a pending DNS lookup would keep the process alive.
     process.exit(await runStatus(rest, { out: process.stdout, env }))
   },
+  async availability() {
+    const { runAvailability } = await import('./commands/cli/availability.ts')
+    process.exit(await runAvailability(rest, { out: process.stdout, env }))
+  },
   async 'may-stop'() {
     const { runMayStop } = await import('./commands/cli/may-stop.ts')
     process.exit(

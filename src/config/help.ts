@@ -10,7 +10,7 @@ const usage = `usage: ${program.name} [COMMAND] [<flags>]
 Without a command, runs the Prometheus exporter for Kafka and its status page.
 Commands, each with its own --help:
   check                 Check a cluster once, and review its risks.
-  status                Print the verdict of a running exporter.
+  status, availability  Print a running exporter's verdict; its availability.
   may-stop BROKER       Is it safe to stop this broker now?
   failover-test BROKER  Measure a failover that you cause.
   analyze FILE...       Reconstruct an outage from log files.

@@ -266,6 +266,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     otherTurns,
     receivers: alerts?.receivers,
     forRules,
+    availability: incidents.recorder.availability,
     ...ruleLinksOf(config, incidents),
   })
   const tick = (): Promise<unknown> => {
@@ -516,8 +517,8 @@ export function viewOf(
     incidents: () => currentRecorder().incidents(),
     incident: (id) => currentRecorder().incident(id),
     recordedSince: () => recorder.recordedSince ?? store.state.at.wall,
-    availability: (topic) => currentRecorder().availability.report(topic),
     wantsTopic: (name) => selectorOf(currentConfig().topics)(name),
+    availability: (topic, query) => recorder.availability.report(topic, query, currentState().at.wall),
     lagSamples: () => lagHistory,
     outputs: exporterState,
     lanes: (windowMs) => recorder.lanes(windowMs, currentState().at.wall),

@@ -1,82 +1,70 @@
 /**
- * Keeps each topic's availability for writes over 30 days. The ledger (the engine's record of downtime) measures the
- * time without writes and the time observed. This file spreads both over days, and carries them across restarts. While
- * the cluster is healthy, a judgement (an evaluation of the cluster) causes no work for each topic.
- *
- * Days are counted on a private calendar, so that setting the system clock does not move them. The calendar begins at
- * the system time and then follows the monotonic clock. The system clock only supplies the length of an exporter
- * restart.
+ * Records the availability for writes of each topic and of the cluster. The ledger (the engine's record of downtime)
+ * measures the time without writes and the time observed. This file spreads both over days (calendar.ts), and carries
+ * them across restarts. While the cluster is healthy, a judgement (an evaluation of the cluster) causes no work for each
+ * topic.
  */
-import type { Availability, TopicAvailability } from '../../model/records/availability.ts'
+import type { Availability, AvailabilityQuery } from '../../model/records/availability.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
-import type { Instant } from '../../model/time/instant.ts'
 import { topicsByName } from '../../model/facts/topology.ts'
 import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
-import { emptyLedger, unwritableSecondsOf, type Ledger } from '../../engine/tracking/ledger/ledger.ts'
+import {
+  clusterUnwritableSecondsOf,
+  emptyLedger,
+  maxJudgementGapMs,
+  unwritableSecondsOf,
+  type Ledger,
+} from '../../engine/tracking/ledger/ledger.ts'
 import { noUnprovenTopics, unprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
 import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import type { Confirmation } from '../../engine/records/failovers.ts'
 import { isFinal, isPresumedReal } from '../../engine/tracking/failovers/confirmation.ts'
+import { availabilityOf, type SavedAvailability } from './availability-report.ts'
+import { datesIn, dayOf, daysAt, newCalendar, type Calendar } from './calendar.ts'
 import type { ObservedSituation } from './sample.ts'
-import { hasLostWrites, shared, withDay, withoutUnconfirmed, type TopicDay, type TopicDays } from './topic-days.ts'
+import {
+  adding,
+  countersOf,
+  hasLostWrites,
+  shared,
+  withoutCurrent,
+  withVerdict,
+  type AvailabilityCounters,
+  type ObservedSoFar,
+  type TopicDay,
+  type TopicDays,
+} from './topic-days.ts'
 
-export const windowDays = 30
-const dayMs = 86_400_000
-/** The most topics that a report lists. Any other topic can be requested by name. */
-const maxListedTopics = 1_000
 /**
  * Deleted topics are kept only while the number of all topics stays within this limit. The limit bounds memory if
  * topics are created and deleted without end.
  */
 export const maxTopics = 100_000
 
+const newCluster: TopicDays = { appearedAt: 0, isInternal: false, days: [] }
+
 const hasSameNames = (a: AffectedByName, b: AffectedByName): boolean =>
   a === b || (a.size === b.size && [...a.keys()].every((name) => b.has(name)))
 
-export interface Calendar {
-  /** When counting began, and the time of the last judgement, on this calendar. */
-  readonly since: number
-  readonly now: number
-  /** The system time of the last judgement. */
-  readonly wall: number
-  /** For how long the cluster has been observed in total. */
-  readonly observedMs: number
-  /** The last days on which the exporter ran, each with the value of `observedMs` at its start. */
-  readonly days: readonly (readonly [day: number, observedMs: number])[]
-  readonly doubt?: 'probable' | 'improbable' | undefined
-}
-
-export interface SavedAvailability {
-  readonly calendar: Calendar
-  readonly topics: readonly (TopicDays & { readonly names: readonly string[] })[]
-}
-
-const dayOf = (time: number): number => Math.floor(time / dayMs)
-
-/**
- * For how long the exporter was not running. The downtime counts from the calendar time of the stop, unless the system
- * clock is still behind that time. In that case it counts from the system time of the stop. Example: at the stop the
- * calendar says 12:00, but the system clock has been set back and says 11:00. If the system clock at the next start
- * says:
- * - 11:05, it is still behind the calendar, and the downtime counts from 11:00: 5 min.
- * - 12:05, it was probably corrected, and the downtime counts from 12:00: also 5 min.
- */
-function exporterDowntimeMs(before: Calendar, wall: number): number {
-  return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
-}
-
 export class AvailabilityRecorder {
+  readonly #isMaintenance: () => boolean
   #calendar: Calendar | undefined
+  #cluster = newCluster
   #topics = new Map<string, TopicDays>()
-  /** `mono` ms of this process's last judgement. */
-  #judgedAt: number | undefined
+  #hasJudged = false
   #ledger = emptyLedger
-  /** The ledger as it was when its totals were last added to `#topics`. */
+  /** The ledger as it was when its totals were last added to `#topics`, and the observed time at that moment. */
   #posted = emptyLedger
+  #soFar: ObservedSoFar = { atStart: 0, now: 0 }
   #unproven = noUnprovenTopics
   /** The topics whose downtime counts whether or not the current unconfirmed failure proves real. */
   #confirmed = nothingAffected
   #deleted: ReadonlySet<string> = new Set()
+
+  /** `isMaintenance`: whether the current incident is maintenance so far. */
+  constructor(isMaintenance: () => boolean) {
+    this.#isMaintenance = isMaintenance
+  }
 
   /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
   observe(
@@ -84,7 +72,8 @@ export class AvailabilityRecorder {
     confirmation: Confirmation | undefined,
     confirmed = nothingAffected,
   ): void {
-    if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
+    if (!this.#hasJudged) this.#ledger = this.#posted = { ...ledger, recorded: undefined }
+    this.#hasJudged = true
     const isPending = confirmation !== undefined && !isFinal({ confirmation })
     const presumption = isPresumedReal({ confirmation }) ? 'probable' : 'improbable'
     const unconfirmed = isPending ? presumption : undefined
@@ -95,16 +84,12 @@ export class AvailabilityRecorder {
     if (unconfirmed !== undefined && (unconfirmedBefore === undefined || !hasSameNames(confirmed, this.#confirmed)))
       this.#post()
     if (unconfirmed !== undefined) this.#confirmed = confirmed
-    const calendar = this.#advance(at)
+    const calendar = this.#advance(at.wall)
     const before = this.#ledger
     const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
     this.#calendar = { ...calendar, observedMs, doubt: unconfirmed ?? unconfirmedBefore }
     this.#ledger = ledger
-    if (unconfirmed === undefined && unconfirmedBefore !== undefined) {
-      const isOutage = confirmation === undefined ? unconfirmedBefore === 'probable' : confirmation === 'confirmed'
-      this.#rewrite((days) => days.map((day) => withoutUnconfirmed(day, isOutage)))
-      this.#calendar = { ...this.#calendar, doubt: unconfirmed }
-    }
+    if (unconfirmed === undefined) this.#resolveUnconfirmed(confirmation)
     const health = ledger.recorded?.health
     if (health === undefined || health === before.recorded?.health) return
     const unproven = unprovenTopics(health)
@@ -123,113 +108,91 @@ export class AvailabilityRecorder {
     this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
   }
 
+  /** Decides for good whether the downtime of the current incident was maintenance. */
+  endIncident(): void {
+    this.#resolveUnconfirmed(undefined)
+    const isMaintenance = this.#isMaintenance()
+    const resolved = shared((entry: TopicDay) => withoutCurrent(entry, isMaintenance))
+    this.#rewrite((topic) =>
+      topic.days.some((entry) => entry[5] > 0) ? { ...topic, days: topic.days.map(resolved) } : topic,
+    )
+  }
+
   /**
-   * Reports the availability of the topics, or only of the topic named `only`. undefined before the first judgement.
+   * Reports the availability of the cluster and its topics, or only of the topic named `only`. `now` is Unix ms.
+   * undefined if nothing has been recorded.
    */
-  report(only?: string): Availability | undefined {
+  report(only?: string, query: AvailabilityQuery = {}, now?: number): Availability | undefined {
+    const saved = this.save(only)
+    if (saved === undefined) return undefined
+    const { wall } = saved.calendar
+    return availabilityOf(saved, query, {
+      // End at the last judgement if that is recent, so that the moment since then is not shown as unobserved.
+      now: now === undefined || Math.abs(now - wall) <= maxJudgementGapMs ? wall : now,
+      isMaintenance: this.#isMaintenance(),
+      deleted: this.#deleted,
+      unproven: this.#unproven,
+      listsAll: only !== undefined,
+    })
+  }
+
+  /** The totals since this process started. */
+  counters(): { readonly cluster: AvailabilityCounters; of(topic: string): AvailabilityCounters | undefined } {
     this.#post()
-    if (this.#calendar === undefined) return undefined
-    const { since, now, wall, observedMs: total, days, doubt } = this.#calendar
-    const firstDay = dayOf(now) - windowDays + 1
-    const windowMs = Math.round(now - firstDay * dayMs)
-    const atStart = days.find(([day]) => day >= firstDay)?.[1] ?? total
-    const figuresOf = ({ appearedAt, isInternal, days: own }: TopicDays) => {
-      let unwritableMs = 0
-      let missedMs = 0
-      for (const entry of own) {
-        if (entry[0] < firstDay) continue
-        const day = withoutUnconfirmed(entry, doubt === 'probable')
-        unwritableMs += day[1]
-        missedMs += day[2]
-      }
-      // The observed time is at least the downtime, because downtime can be backdated into a time in which the topic's
-      // state was not known.
-      const observedMs = Math.max(unwritableMs, total - Math.max(atStart, appearedAt) - missedMs)
-      const ratio = observedMs === 0 ? undefined : 1 - unwritableMs / observedMs
-      return { isInternal, ratio, unwritableMs, observedMs, unobservedMs: Math.max(0, windowMs - observedMs) }
-    }
-    // A deleted topic is listed only if it had time without writes.
-    const isShown = (name: string, topic: TopicDays): boolean =>
-      only === undefined ? !this.#deleted.has(name) || hasLostWrites(topic) : name === only
-    const groups = this.#groups()
-      .map((group) => ({ names: group.names.filter((name) => isShown(name, group)), figures: figuresOf(group) }))
-      .sort(
-        ({ figures: a }, { figures: b }) =>
-          Number(a.isInternal) - Number(b.isInternal) || (a.ratio ?? 1) - (b.ratio ?? 1) || a.observedMs - b.observedMs,
-      )
-    const topics: TopicAvailability[] = []
-    for (const { names, figures } of groups) {
-      for (const topic of names.slice(0, maxListedTopics - topics.length)) {
-        const isNeverWritable = this.#unproven.get(topic) === 'never'
-        topics.push({ topic, isDeleted: this.#deleted.has(topic), isNeverWritable, ...figures })
-      }
-    }
     return {
-      from: wall - windowMs,
-      until: wall,
-      countedSince: now - since < windowMs ? wall - Math.round(now - since) : undefined,
-      observedMs: Math.min(windowMs, total - atStart),
-      topics,
-      moreTopics: groups.reduce((sum, { names }) => sum + names.length, 0) - topics.length,
+      cluster: countersOf(this.#cluster, this.#soFar),
+      of: (name) => {
+        const topic = this.#topics.get(name)
+        return topic && countersOf(topic, this.#soFar)
+      },
     }
   }
 
-  save(): SavedAvailability | undefined {
+  /** All that is recorded, with all topics or only the one named `only`. */
+  save(only?: string): SavedAvailability | undefined {
     this.#post()
-    return this.#calendar && { calendar: this.#calendar, topics: this.#groups() }
-  }
-
-  restore(saved: SavedAvailability | undefined): void {
-    this.#calendar = saved?.calendar
-    this.#topics = new Map()
-    for (const { names, ...topic } of saved?.topics ?? []) for (const name of names) this.#topics.set(name, topic)
-    this.#judgedAt = undefined
-    this.#posted = this.#ledger
-    this.#deleted = new Set()
-  }
-
-  #groups(): SavedAvailability['topics'] {
     const groups = new Map<TopicDays, TopicDays & { names: string[] }>()
-    for (const [name, topic] of this.#topics) {
+    for (const name of only === undefined ? this.#topics.keys() : [only]) {
+      const topic = this.#topics.get(name)
+      if (topic === undefined) continue
       const { appearedAt, isInternal, days } = topic
       const group = groups.get(topic)
       if (group === undefined) groups.set(topic, { appearedAt, isInternal, days, names: [name] })
       else group.names.push(name)
     }
-    return [...groups.values()]
+    return this.#calendar && { calendar: this.#calendar, cluster: this.#cluster, topics: [...groups.values()] }
   }
 
-  #advance({ mono, wall }: Instant): Calendar {
-    const before = this.#calendar ?? { since: wall, now: wall, wall, observedMs: 0, days: [] }
-    const now = before.now + (this.#judgedAt === undefined ? exporterDowntimeMs(before, wall) : mono - this.#judgedAt)
-    this.#judgedAt = mono
-    if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseDowntime({ ...before, now, wall })
-    // Keep the last 30 days on which the exporter ran, whatever their age: a wrong clock at a start must not erase
-    // them.
-    const days = [...before.days, [dayOf(now), before.observedMs] as const].slice(-windowDays)
-    const oldest = days[0]?.[0] ?? 0
-    this.#rewrite((own) => own.filter(([day]) => day >= oldest))
-    this.#keepDeleted([...this.#deleted], 0)
-    return { ...before, now, wall, days }
+  restore(saved: SavedAvailability | undefined): void {
+    this.#calendar = saved?.calendar
+    this.#cluster = saved?.cluster ?? newCluster
+    this.#topics = new Map()
+    for (const { names, ...topic } of saved?.topics ?? []) for (const name of names) this.#topics.set(name, topic)
+    this.#hasJudged = false
+    this.#posted = this.#ledger
+    const observedMs = saved?.calendar.observedMs ?? 0
+    this.#soFar = { atStart: observedMs, now: observedMs }
+    this.#deleted = new Set()
   }
 
-  /**
-   * Undoes an exporter downtime that was only a wrong clock. If the calendar is whole days ahead of the system clock,
-   * up to that many days are removed from the latest downtime. Example: the exporter restarts on day 100 with a clock
-   * that says day 110, so days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and
-   * day 110 becomes day 101. It does not become day 100, which has figures of its own.
-   */
-  #withoutFalseDowntime(calendar: Calendar): Calendar {
-    const { now, wall, days } = calendar
-    const aheadDays = Math.round((now - wall) / dayMs)
-    if (aheadDays < 1) return calendar
-    const downtimes = days.map(([day], i) => ({ end: day, length: day - 1 - (days[i - 1]?.[0] ?? day) }))
-    const downtime = downtimes.findLast(({ length }) => length > 0)
-    if (downtime === undefined) return calendar
-    const byDays = Math.min(aheadDays, downtime.length)
-    const moved = (day: number): number => (day >= downtime.end ? day - byDays : day)
-    this.#rewrite((own) => own.map(([day, ...amounts]) => [moved(day), ...amounts]))
-    return { ...calendar, now: now - byDays * dayMs, days: days.map(([day, ms]) => [moved(day), ms]) }
+  #advance(wall: number): Calendar {
+    const before = this.#calendar ?? newCalendar(wall)
+    const days = daysAt(before, wall)
+    if (days !== before.days) {
+      const kept = datesIn(days)
+      this.#rewrite((topic) => ({ ...topic, days: topic.days.filter(([day]) => kept.has(day)) }))
+      this.#keepDeleted([...this.#deleted], 0)
+    }
+    return { ...before, wall, days }
+  }
+
+  /** Ends the unconfirmed failure, if there is one. Without a `confirmation`, the last presumption stands. */
+  #resolveUnconfirmed(confirmation: Confirmation | undefined): void {
+    const calendar = this.#calendar
+    if (calendar?.doubt === undefined) return
+    const isOutage = confirmation === undefined ? calendar.doubt === 'probable' : confirmation === 'confirmed'
+    this.#rewrite((topic) => withVerdict(topic, isOutage, this.#soFar))
+    this.#calendar = { ...calendar, doubt: undefined }
   }
 
   /** Adds to today what the ledger has counted since the last call. */
@@ -237,28 +200,37 @@ export class AvailabilityRecorder {
     const [before, ledger, calendar] = [this.#posted, this.#ledger, this.#calendar]
     if (calendar === undefined || before === ledger) return
     this.#posted = ledger
+    this.#soFar = { ...this.#soFar, now: calendar.observedMs }
     const passedMs = Math.round(ledger.now) - Math.round(before.now)
-    const msOf = (of: Ledger, name: string): number => Math.round(unwritableSecondsOf(of, name) * 1_000)
-    const today = dayOf(calendar.now)
+    const addedMs = (secondsOf: (of: Ledger) => number): number =>
+      Math.max(0, Math.round(secondsOf(ledger) * 1_000) - Math.round(secondsOf(before) * 1_000))
+    const today = dayOf(calendar.wall)
     const adder = (isProven: boolean, isCertain = calendar.doubt === undefined) =>
       shared((ms: number) => {
         const missedMs = isProven ? 0 : Math.max(0, passedMs - ms)
-        const day: TopicDay = isCertain ? [today, ms, missedMs, 0] : [today, 0, missedMs, ms]
-        return shared((topic: TopicDays) => (ms + missedMs === 0 ? topic : withDay(topic, day)))
+        if (ms + missedMs === 0) return (topic: TopicDays) => topic
+        return adding(isCertain ? [today, ms, missedMs, 0, 0, ms] : [today, 0, missedMs, ms, 0, 0])
       })
+
+    // The cluster is known to be up only while every topic is. A topic that can never take writes does not count.
+    const isProven = ![...this.#unproven.values()].includes('unknown')
+    const toCluster = adder(isProven, calendar.doubt === undefined || this.#confirmed.size > 0)
+    this.#cluster = toCluster(addedMs(clusterUnwritableSecondsOf))(this.#cluster)
+
     const [toProven, toUnproven, toConfirmed] = [adder(true), adder(false), adder(true, true)]
     const isCalm = ledger.closedMs === before.closedMs && ledger.unwritable.count === 0
-    for (const name of isCalm ? [...this.#unproven.keys(), ...this.#deleted] : this.#topics.keys()) {
+    for (const name of isCalm ? new Set([...this.#unproven.keys(), ...this.#deleted]) : this.#topics.keys()) {
       const topic = this.#topics.get(name)
       const toKnown = this.#confirmed.has(name) ? toConfirmed : toProven
       const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown
-      if (topic !== undefined) this.#topics.set(name, add(Math.max(0, msOf(ledger, name) - msOf(before, name)))(topic))
+      if (topic !== undefined) this.#topics.set(name, add(addedMs((of) => unwritableSecondsOf(of, name)))(topic))
     }
   }
 
-  #rewrite(change: (days: TopicDays['days']) => TopicDays['days']): void {
+  #rewrite(change: (topic: TopicDays) => TopicDays): void {
     this.#post()
-    const changed = shared((topic: TopicDays) => ({ ...topic, days: change(topic.days) }))
+    this.#cluster = change(this.#cluster)
+    const changed = shared(change)
     for (const [name, topic] of this.#topics) this.#topics.set(name, changed(topic))
   }
 

@@ -85,7 +85,7 @@ const describeFinished = memoize((record: IncidentRecord, isProvisional: boolean
 const sizeOf = memoize((record: IncidentRecord) => ({ bytes: JSON.stringify(record).length }))
 
 export class IncidentRecorder {
-  readonly availability = new AvailabilityRecorder()
+  readonly availability = new AvailabilityRecorder(() => this.#isMaintenance)
   /** Oldest first. */
   #finished: readonly IncidentRecord[] = []
   #draft: IncidentDraft | undefined
@@ -402,7 +402,14 @@ export class IncidentRecorder {
     this.#draft = this.#open(sample, state, [`The cluster had not yet recovered from incident ${id}.`])
   }
 
+  /** Whether the draft is listed as maintenance or as a failover test that went as planned. */
+  get #isMaintenance(): boolean {
+    const record = this.#draft?.facts.isListed === true ? this.#records().at(-1) : undefined
+    return record !== undefined && incidentKindOf(record, record.until ?? this.#sampledAt ?? 0) === 'maintenance'
+  }
+
   #finish(): void {
+    this.availability.endIncident()
     this.#finished = this.#records()
     this.#draft = undefined
     this.#prunedAt = -Infinity

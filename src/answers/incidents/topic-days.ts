@@ -1,32 +1,114 @@
 /**
- * One topic's time without writes, day by day. The values are immutable, and topics that fared alike share one, so a
- * failover on a cluster with 50,000 topics adds only a few objects.
+ * One topic's time without writes, day by day. The cluster as a whole has the same record. The values are immutable, and
+ * topics that fared alike share one, so a failover on a cluster with 50,000 topics adds only a few objects.
  */
 
-/** One day of one topic. `doubtedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts. */
-export type TopicDay = readonly [day: number, unwritableMs: number, unobservedMs: number, doubtedMs: number]
+/**
+ * One day of one topic.
+ * - `doubtedMs` is time without writes that Kafka has not confirmed yet: see confirmation.ts.
+ * - `maintenanceMs` is the part of `unwritableMs` that belongs to incidents that ended as maintenance.
+ * - `currentMs` is the part of `unwritableMs` that belongs to the current incident, whose kind can still change.
+ */
+export type TopicDay = readonly [
+  day: number,
+  unwritableMs: number,
+  unobservedMs: number,
+  doubtedMs: number,
+  maintenanceMs: number,
+  currentMs: number,
+]
 
 export interface TopicDays {
   /** For how long the cluster had been observed in total when the topic appeared. */
   readonly appearedAt: number
   readonly isInternal: boolean
-  /** Ascending. A day on which the topic was observed to take writes throughout has no entry. */
+  /** One entry for each day. A day on which the topic was observed to take writes throughout has none. */
   readonly days: readonly TopicDay[]
+  /** The sums since this process started, for the counters. They are not saved. undefined: all are 0. */
+  readonly totals?: Totals | undefined
 }
 
-export function withDay(topic: TopicDays, added: TopicDay): TopicDays {
-  const last = topic.days.at(-1)
-  if (last?.[0] !== added[0]) return { ...topic, days: topic.days.concat([added]) }
-  return { ...topic, days: topic.days.with(-1, [last[0], last[1] + added[1], last[2] + added[2], last[3] + added[3]]) }
+interface Totals {
+  readonly unwritableMs: number
+  readonly unobservedMs: number
+  /** The value that the counter of observed time had when time was last taken back from it. */
+  readonly minObservedMs: number
+}
+
+const noTotals: Totals = { unwritableMs: 0, unobservedMs: 0, minObservedMs: 0 }
+
+const sumOf = (a: TopicDay, b: TopicDay): TopicDay => [
+  a[0],
+  a[1] + b[1],
+  a[2] + b[2],
+  a[3] + b[3],
+  a[4] + b[4],
+  a[5] + b[5],
+]
+
+/** Adds the amounts to the entry of their day. `plus` returns that entry with the amounts added. */
+export function withEntry(
+  days: TopicDays['days'],
+  added: TopicDay,
+  plus = (entry: TopicDay): TopicDay => sumOf(entry, added),
+): TopicDays['days'] {
+  const index = days.findLastIndex(([day]) => day === added[0])
+  const entry = days[index]
+  return entry === undefined ? days.concat([added]) : days.with(index, plus(entry))
+}
+
+/** Returns a function that adds the amounts to a topic. */
+export function adding(added: TopicDay): (topic: TopicDays) => TopicDays {
+  const plus = shared((entry: TopicDay) => sumOf(entry, added))
+  return shared((topic) => {
+    const { unwritableMs, unobservedMs, minObservedMs } = topic.totals ?? noTotals
+    const totals = { unwritableMs: unwritableMs + added[1], unobservedMs: unobservedMs + added[2], minObservedMs }
+    return { ...topic, days: withEntry(topic.days, added, plus), totals }
+  })
 }
 
 /** Resolves a day's unconfirmed time: it becomes downtime if `isOutage`, and otherwise unobserved time. */
 export function withoutUnconfirmed(entry: TopicDay, isOutage: boolean): TopicDay {
-  const [day, unwritableMs, unobservedMs, unconfirmedMs] = entry
-  if (unconfirmedMs === 0) return entry
-  return isOutage
-    ? [day, unwritableMs + unconfirmedMs, unobservedMs, 0]
-    : [day, unwritableMs, unobservedMs + unconfirmedMs, 0]
+  const ms = entry[3]
+  if (ms === 0) return entry
+  return sumOf(entry, isOutage ? [0, ms, 0, -ms, 0, ms] : [0, 0, ms, -ms, 0, 0])
+}
+
+/** Resolves a day's downtime of the current incident. */
+export function withoutCurrent(entry: TopicDay, isMaintenance: boolean): TopicDay {
+  const ms = entry[5]
+  return ms === 0 ? entry : sumOf(entry, [0, 0, 0, 0, isMaintenance ? ms : 0, -ms])
+}
+
+/** The values of `Calendar.observedMs` when this process started, and now. */
+export interface ObservedSoFar {
+  readonly atStart: number
+  readonly now: number
+}
+
+export interface AvailabilityCounters {
+  readonly downtimeMs: number
+  readonly observedMs: number
+}
+
+/**
+ * The counters, which never decrease. Downtime is counted once it is confirmed. If it is refuted, the counter of observed
+ * time has already counted it, and so stands still for as long.
+ */
+export function countersOf({ appearedAt, totals = noTotals }: TopicDays, soFar: ObservedSoFar): AvailabilityCounters {
+  const observedMs = soFar.now - Math.max(soFar.atStart, appearedAt) - totals.unobservedMs
+  return { downtimeMs: totals.unwritableMs, observedMs: Math.max(totals.minObservedMs, observedMs) }
+}
+
+/** Resolves the unconfirmed time of all days, as `withoutUnconfirmed` does, and adds it to the totals. */
+export function withVerdict(topic: TopicDays, isOutage: boolean, soFar: ObservedSoFar): TopicDays {
+  const ms = topic.days.reduce((sum, entry) => sum + entry[3], 0)
+  if (ms === 0) return topic
+  const before = topic.totals ?? noTotals
+  const totals = isOutage
+    ? { ...before, unwritableMs: before.unwritableMs + ms }
+    : { ...before, unobservedMs: before.unobservedMs + ms, minObservedMs: countersOf(topic, soFar).observedMs }
+  return { ...topic, days: topic.days.map((entry) => withoutUnconfirmed(entry, isOutage)), totals }
 }
 
 export const hasLostWrites = ({ days }: TopicDays): boolean =>

@@ -85,6 +85,7 @@ function wordsOf(name: string): string[] {
 const subcommandUsages = [
   'check',
   'status',
+  'availability',
   'may-stop',
   'failover-test',
   'test-alert',

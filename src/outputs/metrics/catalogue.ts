@@ -2,6 +2,7 @@
 import { omittedFamily, type Family } from './family.ts'
 import { alertFamilies } from './alerts.ts'
 import { heldAlertFamilies } from './held-alerts.ts'
+import { availabilityFamilies } from './availability.ts'
 import { brokerFamilies } from './brokers.ts'
 import { canaryFamilies } from './canary.ts'
 import { certificateFamilies } from './certificates.ts'
@@ -68,6 +69,7 @@ export function catalogue({
     ...marginFamilies(exporterState),
     ...movementFamilies,
     ...impactFamilies(labels),
+    ...availabilityFamilies(labels, exporterState),
     truncatedRecords(wantsTopic),
     ...quorumFamilies,
     ...migrationFamilies,

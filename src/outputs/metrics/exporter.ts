@@ -2,6 +2,7 @@
  * Families about the exporter itself: the health of its sources, its requests, its state file and its alert receivers.
  */
 import type { OtherTurns } from '../../answers/may-stop/shared-turns.ts'
+import type { AvailabilityRecorder } from '../../answers/incidents/availability.ts'
 import type { AlertsForRules } from '../alerts/for-rules.ts'
 import type { RuleLinks } from '../alerts/links.ts'
 import type { LeaseStatus } from '../../model/records/lease.ts'
@@ -25,6 +26,8 @@ export interface ExporterState extends RuleLinks {
   readonly otherTurns?: OtherTurns | undefined
   /** Undefined where no alerts are decided, as in a single check. */
   readonly forRules?: AlertsForRules | undefined
+  /** Undefined where no history is recorded, as in a single check. */
+  readonly availability?: Pick<AvailabilityRecorder, 'counters'> | undefined
   /** The Alertmanagers and webhooks that get direct alerts. */
   readonly receivers?: readonly { readonly name: string; readonly isUp: boolean | undefined }[] | undefined
 }

@@ -12,7 +12,7 @@ import type {
   Span,
   UndeliveredReason,
 } from '../../model/records/incident.ts'
-import { availabilityJson, type AvailabilityJson } from './availability.ts'
+import { availabilityJson, type AvailabilityJson } from './availability-json.ts'
 import { isImpactUnknown, lengthOf } from './summary.ts'
 import type { CauseKind } from '../../answers/incidents/cause-kinds.ts'
 

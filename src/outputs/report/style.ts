@@ -137,6 +137,7 @@ const incidentCss = `
 .ir-outage { background: var(--critical-soft); box-shadow: inset 3px 0 var(--critical-fill) }
 .ir-outage b { color: var(--critical) }
 .ir-availability table { margin-top: 8px }
+.ir-availability .ir-figures dl { grid-template-columns: repeat(auto-fit, minmax(140px, 1fr)) }
 .ir-availability td:nth-child(2) { font-weight: 700 }
 .ir-list a { font-weight: 600 }
 .ir-list > li > :last-child { text-align: right }
@@ -157,7 +158,7 @@ const incidentCss = `
   .ir .ir-wide tr > :first-child { grid-column: 1 / -1; padding-bottom: 0 }
   .ir .ir-wide tbody th { font-weight: 600 }
   .ir-list > li > :last-child { display: flex; flex-wrap: wrap; gap: 0 6px; align-items: baseline }
-  .ir-availability .ir-wide tr { grid-template-columns: repeat(4, minmax(0, 1fr)); font-size: 12px }
+  .ir-availability .ir-wide tr { grid-template-columns: repeat(3, minmax(0, 1fr)); font-size: 12px }
   .ir .ir-availability .ir-number { padding-left: 0; text-align: left }
 }
 @media print { .ir-fold::details-content { content-visibility: visible } .ir-links { display: none } .ir, .tl, .strip { print-color-adjust: exact } }

@@ -7,6 +7,8 @@ import { timeSince } from './time.ts'
 
 export interface AmountRow {
   readonly name: string
+  /** The address to which the name links. */
+  readonly href?: string | undefined
   /** A word that qualifies the name, such as `internal`. */
   readonly tag?: string | undefined
   readonly amounts: readonly string[]

@@ -1,56 +1,102 @@
 /**
- * The state file's section for the topics' availability: the calendar, then one row for each set of topics with the
- * same figures. If the section is invalid, counting starts again, and the rest of the file is still used.
+ * The state file's section for the availability: the calendar with the cluster's figures, then one row for each set of
+ * topics with the same figures. If the section is invalid, counting starts again, and the rest of the file is still used.
+ *
+ * `days` holds what release 1.8.0 accepts: the last 30 days, without maintenance. The rest is in `moreDays`, which that
+ * release ignores. So a rollback keeps the last 30 days.
  */
 import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
-import { windowDays, type AvailabilityRecorder } from '../../answers/incidents/availability.ts'
-import { shared, type TopicDay } from '../../answers/incidents/topic-days.ts'
+import type { AvailabilityRecorder } from '../../answers/incidents/availability.ts'
+import type { SavedAvailability } from '../../answers/incidents/availability-report.ts'
+import { datesIn, dayMs, maxDayEntries, maxDays } from '../../answers/incidents/calendar.ts'
+import { shared, withEntry, type TopicDay, type TopicDays } from '../../answers/incidents/topic-days.ts'
 import type { Section } from './file.ts'
 import { maxTime } from './schemas.ts'
 
 /** The file is written and read row by row, so no row may be long. */
 const maxNamesInRow = 1_000
+const maxRecentDays = 30
 
 const amount = z.number().min(0).max(maxTime)
+const calendarDays = z.array(z.tuple([amount, amount])).max(maxDayEntries)
+/** Days as text, such as `20814,9100 20815,0,250`. As arrays, they would take several times the heap while being read. */
+const daysText = z.string().regex(new RegExp(String.raw`^(?:\d{1,7}(?:,\d{1,12}){0,5}(?: |$)){0,${maxDays}}$`))
+const savedDays = z.object({ appearedAt: amount, days: daysText, moreDays: daysText.optional() })
 
 const calendarRow = z.object({
   since: amount,
+  /** The time on the calendar by which the days are numbered. In a file of 1.8.0 it can differ from `wall`. */
   now: amount,
   wall: amount,
   observedMs: amount,
-  days: z.array(z.tuple([amount, amount])).max(windowDays),
+  days: calendarDays,
+  moreDays: calendarDays.default([]),
   doubt: z.enum(['probable', 'improbable']).optional(),
+  detailedSince: amount.optional(),
+  cluster: savedDays.optional(),
 })
 
-/** `days` is text, such as `20814,9100 20815,0,250`. As arrays, it would take several times the heap while it is read. */
-const topicRows = arrayOf(
-  z.object({
-    names: arrayOf(z.string()),
-    appearedAt: amount,
-    isInternal: z.boolean(),
-    days: z.string().regex(/^(?:\d{1,7}(?:,\d{1,12}){0,3}(?: |$)){0,30}$/),
-  }),
-)
+const topicRows = arrayOf(savedDays.extend({ names: arrayOf(z.string()), isInternal: z.boolean() }))
 
-const dayText = (day: TopicDay): string => day.join(',').replace(/(?:,0)+$/, '')
+const dayText = (amounts: readonly number[]): string => amounts.join(',').replace(/(?:,0)+$/, '')
 
-function parseDay(text: string): TopicDay {
-  const [day = 0, unwritableMs = 0, unobservedMs = 0, doubtedMs = 0] = text.split(',').map(Number)
-  return [day, unwritableMs, unobservedMs, doubtedMs]
+/** The reader adds up the entries of one day in `days` and `moreDays`. */
+function savedDaysOf({ appearedAt, days }: TopicDays, recent: ReadonlySet<number>): z.infer<typeof savedDays> {
+  const [first, more]: [string[], string[]] = [[], []]
+  for (const entry of days) {
+    const [day, , , , maintenanceMs, currentMs] = entry
+    if (!recent.has(day)) more.push(dayText(entry))
+    else if (maintenanceMs + currentMs > 0) more.push(dayText([day, 0, 0, 0, maintenanceMs, currentMs]))
+    if (recent.has(day)) first.push(dayText(entry.slice(0, 4)))
+  }
+  return { appearedAt, days: first.join(' '), ...(more.length > 0 && { moreDays: more.join(' ') }) }
+}
+
+function* rowsOf({ calendar, cluster, topics }: SavedAvailability): Generator<object> {
+  const [moreDays, days] = [calendar.days.slice(0, -maxRecentDays), calendar.days.slice(-maxRecentDays)]
+  const recent = datesIn(days)
+  yield { ...calendar, now: calendar.wall, days, moreDays, cluster: savedDaysOf(cluster, recent) }
+  for (const topic of topics) {
+    const figures = { isInternal: topic.isInternal, ...savedDaysOf(topic, recent) }
+    for (let i = 0; i < topic.names.length; i += maxNamesInRow) {
+      yield { names: topic.names.slice(i, i + maxNamesInRow), ...figures }
+    }
+  }
+}
+
+function savedOf(first: z.infer<typeof calendarRow>, rows: z.infer<typeof topicRows>): SavedAvailability {
+  const { since, now, wall, observedMs, doubt, detailedSince = wall } = first
+  const shiftDays = Math.round((wall - now) / dayMs)
+  const dateOf = (day: number): number => Math.max(0, day + shiftDays)
+  const parseDay = shared((text: string): TopicDay => {
+    const [day = 0, unwritable = 0, unobserved = 0, doubted = 0, maintenance = 0, current = 0] = text
+      .split(',')
+      .map(Number)
+    return [dateOf(day), unwritable, unobserved, doubted, maintenance, current]
+  })
+  const daysOf = ({ days, moreDays = '' }: z.infer<typeof savedDays>): TopicDays['days'] => {
+    const entries = (`${moreDays} ${days}`.match(/\S+/g) ?? []).map(parseDay)
+    const isSplit = new Set(entries.map(([day]) => day)).size < entries.length
+    return isSplit ? entries.reduce<TopicDays['days']>((sum, entry) => withEntry(sum, entry), []) : entries
+  }
+  // A file without the cluster's figures does not show whether the topics were down at the same time.
+  const { cluster = { appearedAt: observedMs, days: '' } } = first
+  const days = [...first.moreDays, ...first.days].map(([day, ms]) => [dateOf(day), ms] as const)
+  return {
+    calendar: { since: Math.max(0, Math.round(since + wall - now)), detailedSince, wall, observedMs, days, doubt },
+    cluster: { appearedAt: cluster.appearedAt, isInternal: false, days: daysOf(cluster) },
+    topics: rows.map((row) => {
+      return { names: row.names, appearedAt: row.appearedAt, isInternal: row.isInternal, days: daysOf(row) }
+    }),
+  }
 }
 
 export function availabilitySection(recorder: AvailabilityRecorder): Section {
   // A generator, because `write` is called every second and the file is written far less often.
   function* rows(): Generator<object> {
     const saved = recorder.save()
-    if (saved === undefined) return
-    yield saved.calendar
-    for (const { names, days, ...topic } of saved.topics) {
-      for (let i = 0; i < names.length; i += maxNamesInRow) {
-        yield { names: names.slice(i, i + maxNamesInRow), ...topic, days: days.map(dayText).join(' ') }
-      }
-    }
+    if (saved !== undefined) yield* rowsOf(saved)
   }
   return {
     // This section never triggers a write, because an incident causes writes anyway. Time without an incident that is
@@ -58,12 +104,8 @@ export function availabilitySection(recorder: AvailabilityRecorder): Section {
     write: () => ({ parts: { availability: rows() }, changes: [] }),
     read({ availability }) {
       const found: readonly unknown[] = Array.isArray(availability) ? availability : []
-      const calendar = calendarRow.safeParse(found[0]).data
-      const dayOf = shared(parseDay)
-      const topics = topicRows
-        .safeParse(found.slice(1))
-        .data?.map(({ days, ...topic }) => ({ ...topic, days: (days.match(/\S+/g) ?? []).map(dayOf) }))
-      recorder.restore(calendar && topics && { calendar, topics })
+      const [first, topics] = [calendarRow.safeParse(found[0]).data, topicRows.safeParse(found.slice(1)).data]
+      recorder.restore(first && topics && savedOf(first, topics))
     },
   }
 }

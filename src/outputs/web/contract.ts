@@ -1,6 +1,6 @@
 /** The interface between the web server and the rest of the exporter. */
 import type { FailoverTestRequests } from '../../answers/failover-test/requests.ts'
-import type { Availability } from '../../model/records/availability.ts'
+import type { Availability, AvailabilityQuery } from '../../model/records/availability.ts'
 import type { Incident, TimelineRow } from '../../model/records/incident.ts'
 import type { State } from '../../engine/store.ts'
 import type { FailoverStatus } from '../../answers/status/failovers.ts'
@@ -49,8 +49,11 @@ export interface WebDeps extends TurnRequests {
   /** The incidents of at least the last 30 days, the newest first. Only the first one can still be open. */
   incidents(): readonly Incident[]
   incident(id: string): Incident | undefined
-  /** The availability of the least available topics, or of the given topic. undefined before the first probe. */
-  availability(topic?: string): Availability | undefined
+  /**
+   * The availability of the cluster, and of the least available topics or the given topic. undefined before the first
+   * probe.
+   */
+  availability(topic?: string, query?: AvailabilityQuery): Availability | undefined
   /** Unix ms since which the list of incidents is complete. */
   recordedSince(): number
   /** The timeline of the last `windowMs`, which is at most 24 hours. */

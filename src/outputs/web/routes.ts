@@ -4,6 +4,7 @@ import { incidentListJson } from '../report/json.ts'
 import { groupsJsonOf } from '../../answers/status/groups-json.ts'
 import { whyForbidden } from './http/access.ts'
 import { defaultWebLimits, type FailoverList, type WebDeps } from './contract.ts'
+import { availabilityReply } from './api/availability.ts'
 import { failoverTestReply } from './api/failover-test.ts'
 import { mayStopReply } from './api/may-stop.ts'
 import {
@@ -32,6 +33,7 @@ export function clusterPages(deps: WebDeps): readonly Page[] {
     { path: '/api/v1/topics', handler: json((query) => topicListJson(deps, query)) },
     { path: '/api/v1/topic', handler: topicHandler(deps) },
     { path: '/api/v1/incidents', handler: incidents(deps) },
+    { path: '/api/v1/availability', handler: availability(deps) },
     { path: '/api/v1/restart-plan', handler: restartPlan(deps) },
     { path: '/api/v1/may-stop', handler: mayStop(deps), methods: ['GET', 'HEAD', 'POST', 'DELETE'] },
     { path: '/api/v1/failover-test', handler: failoverTest(deps), methods: ['GET', 'POST', 'DELETE'] },
@@ -61,6 +63,13 @@ function incidents(deps: WebDeps): RequestHandler {
     const topic = queryOf(request).get('topic') ?? undefined
     const list = deps.atOneInstant(() => incidentListJson(deps.incidents(), deps.now(), deps.availability(topic)))
     sendJson(response, 200, list)
+  }
+}
+
+function availability(deps: WebDeps): RequestHandler {
+  return (request, response) => {
+    const { status, body } = deps.atOneInstant(() => availabilityReply(deps, queryOf(request)))
+    sendJson(response, status, body)
   }
 }
 

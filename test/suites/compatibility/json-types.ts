@@ -5,6 +5,7 @@
 import type { CheckResult, FleetCheckResult } from '../../../src/commands/check/check-json.ts'
 import type { StartAnswer } from '../../../src/answers/failover-test/requests.ts'
 import type { FailoverTestStatus } from '../../../src/model/records/failover-test.ts'
+import type { AvailabilityJson } from '../../../src/outputs/report/availability-json.ts'
 import type { IncidentListJson } from '../../../src/outputs/report/json.ts'
 import type { FleetStatus } from '../../../src/answers/status/fleet.ts'
 import type { GroupsJson } from '../../../src/answers/status/groups-json.ts'
@@ -21,6 +22,7 @@ export interface ServedJson {
   failovers: FailoverList
   groups: GroupsJson
   incidents: IncidentListJson
+  availability: AvailabilityJson
   'may-stop': TurnAnswer
   'may-stop-release': ReleaseAnswer
   'failover-test-start': StartAnswer

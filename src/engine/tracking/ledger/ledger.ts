@@ -14,7 +14,7 @@ import { unresponsiveSinceOf } from '../failovers/servers.ts'
 import { blockedGroups, type BlockedGroup } from '../../questions/groups/blocked.ts'
 import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { recordPeriods, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
+import { clusterMsOf, recordPeriods, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
 import { maxIsrDelayMs, nextLateIsr, type LateIsr } from './late-isr.ts'
 import { nextUnwritten, nothingUnwritten, type Unwritten } from './unwritten-records.ts'
 import { isMetadataCurrent } from '../../history.ts'
@@ -103,6 +103,11 @@ export function passedMs(last: Pick<Moment, 'at'>, now: Pick<Moment, 'at'>): num
 export function unwritableSecondsOf({ closedMs, unwritable, settledUntil }: Ledger, topic: string): number {
   const openMs = Math.max(0, settledUntil - (unwritable.open.get(topic)?.from ?? settledUntil))
   return ((closedMs.get(topic) ?? 0) + openMs) / 1_000
+}
+
+/** For how long at least one partition of the cluster has taken no writes in total. The value never decreases. */
+export function clusterUnwritableSecondsOf({ unwritable, settledUntil }: Ledger): number {
+  return clusterMsOf(unwritable, Math.max(settledUntil, unwritable.cluster.from ?? 0)) / 1_000
 }
 
 /**

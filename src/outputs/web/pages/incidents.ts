@@ -3,9 +3,12 @@ import type { Availability } from '../../../model/records/availability.ts'
 import { markup, type Html } from '../../../model/text/html.ts'
 import type { Incident } from '../../../model/records/incident.ts'
 import { count } from '../../../model/text/text.ts'
-import { availabilityHtml } from '../../report/availability.ts'
+import { topicsHtml } from '../../report/availability.ts'
+import { availabilityJson, type AvailabilityJson } from '../../report/availability-json.ts'
+import { coverageNotes, definition, figuresLine } from '../../report/availability-text.ts'
 import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
 import { incidentHtml } from '../../report/html.ts'
+import { availabilityHref } from './availability.ts'
 
 /** The most incidents in the list, which keeps the page under 200 kB. The strip and the JSON cover all incidents. */
 const maxListed = 200
@@ -26,10 +29,7 @@ export function incidentListView(
     listed.length === 0
       ? markup`<p>No incident has been recorded. An outage, a loss of redundancy or a rolling restart appears here as soon as it begins.</p>`
       : incidentList(listed, now, { hrefOf: incidentHref })
-  const byTopic =
-    availability &&
-    markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
-${availabilityHtml(availability)}</section>\n`
+  const byTopic = availability && availabilityCard(availabilityJson(availability))
   return markup`<div class="ir">
 <section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>
 ${incidentStrip(incidents, now, { hrefOf: incidentHref, recordedSince })}${availability && markup`<p class="ir-links"><a href="#availability">Availability of each topic</a></p>`}</section>
@@ -37,6 +37,17 @@ ${incidentStrip(incidents, now, { hrefOf: incidentHref, recordedSince })}${avail
 ${list}
 <p class="ir-quiet">${older > 0 && `Not listed: ${count(older, 'older incident')}. `}<a href="api/v1/incidents">All incidents as JSON</a></p></section>
 ${byTopic}</div>`
+}
+
+function availabilityCard(availability: AvailabilityJson): Html {
+  const { cluster, topics, moreTopics } = availability
+  const rest =
+    moreTopics > 0 &&
+    markup`<a href="${availabilityHref({ offset: String(topics.length) })}#topics">${count(moreTopics, 'more topic')}</a> `
+  return markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
+<p><b>The cluster: ${figuresLine(cluster, availability)}.</b> ${coverageNotes(availability).join(' ')}</p>
+${topicsHtml(availability, (topic) => availabilityHref({ topic }))}<p class="ir-quiet">${definition}</p>
+<p class="ir-links">${rest}<a href="${availabilityHref({ period: 'last-month' })}">Last month, and other dates</a></p></section>\n`
 }
 
 export function incidentView(incident: Incident, now: number, cluster?: string): Html {

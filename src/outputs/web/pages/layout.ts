@@ -28,6 +28,7 @@ const sections = {
   overview: { label: 'Overview', path: '' },
   incidents: { label: 'Incidents', path: 'incidents' },
   topics: { label: 'Topics', path: 'topics' },
+  availability: { label: 'Availability', path: 'availability' },
   groups: { label: 'Consumer groups', path: 'groups' },
   risks: { label: 'Risks', path: 'risks' },
   exporter: { label: 'Exporter', path: 'exporter' },
@@ -205,7 +206,7 @@ function policyOf(styleHash: string): string {
     `script-src 'sha256-${scriptHash}'`,
     "connect-src 'self'",
     "base-uri 'none'",
-    "form-action 'none'",
+    "form-action 'self'",
     "frame-ancestors 'none'",
   ].join('; ')
 }

@@ -1,10 +1,12 @@
 /** The routes that people open in a browser. Each one renders a view inside the layout. */
 import type { Request, RequestHandler, Response } from 'express'
 import { markup } from '../../../model/text/html.ts'
+import { usualListedTopics } from '../../../answers/incidents/availability-query.ts'
 import { stripDays } from '../../report/history.ts'
 import { incidentMarkdown } from '../../report/markdown.ts'
 import type { Status } from '../../../answers/status/status-json.ts'
 import type { WebDeps } from '../contract.ts'
+import { availabilityView } from './availability.ts'
 import { exporterView } from './exporter-view.ts'
 import { groupsView } from './groups/view.ts'
 import { incidentListView, incidentView } from './incidents.ts'
@@ -30,12 +32,13 @@ export function browserPages(deps: WebDeps): readonly Page[] {
         deps.incidents(),
         deps.now(),
         deps.recordedSince(),
-        deps.availability(query.get('topic') ?? undefined),
+        deps.availability(query.get('topic') ?? undefined, { limit: usualListedTopics }),
       ),
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
     { ...page('/incidents/ID', 'incidents', (request) => oneIncident(deps, request)), pattern: /^\/incidents\/[^/]+$/ },
     page('/topics', 'topics', ({ status, links, query }) => topicsView(deps, status, links, query)),
+    page('/availability', 'availability', ({ query }) => availabilityView(deps, query)),
     page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
     page('/risks', 'risks', () => risksView(deps)),
     page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),

@@ -1,0 +1,25 @@
+/** Answers a request for the availability in a period, for `/api/v1/availability` and for the page. */
+import { availabilityRequestOf } from '../../../answers/incidents/availability-query.ts'
+import { availabilityJson, type AvailabilityJson } from '../../report/availability-json.ts'
+import type { WebDeps } from '../contract.ts'
+
+export type AvailabilityReply =
+  | { readonly status: 200; readonly body: AvailabilityJson }
+  | { readonly status: 400 | 404 | 503; readonly body: { readonly error: string } }
+
+const noSuchTopic =
+  "There is no record of this topic. The canary's topic has none, and a deleted topic keeps its record only if it had time without writes."
+
+export function availabilityReply(
+  deps: Pick<WebDeps, 'availability' | 'now'>,
+  query: URLSearchParams,
+): AvailabilityReply {
+  const request = availabilityRequestOf(query, deps.now())
+  if ('error' in request) return { status: 400, body: request }
+  const availability = deps.availability(request.topic, request)
+  if (availability === undefined)
+    return { status: 503, body: { error: 'The exporter has not observed the cluster yet.' } }
+  if (request.topic !== undefined && availability.topics.length + availability.offset === 0)
+    return { status: 404, body: { error: noSuchTopic } }
+  return { status: 200, body: availabilityJson(availability) }
+}

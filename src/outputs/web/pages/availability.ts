@@ -1,0 +1,91 @@
+/** The page `/availability`: the figures of the cluster or of one topic for a period, and a form to choose another. */
+import { namedPeriods, usualListedTopics } from '../../../answers/incidents/availability-query.ts'
+import { joinHtml, markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
+import { capitalize, thousands } from '../../../model/text/text.ts'
+import { figuresHtml, topicsHtml } from '../../report/availability.ts'
+import type { AvailabilityJson } from '../../report/availability-json.ts'
+import { definition, maintenanceText, periodText, tagOf } from '../../report/availability-text.ts'
+import { availabilityReply } from '../api/availability.ts'
+import type { WebDeps } from '../contract.ts'
+import type { PageContent } from './layout.ts'
+
+const css = `
+.period { display: flex; flex-wrap: wrap; align-items: end; gap: 8px 14px; margin: 10px 0 0 }
+.period label { display: grid; gap: 2px; min-width: 0; color: var(--quiet); font-size: 13px }
+.period :is(input, select, button) { height: 36px; max-width: 100%; padding: 0 8px; border: 1px solid var(--quiet); border-radius: 6px; background: var(--card); color: var(--text); font: 15px system-ui, sans-serif }
+.period button { padding: 0 16px; border-color: var(--link); background: var(--link); color: var(--card); font-weight: 600; cursor: pointer }
+.ir-links a[aria-current] { color: var(--text); font-weight: 700; text-decoration: none }
+`
+
+type Changes = Readonly<Record<string, string | undefined>>
+
+/** The query with these parameters changed or removed. A changed query begins with the first topic again. */
+function queryWith(query: URLSearchParams, changes: Changes): string {
+  const entries = Object.entries({ ...Object.fromEntries(query), offset: undefined, ...changes })
+  return new URLSearchParams(entries.flatMap(([key, value = '']) => (value === '' ? [] : [[key, value]]))).toString()
+}
+
+/** The address of this page, from a page at the root. */
+export const availabilityHref = (changes: Changes, query = new URLSearchParams()): string =>
+  `availability?${queryWith(query, changes)}`
+
+/** The page is not refreshed, because a reload without JavaScript would empty the form while it is being filled in. */
+export function availabilityView(deps: WebDeps, query: URLSearchParams): PageContent & { readonly httpStatus: number } {
+  const { status, body: answer } = availabilityReply(deps, query)
+  const results =
+    'error' in answer
+      ? markup`<section class="ir-card" id="error"><h2 class="ir-title">No figures</h2><p>${answer.error}</p></section>`
+      : resultsHtml(answer, query)
+  const body = markup`<div class="ir">
+<section class="ir-card"><h1 class="ir-heading">Availability for writes</h1>
+${periodLinks(query)}${form(query, 'error' in answer ? undefined : answer)}</section>
+${results}</div>`
+  return { title: 'Availability', body, css, isFinal: true, httpStatus: status }
+}
+
+function periodLinks(query: URLSearchParams): Html {
+  const chosen = query.get('period') ?? ((query.get('from') ?? '') === '' ? 'last-30-days' : undefined)
+  const links = [...namedPeriods.keys()].map((period) => {
+    const href = availabilityHref({ period, from: undefined, to: undefined }, query)
+    return markup`<a href="${href}"${period === chosen && markup` aria-current="true"`}>${capitalize(period.replaceAll('-', ' '))}</a>`
+  })
+  return markup`<p class="ir-links">${joinHtml(links, ' ')}</p>\n`
+}
+
+function form(query: URLSearchParams, shown: AvailabilityJson | undefined): Html {
+  const from = shown?.from.slice(0, 10) ?? query.get('from') ?? ''
+  const lastMoment = shown && Math.max(Date.parse(shown.from), Date.parse(shown.until) - 1)
+  const to = lastMoment === undefined ? (query.get('to') ?? '') : new Date(lastMoment).toISOString().slice(0, 10)
+  const isExcluded = query.get('maintenance') === 'excluded'
+  return markup`<form class="period" action="availability">
+<label>First day (UTC) <input type="date" name="from" value="${from}" required></label>
+<label>Last day <input type="date" name="to" value="${to}"></label>
+<label>Topic <input name="topic" value="${query.get('topic') ?? ''}" placeholder="all topics" autocapitalize="off" spellcheck="false"></label>
+<label>Maintenance <select name="maintenance"><option value="included">counts as downtime</option><option value="excluded"${isExcluded && markup` selected`}>is left out</option></select></label>
+<button>Show</button></form>\n`
+}
+
+function resultsHtml(availability: AvailabilityJson, query: URLSearchParams): Html {
+  const topic = (query.get('topic') ?? '').trim() === '' ? undefined : availability.topics[0]
+  const tag = topic && tagOf(topic)
+  const all = topic && markup`<a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
+  const json = markup`<a href="api/v1/availability?${query.toString()}">JSON</a>`
+  const head = markup`<section class="ir-card ir-availability" id="figures">
+<h2 class="ir-title">${topic === undefined ? 'The cluster' : `Topic ${topic.topic}`}${tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`}</h2>
+<p>${periodText(availability)}, ${maintenanceText(availability)}</p>
+${figuresHtml(topic ?? availability.cluster, availability)}<p class="ir-quiet">${definition} Maintenance is time without writes in a planned restart or a failover test.</p>
+<p class="ir-links">${all}<a href="incidents">Incidents</a> ${json}</p></section>\n`
+  if (topic !== undefined) return head
+  return markup`${head}<section class="ir-card ir-availability" id="topics"><h2 class="ir-heading">Topics, the least available first</h2>
+${topicsHtml(availability, (name) => availabilityHref({ topic: name }, query))}${paging(availability, query)}</section>\n`
+}
+
+function paging({ offset, topics, moreTopics }: AvailabilityJson, query: URLSearchParams): HtmlValue {
+  if (offset + moreTopics === 0) return false
+  const end = offset + topics.length
+  const link = (text: string, start: number): Html =>
+    markup` <a href="${availabilityHref({ offset: String(start) }, query)}#topics">${text}</a>`
+  const previous = Math.max(0, offset - (Number(query.get('limit')) || usualListedTopics))
+  const shown = topics.length > 0 && `Topics ${thousands(offset + 1)} to ${thousands(end)} of ${thousands(end + moreTopics)}`
+  return markup`<p class="ir-links"><span>${shown}</span>${offset > 0 && link('Previous', previous)}${moreTopics > 0 && link('Next', end)}</p>`
+}
