@@ -1,4 +1,4 @@
-/** The dashboard row for the canary: whether writes succeed, how long they take, and the availability over a month. */
+/** The dashboard row for the canary: whether writes succeed, how long they take, and their share over a month. */
 import type { Row } from './frame.ts'
 import { graph, states, verdict, type AnyPanel } from './panels.ts'
 import { increaseOf, maxOf, minOf, over, select } from './queries.ts'
@@ -34,9 +34,9 @@ function availability(): AnyPanel {
   return verdict(
     {
       ...tile,
-      title: 'Availability, 30 days',
+      title: 'Canary writes, 30 days',
       description:
-        'The share of canary writes that were acknowledged and read back. Time without a working canary, or beyond the retention of Prometheus, is not counted.',
+        'The share of canary writes that were acknowledged and read back. It is not the availability of other topics. Time without a working canary, or beyond the retention of Prometheus, is not counted.',
       queries: [[`1 - avg_over_time(${failed}[$__range:$__rate_interval])`, '']],
     },
     { unit: 'percentunit', decimals: 3 },

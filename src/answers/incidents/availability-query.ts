@@ -47,7 +47,8 @@ export function availabilityRequestOf(query: URLSearchParams, now: number): Avai
   if (!Number.isSafeInteger(offset) || offset < 0) return { error: '"offset" must be a whole number, 0 or more.' }
   if (!Number.isInteger(limit) || limit < 1 || limit > maxListedTopics)
     return { error: `"limit" must be a whole number from 1 to ${maxListedTopics}.` }
-  return { topic: valueOf('topic'), days, excludesMaintenance: maintenance === 'excluded', offset, limit }
+  const topic = valueOf('topic')
+  return { topic, days, excludesMaintenance: maintenance === 'excluded', ...(topic === undefined && { offset, limit }) }
 }
 
 function daysOf(

@@ -120,11 +120,11 @@ const heading = (answer: AvailabilityJson): string =>
 
 function linesOf(answer: Answer, topic: string | undefined): readonly string[] {
   if ('error' in answer) return [`Not known: ${answer.error}`]
-  const subject = subjectOf(answer, topic)
-  const name = 'topic' in subject ? `Topic ${nameOf(subject)}` : 'Cluster'
-  const table = 'topic' in subject || answer.topics.length === 0 ? [] : ['', ...tableLines(answer)]
+  const row = topic === undefined ? undefined : answer.topics[0]
+  const name = row === undefined ? 'Cluster' : `Topic ${nameOf(row)}`
+  const table = row !== undefined || answer.topics.length === 0 ? [] : ['', ...tableLines(answer)]
   const notes = [...coverageNotes(answer), ...definition.split(/(?<=\.) /)]
-  return [heading(answer), `${name}: ${figuresLine(subject, answer)}`, ...table, '', ...notes]
+  return [heading(answer), `${name}: ${figuresLine(subjectOf(answer, topic), answer)}`, ...table, '', ...notes]
 }
 
 function nameOf(row: AvailabilityJson['topics'][number]): string {

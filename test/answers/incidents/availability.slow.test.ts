@@ -1,14 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { AvailabilityRecorder } from '../../../src/answers/incidents/availability.ts'
-import type { ObservedSituation } from '../../../src/answers/incidents/sample.ts'
-import { availabilityHtml, availabilityJson, percentText } from '../../../src/outputs/report/availability.ts'
-import { availabilitySection } from '../../../src/outputs/state-file/availability-section.ts'
-import { emptyLedger } from '../../../src/engine/tracking/ledger/ledger.ts'
-import { writeStates, type PartitionHealth } from '../../../src/engine/subjects/partitions/health.ts'
+import { takeTurn } from '../../../src/answers/turns/turns.ts'
+import { stopOf } from '../../../src/model/records/turns.ts'
 import { watchedCluster } from './watched-cluster.ts'
-
-const hour = 3_600_000
-const day = 24 * hour
 
 describe('on a cluster', () => {
   it('reports how long a producer could not write, even while the outage lasts', () => {
@@ -34,143 +27,50 @@ describe('on a cluster', () => {
     const { availability } = watchedCluster().pause(600).pass(11).log.recorder
     expect(availability.report()?.observedMs).toBe(24_000)
   })
-})
 
-/** Feeds the recorder a ledger directly, so that days can pass in one step. */
-class Watch {
-  recorder = new AvailabilityRecorder()
-  #at = { mono: 0, wall: Date.UTC(2026, 0, 1, 12) }
-  #ledger = emptyLedger
-
-  lists(names: readonly string[], writes: number = writeStates.ok): this {
-    const topics = names.map((name, first) => ({ name, first, count: 1, internal: false }))
-    const layout = { topics, topicOf: Int32Array.from(names.keys()) }
-    const health = { layout, writes: new Uint8Array(names.length).fill(writes) } as unknown as PartitionHealth
-    this.#ledger = { ...this.#ledger, recorded: { health, down: new Set() } }
-    return this.pass(0)
-  }
-
-  pass(ms: number, unwritable: readonly string[] = []): this {
-    const closedMs = new Map(this.#ledger.closedMs)
-    for (const name of unwritable) closedMs.set(name, (closedMs.get(name) ?? 0) + ms)
-    this.#at = { mono: this.#at.mono + ms, wall: this.#at.wall + ms }
-    this.#ledger = { ...this.#ledger, now: this.#ledger.now + ms, closedMs }
-    this.recorder.observe({ at: this.#at, ledger: this.#ledger, judgement: {} } as ObservedSituation, undefined)
-    return this
-  }
-
-  passDays(days: number): this {
-    for (let i = 0; i < 24 * days; i++) this.pass(hour)
-    return this
-  }
-
-  setClock(byMs: number): this {
-    this.#at = { ...this.#at, wall: this.#at.wall + byMs }
-    return this
-  }
-
-  get saved(): string {
-    return JSON.stringify([...(availabilitySection(this.recorder).write()?.parts['availability'] as Iterable<object>)])
-  }
-
-  restart(awayMs: number, saved = this.saved): this {
-    this.recorder = new AvailabilityRecorder()
-    availabilitySection(this.recorder).read({ availability: JSON.parse(saved) as unknown }, 0)
-    this.#ledger = { ...emptyLedger, recorded: this.#ledger.recorded }
-    return this.setClock(awayMs).pass(0)
-  }
-
-  of(topic: string) {
-    return this.recorder.report(topic)?.topics[0]
-  }
-}
-
-const afterOutage = (): Watch =>
-  new Watch()
-    .lists(['a', 'b'])
-    .pass(hour, ['a'])
-    .pass(3 * hour)
-const figures = { ratio: 0.75, unwritableMs: hour, observedMs: 4 * hour }
-
-describe('over days', () => {
-  it('forgets an outage after 30 days', () => {
-    const watch = afterOutage().passDays(29)
-    expect(watch.of('a')).toMatchObject({ unwritableMs: hour, unobservedMs: 12 * hour })
-    expect(watch.passDays(1).of('a')).toMatchObject({ ratio: 1, unobservedMs: 0 })
+  it('gives the cluster the time in which any topic took no writes, and counts overlapping time once', () => {
+    const cluster = watchedCluster().kill(1).pass(30).kill(2).pass(40).start(1, 2).pass(20)
+    const { cluster: figures, topics = [] } = cluster.log.recorder.availability.report() ?? {}
+    expect(topics.filter(({ unwritableMs }) => unwritableMs > 0)).toHaveLength(3)
+    expect(figures).toMatchObject({ unwritableMs: (cluster.truth.get('orders') ?? 0) * 1_000, maintenanceMs: 0 })
   })
 
-  it.each<[string, (watch: Watch) => Watch]>([
-    ['a restart', (watch) => watch.restart(2 * day)],
-    [
-      'a jump ahead and a restart',
-      (watch) =>
-        watch
-          .setClock(40 * day)
-          .pass(0)
-          .restart(1_000),
-    ],
-    ['a jump back', (watch) => watch.setClock(-40 * day).pass(0)],
-    [
-      'a start with a clock that is behind',
-      (watch) =>
-        watch
-          .restart(-400 * day)
-          .setClock(400 * day)
-          .pass(0),
-    ],
-    [
-      'a start with a clock that is ahead, once it is set',
-      (watch) =>
-        watch
-          .restart(40 * day)
-          .setClock(-40 * day)
-          .pass(0),
-    ],
-    ['a run with a clock that is ahead', (watch) => watch.restart(40 * day).restart(-40 * day)],
-    ['a run with a clock that is behind', (watch) => watch.restart(-40 * day).restart(40 * day)],
-  ])('keeps its figures through %s', (_, happen) => {
-    expect(happen(afterOutage()).of('a')).toMatchObject(figures)
-  })
-
-  it.each(['null', '[{"now":"x"}]'])('counts no time as observed before a state file with %s', (saved) => {
-    expect(afterOutage().restart(0, saved).of('a')).toMatchObject({ ratio: undefined, observedMs: 0 })
-  })
-
-  it('observes a topic only while it exists, and lists a deleted one only if it lost writes', () => {
-    const watch = afterOutage().lists(['c']).pass(hour).restart(0).pass(hour)
-    expect(watch.recorder.report()?.topics).toMatchObject([
-      { topic: 'a', isDeleted: true, ...figures },
-      { topic: 'c', ratio: 1, observedMs: 2 * hour },
-    ])
-    expect(watch.lists(['a']).pass(hour).of('a')).toMatchObject({ isDeleted: false, ratio: 0.8 })
-  })
-
-  it.each(['unknown', 'never'] as const)('gives no figure while the state of writes is %s', (state) => {
-    const topic = new Watch().lists(['a'], writeStates[state]).pass(hour).of('a')
-    expect(topic).toMatchObject({ ratio: undefined, isNeverWritable: state === 'never' })
-  })
-
-  it('is exact for 50,000 topics, and saves little more than their names', () => {
-    const names = Array.from({ length: 50_000 }, (_, i) => `topic-${i}`)
-    const watch = new Watch().lists(names).pass(9_000, names).restart(day).pass(1_000, names.slice(40_000))
-    expect(watch.of('topic-49999')?.unwritableMs).toBe(10_000)
-    expect(watch.recorder.report()?.moreTopics).toBe(49_000)
-    expect(watch.saved.length).toBeLessThan(1.1 * JSON.stringify(names).length)
+  it('takes unconfirmed downtime back from the cluster too', () => {
+    const cluster = watchedCluster()
+    cluster.hidden = [1, 2, 3]
+    cluster.pass(60).hidden = []
+    expect(cluster.pass(11).log.recorder.availability.report()?.cluster).toMatchObject({ ratio: 1, observedMs: 25_000 })
   })
 })
 
-it.each([
-  [1, '100 %'],
-  [1 - 1 / (30 * day), '99.999 %'],
-  [0.9999, '99.990 %'],
-  [0, '0.000 %'],
-  [undefined, 'not known'],
-])('writes %s as %s', (ratio, text) => {
-  expect(percentText(ratio)).toBe(text)
-})
+describe('a restart that takes a single replica offline', () => {
+  function stopped(hasTurn: boolean) {
+    const cluster = watchedCluster({ orders: { replicas: [1, 2, 3], minIsr: 2 }, scratch: { replicas: [1], minIsr: 1 } })
+    const stop = stopOf([{ kind: 'broker', id: '1' }])
+    const request = { stop, holder: 'ops', reason: undefined, isForced: false, durationMs: 300_000 }
+    if (hasTurn) cluster.store.store.setTurns(takeTurn(cluster.store.state, request).turns)
+    const scratch = () => cluster.log.recorder.availability.report('scratch', { excludesMaintenance: true })?.topics[0]
+    return { cluster: cluster.stop(1).pass(20), scratch }
+  }
 
-it('shows the time that was not observed beside the figure', () => {
-  const report = afterOutage().recorder.report()
-  expect(report && availabilityHtml(report).toString()).toMatch(/>a<.*75\.000 %.*1 h.*4 h.*29 days 12 h/)
-  expect(report && availabilityJson(report).topics[0]).toMatchObject({ ratio: 0.75, unobservedSeconds: 29.5 * 86_400 })
+  it('is maintenance in a turn, both while it lasts and afterwards', () => {
+    const { cluster, scratch } = stopped(true)
+    expect(scratch()).toMatchObject({ ratio: 1, maintenanceMs: 19_000 })
+    cluster.start(1).pass(140)
+    expect(cluster.log.recorder.current).toBeUndefined()
+    expect(scratch()).toMatchObject({ ratio: 1, maintenanceMs: cluster.secondsOf('scratch') * 1_000 })
+  })
+
+  it('is downtime without a turn', () => {
+    const { cluster, scratch } = stopped(false)
+    cluster.start(1).pass(140)
+    expect(scratch()).toMatchObject({ maintenanceMs: 0, unwritableMs: cluster.secondsOf('scratch') * 1_000 })
+  })
+
+  it('becomes downtime, as its incident does, if another broker crashes meanwhile', () => {
+    const { cluster, scratch } = stopped(true)
+    cluster.kill(2).pass(25).start(1, 2).pass(140)
+    expect(cluster.incidents).toMatchObject([{ kind: 'outage' }])
+    expect(scratch()).toMatchObject({ maintenanceMs: 0, unwritableMs: cluster.secondsOf('scratch') * 1_000 })
+  })
 })

@@ -265,7 +265,7 @@ describe('the canary’s row', () => {
       ...counters('lossy', '0+20x240', '0+2x240'),
       ...counters('denied', '0x240', '0x240'),
     ]
-    expect(failuresOf(input, [expectation('Availability, 30 days', '{}', 900)])).toBe('')
+    expect(failuresOf(input, [expectation('Canary writes, 30 days', '{}', 900)])).toBe('')
   })
 
   it('shows the latency of each broker', () => {

@@ -19,7 +19,7 @@ export function availabilityReply(
   const availability = deps.availability(request.topic, request)
   if (availability === undefined)
     return { status: 503, body: { error: 'The exporter has not observed the cluster yet.' } }
-  if (request.topic !== undefined && availability.topics.length + availability.offset === 0)
+  if (request.topic !== undefined && availability.topics.length === 0)
     return { status: 404, body: { error: noSuchTopic } }
   return { status: 200, body: availabilityJson(availability) }
 }

@@ -22,7 +22,8 @@ type Changes = Readonly<Record<string, string | undefined>>
 /** The query with these parameters changed or removed. A changed query begins with the first topic again. */
 function queryWith(query: URLSearchParams, changes: Changes): string {
   const entries = Object.entries({ ...Object.fromEntries(query), offset: undefined, ...changes })
-  return new URLSearchParams(entries.flatMap(([key, value = '']) => (value === '' ? [] : [[key, value]]))).toString()
+  const kept = entries.flatMap(([key, value = '']): [string, string][] => (value === '' ? [] : [[key, value]]))
+  return new URLSearchParams(kept).toString()
 }
 
 /** The address of this page, from a page at the root. */
