@@ -3,6 +3,7 @@ import { verdictLine } from '../../answers/status/text.ts'
 import { factTexts, stateLabels } from '../../answers/topics/labels.ts'
 import type { PartitionStatus, TopicGroup, UnknownTopic } from '../../answers/topics/topic-json.ts'
 import { durationText, fullList, nameText, records, withoutControlCharacters } from '../../model/text/text.ts'
+import { figuresLine, periodName } from '../../outputs/report/availability-text.ts'
 import { topicImpactText } from '../../outputs/report/topic-impact-text.ts'
 import type { TopicJson } from '../../outputs/web/api/topics.ts'
 
@@ -46,6 +47,10 @@ export function topicText(topic: TopicJson | UnknownTopic, pageUrl: string): str
       ),
       ...more(topic.moreIncidents),
     ]),
+    ...section(
+      'Availability for writes (days in UTC)',
+      topic.availability.map((each) => `${periodName(each.period)}: ${figuresLine(each, { maintenance: 'included' })}`),
+    ),
     '',
     `Page: ${pageUrl}`,
   ]

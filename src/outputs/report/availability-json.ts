@@ -54,7 +54,7 @@ export function availabilityJson(availability: Availability): AvailabilityJson {
   }
 }
 
-function figuresJson(figures: AvailabilityFigures): FiguresJson {
+export function figuresJson(figures: AvailabilityFigures): FiguresJson {
   return {
     ratio: figures.ratio ?? null,
     unwritableSeconds: figures.unwritableMs / 1_000,

@@ -3,6 +3,7 @@
  * what a command receives. No percentage is ever rounded up.
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
+import { capitalize } from '../../model/text/text.ts'
 import type { AvailabilityJson, FiguresJson, TopicAvailabilityJson } from './availability-json.ts'
 import { clockText, dateText, dayMs, momentText, utc } from './time.ts'
 
@@ -21,6 +22,9 @@ export function periodText(availability: AvailabilityJson): string {
   return end === dateText(from, utc) ? `${end} (UTC)` : `${dateText(from, utc)} to ${end} (UTC)`
 }
 
+/** `Last month` for `last-month`. */
+export const periodName = (period: string): string => capitalize(period.replaceAll('-', ' '))
+
 /** Less than a second is shown as none, because a day begins with its first poll and not exactly at midnight. */
 const timeText = (seconds: number): string => (seconds < 1 ? 'none' : elapsedText(seconds * 1_000))
 
@@ -30,7 +34,7 @@ function downtimeText(seconds: number, { observedSeconds }: FiguresJson): string
 }
 
 /** The names of the values of `figureTexts`. */
-export const figureNames = ({ maintenance }: AvailabilityJson): readonly string[] => [
+export const figureNames = ({ maintenance }: Pick<AvailabilityJson, 'maintenance'>): readonly string[] => [
   'available while observed',
   'no writes',
   maintenance === 'excluded' ? 'maintenance, left out' : 'of that in maintenance',

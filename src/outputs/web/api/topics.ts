@@ -6,6 +6,7 @@ import { topicFiltersOf, topicListOf, topicSummaryOf } from '../../../answers/to
 import { topicStatusOf } from '../../../answers/topics/topic-status.ts'
 import { pageOf } from '../../../model/helpers/paging.ts'
 import type { Category } from '../../../model/records/incident.ts'
+import { topicAvailabilityJson, type PeriodAvailabilityJson } from '../../report/topic-availability.ts'
 import { incidentsOfTopic, type TopicIncident } from '../../report/topic-incidents.ts'
 import type { WebDeps } from '../contract.ts'
 import { queryOf, sendJson } from '../http/page-table.ts'
@@ -33,6 +34,7 @@ export interface TopicJson extends TopicStatus {
   readonly moreIncidents: number
   /** Since when the list of incidents is complete. */
   readonly recordedSince: string
+  readonly availability: readonly PeriodAvailabilityJson[]
 }
 
 export interface TopicIncidentJson extends Pick<TopicIncident, 'isCertain' | 'hasLostRecords'> {
@@ -64,6 +66,7 @@ export function topicJson(deps: WebDeps, query: URLSearchParams, partitionsPerPa
     incidents: incidents.slice(0, maxIncidents).map(topicIncidentJson),
     moreIncidents: Math.max(0, incidents.length - maxIncidents),
     recordedSince: iso(deps.recordedSince()),
+    availability: topicAvailabilityJson((period) => deps.availability(name, period), deps.now()),
   }
 }
 

@@ -1,13 +1,15 @@
 /** The page `/availability`: the figures of the cluster or of one topic for a period, and a form to choose another. */
 import { namedPeriods, usualListedTopics } from '../../../answers/incidents/availability-query.ts'
-import { joinHtml, markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
-import { capitalize, thousands } from '../../../model/text/text.ts'
+import { pagingOf } from '../../../model/helpers/paging.ts'
+import { joinHtml, markup, type Html } from '../../../model/text/html.ts'
 import { figuresHtml, topicsHtml } from '../../report/availability.ts'
 import type { AvailabilityJson } from '../../report/availability-json.ts'
-import { definition, maintenanceText, periodText, tagOf } from '../../report/availability-text.ts'
+import { definition, maintenanceText, periodName, periodText, tagOf } from '../../report/availability-text.ts'
 import { availabilityReply } from '../api/availability.ts'
 import type { WebDeps } from '../contract.ts'
 import type { PageContent } from './layout.ts'
+import { topicLink } from './links.ts'
+import { pager } from './pager.ts'
 
 const css = `
 .period { display: flex; flex-wrap: wrap; align-items: end; gap: 8px 14px; margin: 10px 0 0 }
@@ -19,9 +21,9 @@ const css = `
 
 type Changes = Readonly<Record<string, string | undefined>>
 
-/** The query with these parameters changed or removed. A changed query begins with the first topic again. */
+/** The query with these parameters changed or removed. A changed query begins on the first page again. */
 function queryWith(query: URLSearchParams, changes: Changes): string {
-  const entries = Object.entries({ ...Object.fromEntries(query), offset: undefined, ...changes })
+  const entries = Object.entries({ ...Object.fromEntries(query), page: undefined, ...changes })
   const kept = entries.flatMap(([key, value = '']): [string, string][] => (value === '' ? [] : [[key, value]]))
   return new URLSearchParams(kept).toString()
 }
@@ -32,7 +34,9 @@ export const availabilityHref = (changes: Changes, query = new URLSearchParams()
 
 /** The page is not refreshed, because a reload without JavaScript would empty the form while it is being filled in. */
 export function availabilityView(deps: WebDeps, query: URLSearchParams): PageContent & { readonly httpStatus: number } {
-  const { status, body: answer } = availabilityReply(deps, query)
+  const page = Math.max(1, Number.parseInt(query.get('page') ?? '', 10) || 1)
+  const rows = { offset: String((page - 1) * usualListedTopics), limit: undefined }
+  const { status, body: answer } = availabilityReply(deps, new URLSearchParams(queryWith(query, rows)))
   const results =
     'error' in answer
       ? markup`<section class="ir-card" id="error"><h2 class="ir-title">No figures</h2><p>${answer.error}</p></section>`
@@ -48,7 +52,7 @@ function periodLinks(query: URLSearchParams): Html {
   const chosen = query.get('period') ?? ((query.get('from') ?? '') === '' ? 'last-30-days' : undefined)
   const links = [...namedPeriods.keys()].map((period) => {
     const href = availabilityHref({ period, from: undefined, to: undefined }, query)
-    return markup`<a href="${href}"${period === chosen && markup` aria-current="true"`}>${capitalize(period.replaceAll('-', ' '))}</a>`
+    return markup`<a href="${href}"${period === chosen && markup` aria-current="true"`}>${periodName(period)}</a>`
   })
   return markup`<p class="ir-links">${joinHtml(links, ' ')}</p>\n`
 }
@@ -69,24 +73,16 @@ function form(query: URLSearchParams, shown: AvailabilityJson | undefined): Html
 function resultsHtml(availability: AvailabilityJson, query: URLSearchParams): Html {
   const topic = (query.get('topic') ?? '').trim() === '' ? undefined : availability.topics[0]
   const tag = topic && tagOf(topic)
-  const all = topic && markup`<a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
-  const json = markup`<a href="api/v1/availability?${query.toString()}">JSON</a>`
+  const all = topic && markup`${!topic.isDeleted && topicLink(topic.topic, '', 'The topic now')} <a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
+  const json = markup`<a href="api/v1/availability?${queryWith(query, {})}">JSON</a>`
   const head = markup`<section class="ir-card ir-availability" id="figures">
 <h2 class="ir-title">${topic === undefined ? 'The cluster' : `Topic ${topic.topic}`}${tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`}</h2>
 <p>${periodText(availability)}, ${maintenanceText(availability)}</p>
 ${figuresHtml(topic ?? availability.cluster, availability)}<p class="ir-quiet">${definition} Maintenance is time without writes in a planned restart or a failover test.</p>
 <p class="ir-links">${all}<a href="incidents">Incidents</a> ${json}</p></section>\n`
   if (topic !== undefined) return head
+  const { offset, topics, moreTopics } = availability
+  const paging = pagingOf(offset + topics.length + moreTopics, usualListedTopics, query.get('page'))
   return markup`${head}<section class="ir-card ir-availability" id="topics"><h2 class="ir-heading">Topics, the least available first</h2>
-${topicsHtml(availability, (name) => availabilityHref({ topic: name }, query))}${paging(availability, query)}</section>\n`
-}
-
-function paging({ offset, topics, moreTopics }: AvailabilityJson, query: URLSearchParams): HtmlValue {
-  if (offset + moreTopics === 0) return false
-  const end = offset + topics.length
-  const link = (text: string, start: number): Html =>
-    markup` <a href="${availabilityHref({ offset: String(start) }, query)}#topics">${text}</a>`
-  const previous = Math.max(0, offset - (Number(query.get('limit')) || usualListedTopics))
-  const shown = topics.length > 0 && `Topics ${thousands(offset + 1)} to ${thousands(end)} of ${thousands(end + moreTopics)}`
-  return markup`<p class="ir-links"><span>${shown}</span>${offset > 0 && link('Previous', previous)}${moreTopics > 0 && link('Next', end)}</p>`
+${topicsHtml(availability, (name) => availabilityHref({ topic: name }, query))}${pager(paging, query, { anchor: 'topics' })}</section>\n`
 }

@@ -40,10 +40,10 @@ ${byTopic}</div>`
 }
 
 function availabilityCard(availability: AvailabilityJson): Html {
-  const { cluster, topics, moreTopics } = availability
+  const { cluster, moreTopics } = availability
   const rest =
     moreTopics > 0 &&
-    markup`<a href="${availabilityHref({ offset: String(topics.length) })}#topics">${count(moreTopics, 'more topic')}</a> `
+    markup`<a href="${availabilityHref({ page: '2' })}#topics">${count(moreTopics, 'more topic')}</a> `
   return markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
 <p><b>The cluster: ${figuresLine(cluster, availability)}.</b> ${coverageNotes(availability).join(' ')}</p>
 ${topicsHtml(availability, (topic) => availabilityHref({ topic }))}<p class="ir-quiet">${definition}</p>

@@ -1,4 +1,4 @@
-/** The page of one topic. First comes the answer, then its partitions, consumer groups, risks and incidents. */
+/** The page of one topic. First comes the answer, then its partitions, consumer groups, risks, incidents and availability. */
 import { ageText } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { answerLabels, factTexts } from '../../../../answers/topics/labels.ts'
@@ -6,7 +6,8 @@ import type { PartitionStatus, TopicGroup, TopicRisk, UnknownTopic } from '../..
 import { groupsPerPage } from '../../../../answers/topics/topic-status.ts'
 import { pagingOf } from '../../../../model/helpers/paging.ts'
 import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
-import { bytesText, count } from '../../../../model/text/text.ts'
+import { bytesText, capitalize, count } from '../../../../model/text/text.ts'
+import { figureNames, figureTexts, periodName } from '../../../report/availability-text.ts'
 import { sentence } from '../../../report/sentence.ts'
 import { momentText, utc } from '../../../report/time.ts'
 import { topicImpactText } from '../../../report/topic-impact-text.ts'
@@ -37,6 +38,7 @@ export function oneTopic(deps: WebDeps, status: Status, { root }: Links, query: 
     groupsCard(topic, root, query),
     risksCard(topic, root),
     incidentsCard(topic, root),
+    availabilityCard(topic, root),
     markup`<p class="quiet"><a href="${hrefTo(root, 'api/v1/topic', { topic: topic.topic })}">This topic as JSON</a></p>`,
   ]
   return { title, css: topicCss, body: frame(cards) }
@@ -163,4 +165,21 @@ function incidentsCard({ topic, incidents, moreIncidents, recordedSince }: Topic
     moreIncidents > 0 && markup`<p><a href="${all}">${count(moreIncidents, 'older incident')}</a></p>`,
   ]
   return card('incidents', 'Incidents', body, markup`<a href="${all}">all incidents of this topic</a>`)
+}
+
+function availabilityCard({ topic, availability }: TopicJson, root: string): HtmlValue {
+  if (availability.length === 0) return false
+  const columns: readonly Column<TopicJson['availability'][number]>[] = [
+    {
+      title: 'Period (UTC)',
+      cell: ({ period }) => markup`<a href="${hrefTo(root, 'availability', { topic, period })}">${periodName(period)}</a>`,
+    },
+    ...figureNames({ maintenance: 'included' }).map((name, index) => ({
+      title: capitalize(name),
+      cell: (figures: TopicJson['availability'][number]) => figureTexts(figures)[index],
+      isNumber: true,
+    })),
+  ]
+  const aside = markup`<a href="${hrefTo(root, 'availability', { topic })}">other dates, or without maintenance</a>`
+  return card('availability', 'Availability for writes', dataTable('Availability', columns, availability), aside)
 }
