@@ -43,7 +43,10 @@ function worstHistory(names: readonly string[]): AvailabilityWatch {
   const watch = new AvailabilityWatch('2026-06-27T12:00Z').lists(names)
   for (let day = 0; day < 66; day++) {
     if (day > 0) watch.passDays(1)
-    watch.incident(new Map(names.map((name, i) => [name, 1_000 + ((i * 7_919 + day * 104_729) % 60_000)])), day % 7 === 0)
+    watch.incident(
+      new Map(names.map((name, i) => [name, 1_000 + ((i * 7_919 + day * 104_729) % 60_000)])),
+      day % 7 === 0,
+    )
   }
   return watch
 }

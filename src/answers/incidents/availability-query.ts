@@ -64,7 +64,9 @@ function daysOf(
   if (firstDay === undefined) return { error: '"from" must be a date, such as 2026-12-01.' }
   const lastDay = to === undefined ? Math.max(firstDay, dayOf(now)) : parseDay(to)
   if (lastDay === undefined) return { error: '"to" must be a date, such as 2026-12-31.' }
-  return lastDay < firstDay ? { error: `The period ends on ${to}, before it begins on ${from}.` } : { firstDay, lastDay }
+  return lastDay < firstDay
+    ? { error: `The period ends on ${to}, before it begins on ${from}.` }
+    : { firstDay, lastDay }
 }
 
 function periodOf(period: string, now: number): DayRange | InvalidRequest {

@@ -145,7 +145,8 @@ function tableLines(answer: AvailabilityJson): readonly string[] {
 function fleetLines({ clusters }: FleetAnswer, topic: string | undefined): readonly string[] {
   const known = clusters.flatMap((each) => ('error' in each ? [] : [each]))
   const lines = clusters.map(
-    (each) => `${each.name}: ${'error' in each ? `not known. ${each.error}` : figuresLine(subjectOf(each, topic), each)}`,
+    (each) =>
+      `${each.name}: ${'error' in each ? `not known. ${each.error}` : figuresLine(subjectOf(each, topic), each)}`,
   )
   const about = topic === undefined ? '' : `, topic ${topic}`
   return [...known.slice(0, 1).map((each) => heading(each) + about), ...lines]

@@ -165,7 +165,11 @@ function amountsCard(context: Context, heading: string, id: string, amounts: Amo
 
 export function amountsHtml(id: string, { header, rows, notes }: AmountTable): HtmlValue {
   const cells = rows.map(({ name, href, tag, amounts, evidence }) => [
-    [href === undefined ? name : markup`<a href="${href}">${name}</a>`, tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`, evidenceOf(evidence)],
+    [
+      href === undefined ? name : markup`<a href="${href}">${name}</a>`,
+      tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`,
+      evidenceOf(evidence),
+    ],
     ...amounts.map(amountOf),
   ])
   return [table(id, header, cells), notes.map(quiet)]

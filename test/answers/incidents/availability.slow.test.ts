@@ -45,7 +45,10 @@ describe('on a cluster', () => {
 
 describe('a restart that takes a single replica offline', () => {
   function stopped(hasTurn: boolean) {
-    const cluster = watchedCluster({ orders: { replicas: [1, 2, 3], minIsr: 2 }, scratch: { replicas: [1], minIsr: 1 } })
+    const cluster = watchedCluster({
+      orders: { replicas: [1, 2, 3], minIsr: 2 },
+      scratch: { replicas: [1], minIsr: 1 },
+    })
     const stop = stopOf([{ kind: 'broker', id: '1' }])
     const request = { stop, holder: 'ops', reason: undefined, isForced: false, durationMs: 300_000 }
     if (hasTurn) cluster.store.store.setTurns(takeTurn(cluster.store.state, request).turns)

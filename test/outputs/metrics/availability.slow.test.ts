@@ -7,7 +7,7 @@ import type { Availability } from '../../../src/model/records/availability.ts'
 import { availabilityFamilies } from '../../../src/outputs/metrics/availability.ts'
 import { TopicLabels } from '../../../src/outputs/metrics/labels.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
-import { watchedCluster } from '../../answers/incidents/watched-cluster.ts'
+import { WatchedCluster } from '../../answers/incidents/watched-cluster.ts'
 import { promtoolTest } from '../../support/promtool.ts'
 import { AvailabilityWatch } from '../../../testbed/scenes/availability-watch.ts'
 import { healthy } from '../../../testbed/scenes/scenes.ts'
@@ -57,12 +57,12 @@ class Scrapes {
         ),
       ],
     }
-    expect(promtoolTest({ evaluation_interval: '1h', tests: [test] })).toMatchObject({ isOk: true })
+    expect(promtoolTest({ evaluation_interval: '1h', tests: [test] }).text).toContain('SUCCESS')
   }
 }
 
 it('agrees after an outage, a time in which only the exporter was cut off, and a pause of the exporter', () => {
-  const cluster = watchedCluster()
+  const cluster = new WatchedCluster().pass(2)
   const { availability } = cluster.log.recorder
   const scrapes = new Scrapes()
   const pass = (seconds: number): void => {
@@ -88,8 +88,8 @@ it('agrees after an outage, a time in which only the exporter was cut off, and a
   scrapes.scrape(availability, cluster.store.state)
   const page = availability.report()
   expect(page?.topics.map(({ ratio = 1 }) => ratio < 0.95)).toEqual([true, true, true])
-  // Prometheus lacks the 15 s that the exporter observed before the first scrape, of about 330 s.
-  scrapes.check(page, 15, 0.05)
+  // Prometheus lacks the second that the exporter observed before the first scrape, of about 300 s.
+  scrapes.check(page, 15, 0.01)
 })
 
 it('agrees over a week with a topic that is created, a restart, and a pod that is replaced', () => {

@@ -10,7 +10,13 @@ import { screens } from '../../../testbed/pictures/scenes.ts'
 import * as sample from '../../support/sample-incidents.ts'
 
 const now = sample.after(180)
-const amounts = { ratio: 0.9998, unwritableMs: 1_411_000, maintenanceMs: 61_000, observedMs: 1.7e9, unobservedMs: 0.9e9 }
+const amounts = {
+  ratio: 0.9998,
+  unwritableMs: 1_411_000,
+  maintenanceMs: 61_000,
+  observedMs: 1.7e9,
+  unobservedMs: 0.9e9,
+}
 const topics = [{ topic: sample.hostileName, isInternal: false, isDeleted: true, isNeverWritable: false, ...amounts }]
 const availability = {
   from: now - 2.6e9,

@@ -73,7 +73,9 @@ function form(query: URLSearchParams, shown: AvailabilityJson | undefined): Html
 function resultsHtml(availability: AvailabilityJson, query: URLSearchParams): Html {
   const topic = (query.get('topic') ?? '').trim() === '' ? undefined : availability.topics[0]
   const tag = topic && tagOf(topic)
-  const all = topic && markup`${!topic.isDeleted && topicLink(topic.topic, '', 'The topic now')} <a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
+  const all =
+    topic &&
+    markup`${!topic.isDeleted && topicLink(topic.topic, '', 'The topic now')} <a href="${availabilityHref({ topic: undefined }, query)}">The cluster and all topics</a> `
   const json = markup`<a href="api/v1/availability?${queryWith(query, {})}">JSON</a>`
   const head = markup`<section class="ir-card ir-availability" id="figures">
 <h2 class="ir-title">${topic === undefined ? 'The cluster' : `Topic ${topic.topic}`}${tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`}</h2>

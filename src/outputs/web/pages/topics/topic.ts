@@ -172,7 +172,8 @@ function availabilityCard({ topic, availability }: TopicJson, root: string): Htm
   const columns: readonly Column<TopicJson['availability'][number]>[] = [
     {
       title: 'Period (UTC)',
-      cell: ({ period }) => markup`<a href="${hrefTo(root, 'availability', { topic, period })}">${periodName(period)}</a>`,
+      cell: ({ period }) =>
+        markup`<a href="${hrefTo(root, 'availability', { topic, period })}">${periodName(period)}</a>`,
     },
     ...figureNames({ maintenance: 'included' }).map((name, index) => ({
       title: capitalize(name),
