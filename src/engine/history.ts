@@ -38,6 +38,7 @@ import { noGroupUsages, type GroupUsages } from './subjects/groups/usage.ts'
 import type { StalledGroup } from './subjects/groups/stalled-groups.ts'
 import { noMovements, type Movements } from './subjects/partitions/leader-changes.ts'
 import type { PartitionVerdicts } from './subjects/partitions/partitions.ts'
+import type { CopySample } from './subjects/partitions/copy-progress.ts'
 import type { LagSample } from './subjects/partitions/replica-lag.ts'
 import { noCommitProofs, type CommitProofs } from './subjects/partitions/commit-proofs.ts'
 import { noUnresponsiveFollowers, type UnresponsiveFollowers } from './subjects/partitions/unresponsive-followers.ts'
@@ -118,6 +119,8 @@ export interface History extends Coordination {
   readonly exitCauses: ReadonlyMap<number, ServerExit>
   /** Replica lag at each recent poll, the newest last. */
   readonly lags: readonly LagSample[]
+  /** What the running reassignments had left to copy at the last polls, the newest last. */
+  readonly copySamples: readonly CopySample[]
   readonly stalls: StallHistory
   readonly unresponsiveFollowers: UnresponsiveFollowers
   readonly commitProofs: CommitProofs
@@ -191,6 +194,7 @@ export function firstHistory(now: Instant): History {
     disks: noDisks,
     exitCauses: new Map(),
     lags: [],
+    copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
     stalls: noStallHistory,
@@ -229,6 +233,7 @@ export function forgetCluster(history: History): History {
     disks: noDisks,
     exitCauses: new Map(),
     lags: [],
+    copySamples: [],
     degradation: noDegradationHistory,
     canary: noCanaryHistory,
     stalls: noStallHistory,

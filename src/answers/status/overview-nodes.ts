@@ -20,6 +20,7 @@ import {
 } from '../../engine/tracking/server-conditions.ts'
 import { crashLoopOf } from '../../engine/tracking/faults/redundancy.ts'
 import { controllerIdAt, kraftVoters } from '../../engine/questions/servers/controllers.ts'
+import { brokerVersions } from '../../engine/questions/servers/versions.ts'
 import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import { brokerText, quorumStatuses, type ServerStatus } from './servers.ts'
 import { answerText } from '../may-stop/stop-text.ts'
@@ -44,6 +45,7 @@ export interface NodeOverview {
   /** Sentences that explain a level other than `ok`. */
   readonly details: readonly string[]
   readonly role: string | undefined
+  readonly version?: string | undefined
   /** The offline partitions that get a leader when this broker is back. */
   readonly awaited: number
   /** The partitions that Kafka lists this broker as the leader of. */
@@ -121,6 +123,7 @@ function brokerNode(state: State, id: number, broker: Broker, lag: ReplicaLag | 
     answers,
     details: [...(detail === undefined ? [] : [capitalize(detail)]), ...(awaited > 0 ? [waiting] : [])],
     role: roleOf(state, id),
+    version: brokerVersions(state).get(id),
     awaited,
     leaders: shares && (shares.get(id)?.leaders ?? 0),
     writeMs: canaryWriteMs(state, id),

@@ -10,7 +10,7 @@ import {
   strictTopics,
 } from '../../engine/questions/risks/details.ts'
 import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
-import type { TypedFinding } from './finding.ts'
+import type { TypedFinding, Wording } from './finding.ts'
 import { imbalanceNoteOf } from '../risks/leader-imbalance.ts'
 import { toolsFor } from '../advice/commands.ts'
 import { leftoversOf } from '../risks/leftovers.ts'
@@ -25,6 +25,7 @@ import { serversByKindText } from '../incidents/failure-text.ts'
 import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
 import { throttlingBrokers } from '../../engine/questions/request-quota.ts'
 import { oversizedResponses } from '../../engine/questions/oversized-responses.ts'
+import { emptyBrokersText, mixedVersionsText, reassignmentOf, unfinalizedOf } from './operations.ts'
 import { oversizedText } from './oversized-text.ts'
 import { requestQuotaText } from './request-quota.ts'
 
@@ -34,7 +35,7 @@ export function remarksOf(state: State): readonly TypedFinding[] {
     unreachableQuorumServers,
     requestQuota,
     oversizedNotes,
-    reassignments,
+    operations,
     unbalancedLeaders,
     decommissioned,
     leftovers,
@@ -106,11 +107,14 @@ function oversizedNotes(state: State): readonly TypedFinding[] {
     .map(({ text, advice }) => note(text, advice))
 }
 
-function reassignments({ judgement: { moves } }: State): readonly TypedFinding[] {
-  if (moves === undefined || moves.partitions === 0) return []
-  const { partitions, to } = moves
-  const where = to.length === 0 ? '' : ` to ${brokers(to)}`
-  return [note(`Kafka is reassigning ${count(partitions, 'partition')}${where}.`)]
+function operations(state: State): readonly TypedFinding[] {
+  const all: readonly (Wording | undefined)[] = [
+    reassignmentOf(state),
+    mixedVersionsText(state),
+    unfinalizedOf(state),
+    emptyBrokersText(state),
+  ]
+  return all.flatMap((found) => (found === undefined ? [] : note(found.text, found.advice)))
 }
 
 function unbalancedLeaders(state: State): readonly TypedFinding[] {

@@ -10,6 +10,7 @@ import type { ErrorQuote } from '../../model/facts/log-errors.ts'
 import type { RecentChange } from './changes.ts'
 import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
+import type { ReassignmentStatus, UnfinalizedStatus, VersionStatus } from './operations.ts'
 import type { BrokenPartitions } from './partitions.ts'
 import type { NodeStatus } from './servers.ts'
 import type { RestartingPod } from './restarting-pods.ts'
@@ -55,6 +56,12 @@ export interface Status {
   readonly quorums: readonly QuorumStatus[]
   /** Present only during a migration from ZooKeeper to KRaft. */
   readonly migration?: MigrationStatus | undefined
+  /** Absent if no log or pod states a broker's version. */
+  readonly brokerVersions?: readonly VersionStatus[] | undefined
+  /** Present only while an upgrade is known to be unfinalized. */
+  readonly unfinalized?: UnfinalizedStatus | undefined
+  /** Present only while partitions are being reassigned. */
+  readonly reassignment?: ReassignmentStatus | undefined
   readonly logs?: LogsStatus | undefined
   readonly sources: readonly SourceSummary[]
   /** Present while the last reload of the process has failed. It does not affect `level`. */

@@ -16,6 +16,7 @@ import { publicFinding, type TypedFinding } from './finding.ts'
 import { findingsOf, headlineOf } from './findings.ts'
 import { withWholeImpact } from './whole-impact.ts'
 import { errorStatusOf } from './logged-errors.ts'
+import { reassignmentOf, unfinalizedOf, versionsOf } from './operations.ts'
 import { brokenPartitions } from './partitions.ts'
 import { highRiskSentence } from '../risks/risk-text.ts'
 import { nodesOf } from './servers.ts'
@@ -117,6 +118,9 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
       decides: decidesFailover(state, kind),
     })),
     migration: migrationStatusOf(state, optionNamesIn(about.entry), level === 'ok'),
+    brokerVersions: versionsOf(state),
+    unfinalized: unfinalizedOf(state),
+    reassignment: reassignmentOf(state),
     logs: logs && logsStatus(state, logs, shownErrors(state)),
     sources: [...sources.values()].map(({ name: source, up, refusal, lastSuccess }) => ({
       name: source,

@@ -33,7 +33,11 @@ export function statusText(status: Status): string {
   const serverLines = processesOf(servers).map(([{ kind, name, id, address, text }, ...otherRoles]) => {
     const alias = kind === 'broker' ? address : id === undefined ? undefined : `id ${id}`
     const asController = otherRoles.map((role) => `; as controller: ${role.text}`).join('')
-    return { pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}`] }
+    const release = status.brokerVersions?.find(({ brokers }) => kind === 'broker' && brokers.includes(id ?? -1))
+    const version = release === undefined ? '' : `; Kafka ${release.version}`
+    return {
+      pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}${version}`],
+    }
   })
   // During an outage, show only the open failovers. The last changes would repeat them, and earlier failovers would
   // distract from them.

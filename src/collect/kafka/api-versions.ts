@@ -3,6 +3,7 @@
  *
  *     Request v0-v4   (v3+) client_software_name client_software_version
  *     Response v0-v4  error_code [api_key min_version max_version] (v1+) throttle_time_ms
+ *       tag 0 (v3+)   [name min_version max_version]
  *       tag 1 (v3+)   finalized_features_epoch
  *       tag 2 (v3+)   [name max_version_level min_version_level]
  *       tag 3 (v3+)   zk_migration_ready
@@ -85,11 +86,13 @@ function readApis(reader: Reader, flexible: boolean): ApiVersions {
 const maxApis = 5_000
 const maxFeatures = 5_000
 /** Tag numbers of the response's tagged fields. */
-const tags = { finalizedFeaturesEpoch: 1, finalizedFeatures: 2, zkMigrationReady: 3 } as const
+const tags = { supportedFeatures: 0, finalizedFeaturesEpoch: 1, finalizedFeatures: 2, zkMigrationReady: 3 } as const
 
 export interface Features {
   /** Feature name -> finalized level, which every broker in the cluster supports. */
   readonly finalized: ReadonlyMap<string, number>
+  /** Feature name -> the highest level that the responding server supports. */
+  readonly supported?: ReadonlyMap<string, number>
   readonly zkMigrationReady: boolean
 }
 
@@ -104,6 +107,7 @@ export function decodeFeatures(response: Buffer): Result<Features> {
     reader.each(true, 7, maxApis, () => reader.skip(6))
     reader.skip(4) // throttle_time_ms
     const finalized = new Map<string, number>()
+    const supported = new Map<string, number>()
     let epoch = -1
     let zkMigrationReady = false
     const fields = reader.uvarint()
@@ -113,6 +117,13 @@ export function decodeFeatures(response: Buffer): Result<Features> {
       const end = reader.at + size
       if (tag === tags.finalizedFeaturesEpoch) epoch = reader.int64()
       if (tag === tags.zkMigrationReady) zkMigrationReady = reader.int8() !== 0
+      if (tag === tags.supportedFeatures) {
+        reader.each(true, 6, maxFeatures, () => {
+          const name = reader.string(true)
+          reader.skip(2) // min_version
+          supported.set(name, reader.int16())
+        })
+      }
       if (tag === tags.finalizedFeatures) {
         reader.each(true, 6, maxFeatures, () => {
           finalized.set(reader.string(true), reader.int16())
@@ -123,7 +134,7 @@ export function decodeFeatures(response: Buffer): Result<Features> {
       reader.skip(end - reader.at)
     }
     // Finalized features are valid only if finalized_features_epoch is not negative.
-    return { finalized: epoch < 0 ? new Map<string, number>() : finalized, zkMigrationReady }
+    return { finalized: epoch < 0 ? new Map<string, number>() : finalized, supported, zkMigrationReady }
   })
 }
 

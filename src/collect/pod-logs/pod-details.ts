@@ -37,6 +37,7 @@ const statuses = z
     z.object({
       name: z.string(),
       containerID: text,
+      image: text,
       restartCount: z.int(),
       state: phase.default({}),
       lastState: phase.default({}),
@@ -67,6 +68,12 @@ const ordinaryWaits = ['ContainerCreating', 'PodInitializing', undefined]
 /** 143 is the JVM's exit code after SIGTERM. */
 const cleanCodes = [0, 143]
 const killedCode = 137
+/**
+ * The images whose tag states the Kafka version: `apache/kafka:4.1.1`, `bitnami/kafka:3.9.0-debian-12-r1` and
+ * `strimzi/kafka:0.45.0-kafka-3.9.0`. Other tags may have a vendor's or a user's own numbers.
+ */
+const versionedImage =
+  /(?:^|\/)(?:(?:apache|bitnami|bitnamilegacy)\/kafka(?:-native)?:|strimzi\/kafka:[\w.-]{1,40}-kafka-)(\d{1,3}\.\d{1,3}\.\d{1,3})\b/
 
 /**
  * Quotes Kubernetes' reason and message. Backticks are replaced, because in the exporter's texts they mark commands to
@@ -87,6 +94,7 @@ function containerOf({ name, ports, resources }: z.infer<typeof container>, pod:
   const { metadata, status } = details
   const {
     containerID,
+    image = '',
     restartCount = 0,
     state = {},
     lastState = {},
@@ -105,6 +113,7 @@ function containerOf({ name, ports, resources }: z.infer<typeof container>, pod:
       name: pod.name,
       restarts: restartCount,
       isRunning: state.running !== undefined,
+      kafkaVersion: state.running && versionedImage.exec(image)?.[1],
       isBackingOff: state.waiting?.reason === 'CrashLoopBackOff',
       unreadySince,
       termination:

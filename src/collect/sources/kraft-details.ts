@@ -6,7 +6,7 @@ import { featuresCall } from '../kafka/api-versions.ts'
 import type { ApiVersions } from '../kafka/api.ts'
 import { describeClusterCall } from '../kafka/describe-cluster.ts'
 import type { Pool } from '../kafka/pool.ts'
-import { metadataVersionFeature, metadataVersionName } from '../../model/facts/kraft.ts'
+import { metadataVersionFeature, metadataVersionName, type KraftQuorum } from '../../model/facts/kraft.ts'
 import { slowResponseMs, stretchedDeadlineMs } from '../../model/facts/response-times.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import { deadline } from '../net/deadline.ts'
@@ -19,6 +19,7 @@ export class KraftDetails {
   /** The ids of the fenced brokers. Undefined if the broker did not respond, or is older than Kafka 4.0. */
   fenced: ReadonlySet<number> | undefined
   metadataVersion: string | undefined
+  newerMetadataVersion: KraftQuorum['newerMetadataVersion']
   readonly #pool: Pool
   readonly #clock: Clock
   /** When the metadata version was last read, in `mono` ms. */
@@ -65,11 +66,14 @@ export class KraftDetails {
     if (this.#reading?.broker === broker) this.fenced = described.ok ? described.value.fenced : undefined
   }
 
-  async #readVersion({ address }: AnsweringBroker, deadlineMs: number): Promise<void> {
+  async #readVersion({ id, address }: AnsweringBroker, deadlineMs: number): Promise<void> {
     if (this.#clock().mono - this.#versionReadAt < featuresIntervalMs) return
     const features = await this.#pool.request(address, featuresCall, deadlineMs)
-    const level = features.ok ? features.value.finalized.get(metadataVersionFeature) : undefined
+    if (!features.ok) return
+    const level = features.value.finalized.get(metadataVersionFeature)
     if (level === undefined) return
+    const supported = features.value.supported?.get(metadataVersionFeature) ?? level
+    this.newerMetadataVersion = supported > level ? { broker: id, level: supported } : undefined
     this.metadataVersion = metadataVersionName(level)
     this.#versionReadAt = this.#clock().mono
   }

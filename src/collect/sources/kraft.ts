@@ -169,6 +169,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       broker,
       fenced: this.#details.fenced,
       metadataVersion: this.#details.metadataVersion,
+      newerMetadataVersion: this.#details.newerMetadataVersion,
       ...this.#timing(controllers, forwarded, startedAt),
       ...(this.#migration.length > 0 && { migration: this.#migration }),
       ...(this.#hasDroppedControllers && { hasDroppedControllers: true }),

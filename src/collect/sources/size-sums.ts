@@ -23,6 +23,7 @@ export class SizeSums {
   readonly #reported: Int32Array
   readonly #partitionBytes: Float64Array
   readonly #isFromLeader: Uint8Array
+  readonly #outOfSyncBytes = new Map<number, Map<number, number>>()
 
   constructor(partitions: Partitions) {
     const { topics, partition } = partitions.layout
@@ -35,8 +36,10 @@ export class SizeSums {
 
   /** Each `yield` ends a slice of the work. */
   *add(broker: number, directories: readonly Pick<LogDir, 'path' | 'replicas'>[]): Generator<undefined, void> {
-    const { layout, replicas: assigned } = this.#partitions
+    const { layout, replicas: assigned, isr } = this.#partitions
     const known = topicsByName(layout)
+    const outOfSync = new Map<number, number>()
+    this.#outOfSyncBytes.set(broker, outOfSync)
     let done = 0
     for (const { path, replicas } of directories) {
       let largest: LargeTopic[] = []
@@ -56,6 +59,7 @@ export class SizeSums {
           if (row < 0 || !listHas(assigned, row, broker)) continue
           this.#reported[t] = (this.#reported[t] ?? 0) + 1
           this.#addReplica(row, broker, bytes)
+          if (!listHas(isr, row, broker)) outOfSync.set(row, bytes)
           rows.push(row)
         }
         this.#topicBytes[t] = (this.#topicBytes[t] ?? 0) + sum
@@ -82,6 +86,11 @@ export class SizeSums {
       const assigned = (replicas.starts[first + count] ?? 0) - (replicas.starts[first] ?? 0)
       if (assigned === 0 || this.#reported[t] !== assigned) this.#topicBytes[t] = Number.NaN
     })
-    return { layout, topicBytes: this.#topicBytes, partitionBytes: this.#partitionBytes }
+    return {
+      layout,
+      topicBytes: this.#topicBytes,
+      partitionBytes: this.#partitionBytes,
+      outOfSyncBytes: this.#outOfSyncBytes,
+    }
   }
 }

@@ -40,6 +40,8 @@ export interface CheckResult extends CheckVerdict {
   readonly margin?: MarginStatus | undefined
   readonly quorums: readonly QuorumStatus[]
   readonly migration?: Status['migration']
+  readonly unfinalized?: Status['unfinalized']
+  readonly reassignment?: Status['reassignment']
   /** Present with --migration, on a ZooKeeper cluster or during its migration. */
   readonly migrationConditions?: readonly CheckedCondition[]
   /** What would make the next failure worse, worst first. Absent without the cluster's metadata. */

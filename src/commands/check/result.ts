@@ -77,6 +77,8 @@ export function resultOf(observation: CheckObservation, review: RiskReport, opti
     margin: status.margin,
     quorums: status.quorums,
     migration: status.migration,
+    unfinalized: status.unfinalized,
+    reassignment: status.reassignment,
     risks,
     steps: review.steps,
     plan,

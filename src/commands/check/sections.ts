@@ -74,9 +74,17 @@ export function briefSections(result: CheckResult, width: number): readonly Chec
     ...adviceSections(result),
     ...migrationSections(result),
     ...affectedSections(result, maxBriefItems),
-    ...(result.level === 'critical' ? [] : [...briefReview(result, width), setupSection(result)]),
+    ...(result.level === 'critical'
+      ? []
+      : [...briefReview(result, width), operationsSection(result), setupSection(result)]),
     planSection(result),
   ].filter(hasItems)
+}
+
+/** The notes on planned work that is not finished. The full output has them among its other notes. */
+function operationsSection({ reassignment, unfinalized }: CheckResult): CheckSection {
+  const texts = [reassignment?.text, unfinalized && joined(unfinalized.text, unfinalized.advice)]
+  return { title: 'Good to know', items: texts.filter((text) => text !== undefined).map(plain) }
 }
 
 function adviceSections(result: CheckResult): readonly CheckSection[] {

@@ -10,6 +10,7 @@ import type { ServiceSettings } from '../subjects/service/recognition.ts'
 import { interpret } from '../subjects/service/interpretation.ts'
 import { compareTopology } from '../subjects/partitions/topology.ts'
 import { nextEligible } from '../subjects/partitions/elr.ts'
+import { nextCopySamples } from '../subjects/partitions/copy-progress.ts'
 import { nextLags } from '../subjects/partitions/replica-lag.ts'
 import { nextGranted } from '../subjects/brokers/access.ts'
 import { nextHandovers } from '../subjects/brokers/handovers.ts'
@@ -156,6 +157,7 @@ function applyOnce(
       disks: nextDisks(before.disks, view),
       exitCauses: new Map([...before.exitCauses].filter(([id]) => brokers.get(id)?.state !== 'up')),
       lags: nextLags(before.lags, view, arrived),
+      copySamples: nextCopySamples(before.copySamples, view, arrived),
       degradation,
       stalls: writeUpdate.stalls,
       unresponsiveFollowers: writeUpdate.unresponsiveFollowers,

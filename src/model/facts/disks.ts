@@ -66,4 +66,9 @@ export interface Sizes {
   readonly topicBytes: Float64Array
   /** For each row, the leader's replica, else the largest one in the ISR. NaN if none of them was reported. */
   readonly partitionBytes: Float64Array
+  /**
+   * Broker id -> row -> the size of its replica, for the replicas outside the ISR. Each broker that reported sizes has
+   * an entry.
+   */
+  readonly outOfSyncBytes?: ReadonlyMap<number, ReadonlyMap<number, number>> | undefined
 }

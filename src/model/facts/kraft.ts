@@ -83,6 +83,8 @@ export interface KraftQuorum {
   readonly fenced?: ReadonlySet<number> | undefined
   /** The finalized `metadata.version`, from ApiVersions. Undefined if unknown. */
   readonly metadataVersion?: string | undefined
+  /** The highest level of `metadata.version` that the queried broker supports, if it is above the finalized one. */
+  readonly newerMetadataVersion?: { readonly broker: number; readonly level: number } | undefined
   /** The migration state of every probed controller, including those that `controllers` leaves out. */
   readonly migration?: readonly ControllerMigration[] | undefined
   /** The exporter no longer probes the controllers that it had found for a migration. */

@@ -22,6 +22,8 @@ export interface PodState extends PodName {
   readonly servers: readonly string[]
   readonly restarts: number
   readonly isRunning: boolean
+  /** The Kafka version in the tag of the running container's image. Absent for an image whose tags are not known. */
+  readonly kafkaVersion?: string | undefined
   readonly isBackingOff: boolean
   readonly unreadySince: number | undefined
   /** The last termination, however old, unless it was clean or requested. */

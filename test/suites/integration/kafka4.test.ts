@@ -1,16 +1,19 @@
 /**
- * Cordoning, a throttled plan, share groups and a dynamic quorum on one real cluster, compared with Kafka's own tools.
- * Nodes 1 to 3 are also controllers.
+ * An upgrade, cordoning, a throttled plan, share groups and a dynamic quorum on one real cluster, compared with Kafka's
+ * own tools. Nodes 1 to 3 are also controllers.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import kafkajs, { type Admin, type Producer } from 'kafkajs'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { throttleRate } from '../../../src/answers/advice/commands.ts'
+import type { Status } from '../../../src/answers/status/status-json.ts'
 import type { CheckResult } from '../../../src/commands/check/check-json.ts'
 import { shareStateTopic } from '../../../src/model/facts/coordinators.ts'
 import { Writer } from '../../../src/collect/net/writer.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
+import { reassign, verifyReassignment } from '../../../testbed/drills/cluster.ts'
+import { flagsOf } from '../../../testbed/exporter/exporter-flags.ts'
 import { runSubcommand } from '../../../testbed/exporter/exporter.ts'
 import { unitDirectoryOf } from '../../../testbed/servers/layout.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
@@ -31,6 +34,8 @@ beforeAll(async () => {
   cluster = await startCluster({
     kafka: '4.4.0',
     mode: 'kraft',
+    // 4.3-IV0, as after an upgrade. The first test finalizes it.
+    features: { 'metadata.version': 30 },
     nodes: 4,
     coordinators: 3,
     quickStart: true,
@@ -75,6 +80,58 @@ beforeEach(async () => {
 afterAll(async () => {
   await admin.disconnect()
   await cluster.destroy()
+})
+
+describe('planned work', { timeout: 900_000 }, () => {
+  let exporter: ExporterProcess
+  const status = async () => (await exporter.json('/api/v1/status')) as Status
+
+  beforeAll(async () => {
+    exporter = await startExporter([...flagsOf(cluster), '--logs.from-start'])
+    return () => exporter.stop()
+  })
+
+  it('reports an unfinalized metadata.version as kafka-features does, until it is raised', async () => {
+    const row = /metadata\.version.*SupportedMaxVersion: (\S+)\s+FinalizedVersionLevel: (\S+)/
+    const [, supported = '', value] = row.exec(await tool('features', 'describe')) ?? []
+    expect((await check()).unfinalized).toMatchObject({ setting: 'metadata.version', value, supported })
+    expect(await cli('check', `--kafka.server=${cluster.bootstrap[0]}`)).toContain('The upgrade is not finalized')
+    expect((await status()).unfinalized).toMatchObject({ value, supported })
+    await tool('features', `upgrade --metadata ${supported}`)
+    await expect.poll(async () => (await check()).unfinalized, patiently).toBeUndefined()
+  })
+
+  it("shows each broker's version from its log, except while it is down", async () => {
+    const versions = async () => (await status()).brokerVersions
+    await expect.poll(versions, patiently).toEqual([{ version: '4.4.0', brokers: [1, 2, 3, 4] }])
+    await cluster.act('kill', 'kafka4')
+    await expect.poll(versions, patiently).toEqual([{ version: '4.4.0', brokers: [1, 2, 3] }])
+    await cluster.act('start', 'kafka4')
+    await expect.poll(versions, patiently).toEqual([{ version: '4.4.0', brokers: [1, 2, 3, 4] }])
+  })
+
+  it('forecasts the end of a throttled reassignment', async () => {
+    const [records, value] = [210, Buffer.alloc(500_000)]
+    await cluster.createTopic({ name: 'moving', replicaAssignment: '1' })
+    for (let i = 0; i < records; i++) await producer.send({ topic: 'moving', messages: [{ value }] })
+    await reassign(cluster, 'moving', [[1, 2]], value.length)
+    const startedAt = Date.now()
+    const progress = async () => (await status()).reassignment
+    const slowly = { timeout: 400_000, interval: 1_000 }
+    await expect.poll(progress, slowly).toHaveProperty('endsAt')
+    const { bytesLeft = NaN, endsAt = '', text } = (await progress()) ?? {}
+    const forecastAt = Date.now()
+    await expect.poll(() => isrSizes('moving'), slowly).toEqual([2])
+    const [expectedMs, tookMs] = [Date.parse(endsAt) - startedAt, Date.now() - startedAt]
+    process.stdout.write(`${text}\nSaid after ${forecastAt - startedAt} ms: expected ${expectedMs}, took ${tookMs}\n`)
+    // Both follow from Kafka's throttle, and not from the machine's speed.
+    expect(Math.abs(expectedMs / tookMs - 1)).toBeLessThan(0.15)
+    expect(Math.abs(bytesLeft / (records * value.length) - (1 - (forecastAt - startedAt) / tookMs))).toBeLessThan(0.15)
+    await expect.poll(progress, patiently).toBeUndefined()
+    expect((await status()).unfinalized).toBeUndefined()
+    await verifyReassignment(cluster, 'moving', [[1, 2]])
+    await admin.deleteTopics({ topics: ['moving'] })
+  })
 })
 
 describe('a plan', { timeout: 900_000 }, () => {

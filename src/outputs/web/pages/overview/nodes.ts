@@ -112,7 +112,7 @@ ${(disk !== undefined || stop !== undefined) && markup`<p class="tile-foot">${di
 </li>`
 }
 
-function factsOf({ role, leaders, writeMs, doWritesFail, answers }: NodeOverview): readonly string[] {
+function factsOf({ role, version, leaders, writeMs, doWritesFail, answers }: NodeOverview): readonly string[] {
   // For a broker that is down, show the leader count only while Kafka still lists it as a leader.
   const showsLeaders = leaders !== undefined && (answers || leaders > 0)
   return [
@@ -120,6 +120,7 @@ function factsOf({ role, leaders, writeMs, doWritesFail, answers }: NodeOverview
     ...(showsLeaders ? [`leads ${thousands(leaders)}`] : []),
     ...(writeMs === undefined ? [] : [`write ${Math.ceil(writeMs)} ms`]),
     ...(answers && doWritesFail === true ? ['writes fail'] : []),
+    ...(version === undefined ? [] : [`Kafka ${version}`]),
   ]
 }
 
