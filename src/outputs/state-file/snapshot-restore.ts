@@ -16,7 +16,7 @@ import { products } from '../../model/facts/configs.ts'
 import { savedExitCause, savedTime } from './schemas.ts'
 import type { TopicRows } from './snapshot-topics.ts'
 import type { Snapshot, State } from '../../engine/store.ts'
-import type { BrokerVerdict } from '../../engine/subjects/brokers/brokers.ts'
+import { isPortClosed, type BrokerVerdict } from '../../engine/subjects/brokers/brokers.ts'
 import { withRestoredLogDirs } from '../../engine/subjects/brokers/disks.ts'
 import { nextKraft } from '../../engine/subjects/quorum/kraft.ts'
 import { nextPartitionVerdicts } from '../../engine/subjects/partitions/partitions.ts'
@@ -238,12 +238,16 @@ function withBrokers(history: History, brokers: readonly SavedBroker[], now: Ins
     return { state: 'down', reason, ...(startingSince !== undefined && { startingSince }) }
   })
   const everListed = brokers.filter(({ isListed, unlistedAt }) => isListed || unlistedAt !== undefined)
+  const exited = brokers.filter(
+    ({ isDown, reason, answeredAt }) => isDown && isPortClosed(reason) && answeredAt !== undefined,
+  )
   return {
     ...history,
     brokers: verdicts,
     brokerStates: verdicts,
     sessions: {
       ...history.sessions,
+      exitedBeforeStart: new Set(exited.map(({ id }) => id)),
       responses: byId(brokers, ({ answeredAt }) => {
         if (answeredAt === undefined) return undefined
         return { answeredAt, answeredWall: now.wall - now.mono + answeredAt, lastUnresponsive: undefined }

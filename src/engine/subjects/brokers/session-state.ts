@@ -114,7 +114,7 @@ function unrenewedForMs(evidence: SessionEvidence, id: number): number {
   const { at, mode, kraft, sessionHistory, runningUnreachable, quorumLostAt } = evidence
   const { watchedSince = mode === 'kraft' ? at.mono : -Infinity } = evidence
   // A quorum election restarts the timeout of every session, including that of a dead broker.
-  const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : sessionHistory.changedAt
+  const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : zookeeperElectedAt(evidence, id)
   const renewals = [
     electedAt,
     quorumLostAt,
@@ -122,6 +122,16 @@ function unrenewedForMs(evidence: SessionEvidence, id: number): number {
     runningUnreachable.aliveAt.get(id),
   ].filter((time) => time !== undefined)
   return at.mono - Math.max(watchedSince, ...renewals)
+}
+
+/**
+ * The latest time at which ZooKeeper may have held an election. If ZooKeeper is not watched, that is the exporter's
+ * start. The start does not count for a broker that had exited before: the earlier process could not have seen an
+ * election either, so its countdown goes on.
+ */
+function zookeeperElectedAt({ quorums, sessionHistory }: SessionEvidence, id: number): number | undefined {
+  const goesOn = !quorums.has('zookeeper') && sessionHistory.exitedBeforeStart?.has(id) === true
+  return goesOn ? undefined : sessionHistory.changedAt
 }
 
 function kraftSessionState(evidence: SessionEvidence, id: number, unresponsiveMs: number): SessionState {
