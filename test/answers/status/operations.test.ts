@@ -1,313 +1,207 @@
-/** The stages in the life of a cluster: what the status, the alerts and the risks say about each. */
 import { describe, expect, it } from 'vitest'
-import type { CanaryAttempt } from '../../../src/model/facts/canary.ts'
-import type { TopicConfig } from '../../../src/model/facts/configs.ts'
-import { riskReportOf } from '../../../src/answers/risks/report.ts'
-import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
-import { alertingKinds } from '../../../src/engine/tracking/faults/alerts.ts'
-import { faultsOf } from '../../../src/engine/tracking/faults/faults.ts'
-import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { TestStore } from '../../../testbed/scenes/state.ts'
+import { statusText } from '../../../src/answers/status/text.ts'
+import { detailedPodOf } from '../../../src/collect/pod-logs/pod-details.ts'
+import { SizeSums } from '../../../src/collect/sources/size-sums.ts'
+import { bytesToCopy } from '../../../src/engine/questions/partitions/reassignment-progress.ts'
+import { podsOrigin } from '../../../src/model/facts/logs.ts'
+import type { Topology } from '../../../src/model/facts/topology.ts'
+import { configs, down, liveness, topology, up, type TopologySpec } from '../../../testbed/scenes/facts.ts'
+import { logFile, logsOf } from '../../../testbed/scenes/logs.ts'
+import { kraft } from '../../../testbed/scenes/scenes.ts'
+import type { TestStore } from '../../../testbed/scenes/state.ts'
+import { podObject } from '../../collect/pod-logs/pods.ts'
+import { all, answering, rf3, running, statusIn } from '../../support/outages.ts'
+import { logLine, parsedLog } from '../../support/parsed-log.ts'
 
-interface Stage {
-  readonly topics: Readonly<Record<string, readonly PartitionSpec[]>>
-  readonly brokers?: readonly number[]
-  readonly stopped?: readonly number[]
-  readonly brokerConfig?: Readonly<Record<string, string>>
-  readonly topicConfigs?: Readonly<Record<string, Partial<TopicConfig>>>
-  readonly isStrict?: boolean
-  readonly hidesTopics?: boolean
-  /** The fenced brokers. Setting this field makes the cluster a KRaft cluster. */
-  readonly fenced?: readonly number[]
-  readonly isMoving?: boolean
-  /** The outcome of the canary's writes through broker 2. */
-  readonly write?: Pick<CanaryAttempt, 'error' | 'isSkipped'>
-}
+const notesIn = (store: TestStore): string =>
+  statusIn(store)
+    .findings.flatMap(({ severity, text }) => (severity === 'note' ? text : []))
+    .join('\n')
 
-const on = (...replicas: number[]): PartitionSpec => ({ leader: replicas[0] ?? -1, replicas })
+/** Three brokers whose logs are followed. */
+class Upgrade {
+  readonly store = running([rf3(1)])
+  readonly #lines = new Map<number, string[]>(all.map((id) => [id, []]))
+  isReadable = true
 
-function poll(store: TestStore, stage: Stage): void {
-  const { topics, brokers = [1, 2, 3], stopped = [], isStrict = false, fenced, write } = stage
-  const view = up({ brokerIds: brokers, kraft: fenced !== undefined })
-  const probes = Object.fromEntries([...brokers, ...stopped].map((id) => [id, stopped.includes(id) ? down() : view]))
-  const observedAt = store.now.mono
-  const values = new Map(Object.entries(stage.brokerConfig ?? {}))
-  const ofTopic = (name: string): TopicConfig => ({
-    minInsyncReplicas: 1,
-    uncleanElection: false,
-    observedAt,
-    ...stage.topicConfigs?.[name],
-  })
-  store
-    .receives('topology', { ...topology({ topics, brokers }), deniedTopics: stage.hidesTopics === true ? ['x'] : [] })
-    .receives('liveness', liveness(probes))
-    .receives('reassignments', {
-      access: 'granted',
-      partitions: stage.isMoving === true ? [{ topic: 'orders', partition: 0, adding: [] }] : [],
-    })
-    .receives(
-      'configs',
-      configs(
-        {},
-        {
-          topics: new Map(Object.keys(topics).map((name) => [name, ofTopic(name)])),
-          brokers: new Map(brokers.map((id) => [id, { values, isStrict, observedAt }])),
-        },
-      ),
+  logs(id: number, ...texts: readonly string[]): this {
+    this.#lines.get(id)?.push(...texts.map((text) => logLine(this.store.now.wall, `INFO ${text}`)))
+    return this.run(1)
+  }
+
+  starts(id: number, version: string): this {
+    return this.logs(id, versionLine(version), `[KafkaServer id=${id}] started (kafka.server.KafkaServer)`)
+  }
+
+  run(seconds: number, probes = answering(all)): this {
+    const pathOf = (id: number): string => `/logs/${id}.log`
+    const newest = [...this.#lines].flatMap(([id, lines]) =>
+      parsedLog(lines).newest.map((event) => ({ ...event, file: pathOf(id) })),
     )
-  const voters = [101, 102, 103].map((id) => replica(id, 5_000, 0))
-  if (fenced) store.receives('quorum', { ...kraftQuorum([], described(voters)), fenced: new Set(fenced) })
-  if (write === undefined) return
-  const attempts = [{ partition: 0, sentAt: store.now, produceMs: undefined, consumeMs: undefined, ...write }]
-  const byBroker = new Map([[2, { attempts, unansweredSince: undefined }]])
-  store.receives('canary', { topic: 'canary', topicState: 'present', intervalMs: 1_000, lostRecords: 0, byBroker })
-}
-
-/** Each stage lasts 20 s. */
-function play(...stages: readonly Stage[]) {
-  const store = new TestStore()
-  store.store.reconfigure({ bootstrapServers: ['kafka1:9092'], brokerRetentionMs: 86_400_000, canaryTopic: 'canary' })
-  const levels = new Set<string>()
-  for (const stage of stages) {
-    for (let i = 0; i < 5; i++) {
-      poll(store.pass(4_000), stage)
-      levels.add(headlineOf(store.state).level)
-    }
-  }
-  const { state } = store
-  const report = riskReportOf(state)
-  return {
-    state,
-    report,
-    levels: [...levels],
-    text: findingsOf(state)
-      .map(({ text, advice }) => `${text} ${advice}`)
-      .join('\n'),
-    faults: faultsOf(state, alertingKinds).flatMap(({ kind, holds }) => (holds === true ? [kind] : [])),
-    risks: report.risks?.map(({ risk }) => risk),
-  }
-}
-
-describe('internal topics', () => {
-  const defaults = {
-    'offsets.topic.replication.factor': '3',
-    'transaction.state.log.replication.factor': '3',
-    'transaction.state.log.min.isr': '2',
-    'share.coordinator.state.topic.replication.factor': '3',
-  }
-  const one: Stage = { brokers: [1], topics: { orders: [on(1)] }, brokerConfig: defaults }
-  const repaired = { ...defaults, 'offsets.topic.replication.factor': '1' }
-  const unwritable = {
-    topics: { __consumer_offsets: [on(1)] },
-    topicConfigs: { __consumer_offsets: { minInsyncReplicas: 2 } },
-  }
-
-  it.each<[string, Partial<Stage>, string]>([
-    ['one broker', {}, 'offsets.topic.replication.factor=1'],
-    ['no topic yet', { topics: {} }, 'offsets.topic.replication.factor=1'],
-    ['two brokers', { brokers: [1, 2] }, 'offsets.topic.replication.factor=2'],
-    [
-      'min ISR will be too high',
-      { isStrict: true, brokerConfig: { ...repaired, 'min.insync.replicas': '2' } },
-      'Set min.insync.replicas=1',
-    ],
-    ['min ISR is too high', { ...unwritable, isStrict: true }, '__consumer_offsets --add-config min.insync.replicas=1'],
-  ])('groups cannot work: %s', (_, stage, fix) => {
-    const { state, faults } = play({ ...one, ...stage })
-    expect(faults).toEqual(['internal_topic_unusable'])
-    expect(headlineOf(state).level).toBe('warning')
-    expect(headlineOf(state).advice).toContain(fix)
-  })
-
-  it.each<[string, Partial<Stage>]>([
-    ['three brokers', { brokers: [1, 2, 3] }],
-    ['only transactions and share groups cannot work', { brokerConfig: repaired }],
-    ['the topic exists, and Kafka caps its min ISR', unwritable],
-    ['ACLs may hide the topic', { hidesTopics: true }],
-    ['the configs are not known', { brokerConfig: {} }],
-    ['KRaft can use a fenced broker', { brokers: [1, 2], fenced: [3] }],
-  ])('no warning: %s', (_, stage) => {
-    expect(play({ ...one, ...stage })).toMatchObject({ faults: [], levels: ['ok'] })
-  })
-
-  it('advises no more replicas than there are brokers', () => {
-    const { report } = play({ ...one, brokerConfig: repaired })
-    expect(JSON.stringify(report)).not.toContain('factor=3')
-    expect(report.steps.flatMap(({ properties }) => properties)).toEqual([
-      'transaction.state.log.replication.factor=1',
-      'transaction.state.log.min.isr=1',
-      'share.coordinator.state.topic.replication.factor=1',
-    ])
-  })
-})
-
-describe("the canary's own partitions", () => {
-  const orders = [on(1, 2, 3)]
-
-  it('with one replica cause no outage during a restart', () => {
-    const weak = { topics: { orders, canary: [on(2)] } }
-    const { levels, state, text, risks } = play(
-      weak,
-      {
-        brokers: [1, 3],
-        stopped: [2],
-        topics: { orders: [{ ...on(1, 2, 3), isr: [1, 3] }], canary: [{ leader: -1, replicas: [2] }] },
-        write: { error: 'no_leader', isSkipped: true },
-      },
-      { ...weak, write: { error: 'no_leader' } },
-    )
-    expect(levels).toEqual(['ok', 'warning'])
-    expect(state.ledger.closedMs.has('canary')).toBe(false)
-    expect(risks).toContain('canary_weak')
-    expect(text).toContain('--delete --topic canary')
-  })
-
-  it.each([
-    [false, 'warning'],
-    [true, 'critical'],
-  ])('under min ISR, if topics are hidden is %s: %s', (hidesTopics, level) => {
-    const topics = { orders, canary: [{ ...on(2, 3), isr: [2] }] }
-    const topicConfigs = { canary: { minInsyncReplicas: 2 } }
-    expect(play({ topics, topicConfigs, hidesTopics, write: { error: 'not_enough_replicas' } }).levels).toEqual([level])
-  })
-
-  it('are no outage if their last write waited for a follower that has died and left the ISR', () => {
-    const topics = { orders: [{ ...on(1, 2, 3), isr: [1, 2] }], canary: [{ ...on(2, 3), isr: [2] }] }
-    expect(play({ brokers: [1, 2], stopped: [3], topics, write: { error: 'not_replicated' } }).levels).toEqual([
-      'warning',
-    ])
-  })
-
-  it.each([
-    ['the metadata shows a full ISR', [2, 3, 1], 2],
-    ['the min ISR of other topics is not known', [2], undefined],
-  ])('still show rejected writes if %s', (_, isr, minInsyncReplicas) => {
-    const topics = { orders, canary: [{ ...on(2, 3, 1), isr }] }
-    const topicConfigs = { orders: { minInsyncReplicas }, canary: { minInsyncReplicas: 2 } }
-    expect(play({ topics, topicConfigs, write: { error: 'not_enough_replicas' } }).levels).toContain('critical')
-  })
-
-  it('still show a leader that does not write', () => {
-    expect(play({ topics: { orders, canary: [on(2)] }, write: { error: 'storage_error' } }).levels).toContain(
-      'critical',
-    )
-  })
-
-  const drained: Stage = { brokers: [1, 2, 3, 4], topics: { orders, canary: [on(4, 1, 2)] }, fenced: [] }
-  const canary = [{ leader: 1, replicas: [4, 1, 2], isr: [1, 2], offline: [4] }]
-
-  it('are reported as a risk if they are the only partitions on a broker', () => {
-    expect(play(drained).risks).toContain('canary_only')
-  })
-
-  it('do not keep a removed broker among the expected brokers', () => {
-    const { levels, faults, report } = play(drained, { stopped: [4], topics: { orders, canary }, fenced: [4] })
-    expect({ levels, faults }).toEqual({ levels: ['ok'], faults: [] })
-    expect(report.steps.flatMap(({ commands }) => commands).slice(0, 2)).toEqual([
-      'kafka-cluster.sh unregister --bootstrap-server kafka1:9092 --id 4',
-      'kafka-topics.sh --bootstrap-server kafka1:9092 --delete --topic canary',
-    ])
-  })
-
-  it.each<[string, Stage]>([
-    ['other topics use fewer than three brokers', { topics: { orders: [on(1)], canary } }],
-    ['there is no other topic', { topics: { canary } }],
-    ['ACLs may hide topics', { topics: { orders, canary }, hidesTopics: true }],
-  ])('keep their broker among the expected brokers if %s', (_, stage) => {
-    const { faults, text } = play(drained, { ...stage, stopped: [4], fenced: [4] })
-    expect(faults).toContain('broker_down')
-    expect(text).not.toContain('unregister')
-  })
-})
-
-it('a new broker that registers before it responds has not failed', () => {
-  const topics = { orders: [on(1, 2, 3)] }
-  const { state, faults } = play({ topics }, { topics, brokers: [1, 2, 3, 4], stopped: [4] })
-  expect({ faults, failovers: state.failovers.records }).toEqual({ faults: [], failovers: [] })
-})
-
-it('a reassignment that is over before it is listed leaves no partition under-replicated', () => {
-  const store = new TestStore()
-  poll(store, { topics: { orders: [on(1, 2)] } })
-  const moving = topology({ topics: { orders: [{ ...on(1, 2, 3), isr: [1, 2] }] } })
-  store
-    .pass(1_000)
-    .receives('topology', moving)
-    .pass(200)
-    .receives('reassignments', { access: 'granted', partitions: [] })
-  expect(store.state.judgement.underReplicated).toBe(0)
-  expect(store.pass(500).receives('topology', moving).state.judgement.underReplicated).toBe(1)
-})
-
-it('a finished reassignment that is still listed does not lower the replication factor', () => {
-  const store = new TestStore()
-  poll(store, { topics: { orders: [on(1, 2, 3)] }, topicConfigs: { orders: { minInsyncReplicas: 2 } } })
-  store.receives('reassignments', { access: 'granted', partitions: [{ topic: 'orders', partition: 0, adding: [3] }] })
-  expect(store.state.judgement.margins?.acksAll).toMatchObject({ all: 1, redundant: 1 })
-})
-
-describe('a throttle', () => {
-  const throttled: Stage = {
-    topics: { orders: [on(1, 2, 3)] },
-    topicConfigs: { orders: { throttledReplicas: { leader: '0:1', follower: '' } } },
-    brokerConfig: { 'leader.replication.throttled.rate': '1000' },
-  }
-
-  it('that is left over is named, with the keys that are set', () => {
-    const { levels, risks, text } = play(throttled)
-    expect(levels).toEqual(['ok'])
-    expect(risks).toContain('throttle_left_over')
-    expect(text.match(/--delete-config [\w.,]+/g)).toEqual([
-      '--delete-config leader.replication.throttled.rate',
-      '--delete-config leader.replication.throttled.replicas',
-    ])
-  })
-
-  it.each<[string, Partial<Stage>]>([
-    ['a reassignment runs', { isMoving: true }],
-    ['it has no rate', { brokerConfig: {} }],
-  ])('is no risk if %s', (_, stage) => {
-    expect(play({ ...throttled, ...stage }).risks).not.toContain('throttle_left_over')
-  })
-})
-
-it('makes each min ISR change conditional where it could clear eligible leader replicas', () => {
-  const { report } = play({
-    topics: { orders: [on(1)] },
-    topicConfigs: { orders: { minInsyncReplicas: 2 } },
-    fenced: [],
-  })
-  const changes = report.steps.flatMap(({ commands }) => commands).filter((line) => line.includes('min.insync'))
-  expect(changes.map((line) => /^if .*Elr/.test(line))).toEqual([true, true])
-})
-
-it('no reassignment is advised for a partition whose only copy was on the replaced broker', () => {
-  const topics = { orders: [on(1, 2)], audit: [{ ...on(3), leader: -1 }] }
-  expect(play({ topics, brokers: [1, 2, 1001] }).text).toContain('replaced broker 3, restore the old id and disk')
-})
-
-it('suggests that an empty broker may have replaced one that is gone', () => {
-  const topics = { orders: [{ ...on(1, 2, 3), isr: [1, 2] }] }
-  expect(play({ topics, brokers: [1, 2, 1001] }).text).toContain('If broker 1001 replaced broker 3, reassign')
-  expect(play({ topics, brokers: [1, 2] }).text).not.toContain('reassign')
-})
-
-it('a joining broker does not count as down because of probes that failed before its start', () => {
-  const store = new TestStore()
-  const refused = { ...down(), since: store.now.mono }
-  const see = (brokers: number[], topics: Stage['topics'], seconds: number) => {
+    const logs = logsOf({ newest, files: all.map((id) => logFile(pathOf(id), { up: this.isReadable })) })
     for (let second = 0; second < seconds; second++) {
-      store.pass(1_000).receives('liveness', liveness({ 1: refused, 2: up(), 3: up() }))
-      store.receives('topology', topology({ brokers, topics }))
+      this.store.pass(1_000).receives('liveness', probes).receives('logs', logs)
+      this.store.receives('topology', topology({ topics: { t: [rf3(1)] } }))
     }
-    return store.state
+    return this
   }
-  see([2, 3], {}, 20)
-  const topics = { orders: [on(1, 2, 3)] }
-  const { failovers, ledger } = see([1, 2, 3], topics, 2)
-  expect([failovers.records, ledger.unwritable.count]).toEqual([[], 0])
-  expect(headlineOf(store.state).level).not.toBe('critical')
-  expect(see([1, 2, 3], topics, 5).judgement.brokers.get(1)?.state).toBe('down')
-  expect(store.state.ledger.partitionSeconds.unwritable).toBeLessThanOrEqual(7)
+
+  versionOf(id: number): string | undefined {
+    return statusIn(this.store).brokerVersions?.find(({ brokers }) => brokers.includes(id))?.version
+  }
+}
+
+const versionLine = (version: string): string =>
+  `Kafka version: ${version} (org.apache.kafka.common.utils.AppInfoParser)`
+const paused = liveness({ 1: up(), 2: up(), 3: down('hung') })
+
+describe("a broker's version", () => {
+  const started = () => new Upgrade().starts(3, '3.8.1').run(25)
+  const restarted = () => started().run(10, answering([1, 2]))
+
+  it.each<[string, () => Upgrade, string | undefined]>([
+    ['is that of its last start', () => restarted().starts(3, '3.9.1'), '3.9.1'],
+    ['is not that of a client inside it', () => started().logs(3, versionLine('2.8.0')), '3.8.1'],
+    ['outlasts a pause', () => started().run(10, paused).run(1), '3.8.1'],
+    ['is unknown while it is down', restarted, undefined],
+    ['is unknown after a restart that its log does not show', () => restarted().run(1), undefined],
+    [
+      'is unknown after a start that logged none',
+      () => restarted().logs(3, '[KafkaServer id=3] started (kafka.server.KafkaServer)'),
+      undefined,
+    ],
+    [
+      'is unknown after a gap in its responses, if its log cannot be read',
+      () => Object.assign(started(), { isReadable: false }).run(10, paused).run(1),
+      undefined,
+    ],
+    ['is not any text', () => new Upgrade().starts(3, '<b>'), undefined],
+  ])('%s', (_, play, version) => {
+    expect(play().versionOf(3)).toBe(version)
+  })
+
+  it('is on its line, and in a note if the brokers differ', () => {
+    const { store } = new Upgrade().starts(1, '3.10.0').starts(3, '3.9.1')
+    expect(statusText(statusIn(store))).toMatch(/Broker 3 .*; Kafka 3\.9\.1\n/)
+    expect(notesIn(store)).toContain('versions: 3.9.1 on broker 3; 3.10.0 on broker 1; not known on broker 2.')
+    expect(notesIn(new Upgrade().starts(1, '3.9.1').starts(3, '3.9.1').store)).not.toContain('versions')
+  })
+
+  it.each([
+    ['docker.io/apache/kafka:4.1.1', true, '4.1.1'],
+    ['bitnami/kafka:3.9.0-debian-12-r1', true, '3.9.0'],
+    ['quay.io/strimzi/kafka:0.45.0-kafka-3.8.1', true, '3.8.1'],
+    ['confluentinc/cp-kafka:7.6.0', true, undefined],
+    ['registry.test/ours/kafka:1.2.3', true, undefined],
+    ['apache/kafka:4.1.1', false, undefined],
+  ])('from the image %s, with pods watched: %s', (image, isWatched, version) => {
+    const { state } = detailedPodOf(podObject('kafka-3', { image }))?.containers[1] ?? expect.fail()
+    const origins = [
+      { name: podsOrigin, host: podsOrigin, isListed: false, up: isWatched },
+      { name: 'shop/kafka-3', host: 'shop/kafka-3', isListed: false, up: true, pod: { ...state, servers: ['3'] } },
+    ]
+    const { brokerVersions } = statusIn(running([rf3(1)]).receives('logs', logsOf({ origins })))
+    expect(brokerVersions).toEqual(version && [{ version, brokers: [3] }])
+  })
+})
+
+describe('an unfinalized upgrade', () => {
+  it.each([
+    ['a newer level', { broker: 1, level: 27 }, 'metadata.version is 3.9-IV0, and broker 1 supports 4.1-IV1.'],
+    ['no newer level', undefined, undefined],
+    ['a newer level on a broker that is gone', { broker: 9, level: 27 }, undefined],
+  ])('with KRaft and %s', (_, newerMetadataVersion, text) => {
+    const store = kraft()
+    const quorum = store.state.view.quorum?.value ?? expect.fail()
+    const status = statusIn(store.receives('quorum', { ...quorum, metadataVersion: '3.9-IV0', newerMetadataVersion }))
+    expect(status.unfinalized?.text).toBe(text && `The upgrade is not finalized: ${text}`)
+    expect(status.level).toBe(statusIn(kraft()).level)
+  })
+
+  it.each([
+    ['3.8-IV0', ['3.9.1', '3.9.1', '3.9.0'], '3.9'],
+    ['3.9-IV0', ['3.9.1', '3.9.1', '3.9.1'], undefined],
+    ['3.8', ['3.9.1', '3.9.1', '3.8.1'], undefined],
+    ['3.8', ['3.9.1', '3.9.1'], undefined],
+    ['3.6', ['7.6.0-ccs', '7.6.0-ccs', '7.6.0-ccs'], undefined],
+  ])('with ZooKeeper, the protocol %s and the versions %j', (protocol, versions, supported) => {
+    const upgrade = new Upgrade()
+    for (const [i, version] of versions.entries()) upgrade.starts(i + 1, version)
+    const values = { 'inter.broker.protocol.version': protocol }
+    upgrade.store.receives('configs', configs({ t: 1 }, {}, { 1: values, 2: values, 3: values }))
+    expect(statusIn(upgrade.store).unfinalized?.supported).toBe(supported)
+  })
+})
+
+describe('a reassignment', () => {
+  const mib = 1_024 ** 2
+  const moving = topology({ topics: { t: [{ leader: 1, replicas: [1, 2, 3], isr: [1] }] } })
+  const listed = { access: 'granted', partitions: [{ topic: 't', partition: 0, adding: [2, 3] }] } as const
+
+  /** The MiB of the replicas on brokers 1, 2 and 3. A broker without a size has not responded. */
+  function disksOf({ partitions }: Topology, sizes: readonly number[]) {
+    const sums = new SizeSums(partitions)
+    for (const [i, size] of sizes.entries()) {
+      const replicas = { topics: [{ topic: 't', first: 0, end: 1 }], partitions: [0], bytes: [size * mib] }
+      Array.from(sums.add(i + 1, [{ path: '/data', replicas }]))
+    }
+    return { brokers: new Map(sizes.map((_, i) => [i + 1, []])), sizes: sums.finish() }
+  }
+
+  /** One poll a minute. */
+  function polled(...polls: readonly string[]): TestStore {
+    const store = running([])
+    for (const sizes of polls) {
+      store.pass(60_000).receives('liveness', answering(all)).receives('topology', moving)
+      store.receives('reassignments', listed).receives('disks', disksOf(moving, sizes.split(' ').map(Number)))
+    }
+    return store
+  }
+
+  it.each([
+    ['the slowest broker decides', ['900 0 0', '900 100 200', '900 200 400'], 1_200, 420],
+    ['new writes delay the end', ['900 0 0', '950 100 100', '1000 200 200'], 1_600, 960],
+    ['one broker is done', ['900 900 0', '900 900 100', '900 900 200'], 700, 420],
+    ['one rate proves nothing', ['900 0 0', '900 100 100'], 1_600, undefined],
+    ['the rate has changed', ['900 0 0', '900 100 100', '900 400 400'], 1_000, undefined],
+    ['one broker copies nothing', ['900 0 0', '900 100 0', '900 200 0'], 1_600, undefined],
+    ['writes outrun the copying', ['900 0 0', '1100 100 100', '1300 200 200'], 2_200, undefined],
+    ['one broker reports no sizes', ['900 0', '900 100', '900 200'], undefined, undefined],
+  ])('%s', (_, polls, left, seconds) => {
+    const store = polled(...polls)
+    const { bytesLeft, endsAt } = statusIn(store).reassignment ?? expect.fail()
+    expect(bytesLeft && bytesLeft / mib).toBe(left)
+    expect(endsAt && Math.round((Date.parse(endsAt) - store.now.wall) / 1_000)).toBe(seconds)
+  })
+
+  it('is a note, has no end while a receiver is down, and is forgotten afterwards', () => {
+    const store = polled('400 0 0', '400 100 100', '400 200 200')
+    expect(notesIn(store)).toContain(
+      'Kafka is reassigning 1 partition to brokers 2 and 3, with about 400 MiB left to copy. At the recent rate, it ends in about 2 min.',
+    )
+    expect(statusIn(store.receives('liveness', answering([1, 2]))).reassignment?.endsAt).toBeUndefined()
+    store.receives('reassignments', { access: 'granted', partitions: [] })
+    expect([statusIn(store).reassignment, store.state.history.copySamples]).toEqual([undefined, []])
+  })
+
+  it('counts a replica that is newer than the sizes as empty, and one in the ISR as done', () => {
+    const before = topology({ topics: { t: [{ leader: 1, replicas: [1] }] } })
+    const store = running([]).receives('topology', before)
+    store.receives('disks', disksOf(before, [900, 0, 0])).receives('reassignments', listed)
+    store.receives('topology', topology({ topics: { a: [rf3(1)], t: [rf3(1, [1, 3])] } }))
+    expect(Object.fromEntries(bytesToCopy(store.state) ?? [])).toEqual({ 2: 900 * mib, 3: 0 })
+  })
+})
+
+describe('a broker without partitions', () => {
+  const onTwo = { leader: 1, replicas: [1, 2] }
+
+  it.each<[string, TopologySpec, boolean]>([
+    ['is mentioned', { topics: { t: [onTwo, onTwo, onTwo] } }, true],
+    ['may have those of hidden topics', { topics: { t: [onTwo, onTwo, onTwo] }, deniedTopics: ['x'] }, false],
+    ['is normal with fewer partitions than brokers', { topics: { t: [onTwo] } }, false],
+    ['is no longer empty once it gets a replica', { topics: { t: [onTwo, onTwo, rf3(1, [1, 2])] } }, false],
+  ])('%s', (_, spec, isMentioned) => {
+    expect(notesIn(running([]).receives('topology', topology(spec))).includes('Broker 3 has no part')).toBe(isMentioned)
+  })
 })

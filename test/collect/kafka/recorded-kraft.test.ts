@@ -29,6 +29,11 @@ describe('KRaft, Kafka 4.1.1', () => {
       expect(valueOf(decodeFeatures(body(exchange))).finalized.get('metadata.version')).toBe(27)
   })
 
+  it('every node reports the highest metadata.version that it supports', () => {
+    for (const exchange of of('ApiVersions'))
+      expect(valueOf(decodeFeatures(body(exchange))).supported?.get('metadata.version')).toBe(27)
+  })
+
   it('the broker and the active controller describe the quorum, and the other controllers report that they are not the leader', () => {
     const decoded = of('DescribeQuorum').map((exchange) => ({
       ...exchange,
